@@ -3,11 +3,11 @@ file(GLOB_RECURSE parley_web_app_sources CONFIGURE_DEPENDS
   ${PROJECT_SOURCE_DIR}/web/src/*.ts ${PROJECT_SOURCE_DIR}/web/src/*.tsx ${PROJECT_SOURCE_DIR}/web/src/*.css
   ${PROJECT_SOURCE_DIR}/web/public/* ${PROJECT_SOURCE_DIR}/web/tools/*)
 list(FILTER parley_web_app_sources EXCLUDE REGEX "/web/src/gen/")
-set(parley_page_dist ${PROJECT_SOURCE_DIR}/build/web/dist)
+set(parley_web_app_dist ${PROJECT_SOURCE_DIR}/build/web/dist)
 add_custom_command(
-  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page.built
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/web_app.built
   COMMAND ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
-  COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_CURRENT_BINARY_DIR}/page.built
+  COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_CURRENT_BINARY_DIR}/web_app.built
   DEPENDS ${parley_web_app_sources} ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
     ${PROJECT_SOURCE_DIR}/web/index.html ${PROJECT_SOURCE_DIR}/web/package.json ${PROJECT_SOURCE_DIR}/web/package-lock.json
     ${PROJECT_SOURCE_DIR}/web/tsconfig.json ${PROJECT_SOURCE_DIR}/web/vite.config.ts
@@ -15,9 +15,9 @@ add_custom_command(
   COMMENT "Building the web app (npm)"
   VERBATIM)
 add_custom_command(
-  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
-  COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs ${parley_page_dist} ${CMAKE_CURRENT_BINARY_DIR}/page
-  DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/page.built ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc
+  COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs ${parley_web_app_dist} ${CMAKE_CURRENT_BINARY_DIR}/web_app
+  DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/web_app.built ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs
   COMMENT "Compressing the web app"
   VERBATIM)
 
@@ -37,11 +37,11 @@ parley_library(parley_gateway
     server/client_connection.cc server/http1_connection.cc server/http2_connection.cc server/http2_stream.cc
     server/https_redirect.cc server/join_token_handler.cc server/listener.cc server/tls_acceptor.cc
     web/download_headers.cc web/file_downloads.cc web/web_app_server.cc
-    ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
+    ${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)
 # The generated source changes with every change to the web app, so it is kept out of the unity build. The
 # compiler cache sees only the names of the embedded files, not their contents. That is safe, because the
 # source also contains a table of their hashes.
-set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(parley_gateway PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_USE_STD_STRING_VIEW)
