@@ -1,6 +1,6 @@
 // Tests the web app over HTTPS, at one DNS name that resolves to all nodes, in a browser that trusts the
 // cluster's CA.
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,15 +8,15 @@ import { dirname, join } from 'node:path';
 import { chromium, expect, test, type Browser } from '@playwright/test';
 
 import { freePort } from '../e2e-node/free_port';
+import { kParleyd, NodeProcess } from '../e2e-node/node_process';
 import config from './playwright.config';
 import { ChatPage } from './support/chat_page';
-import { kParleyd } from './support/cluster';
 import { until } from './support/wait';
 
 const kName = 'chat.example.test';
 const kHosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 
-const nodes = new Map<string, ChildProcess>(); // Keyed by host.
+const nodes = new Map<string, NodeProcess>(); // Keyed by host.
 let folder: string;
 let origin: string;
 let browser: Browser;
@@ -30,35 +30,19 @@ async function startNodes(): Promise<void> {
   origin = `https://${kName}:${http}`;
   parley('cluster', 'init-tls', 'tls', '--domain', kName);
   for (const [index, host] of kHosts.entries()) {
-    nodes.set(
-      host,
-      spawn(
-        'setpriv',
-        [
-          '--pdeathsig',
-          'KILL',
-          kParleyd,
-          '--id',
-          String(index + 1),
-          '--data',
-          host,
-          '--tls',
-          'tls',
-          '--client',
-          `${host}:${client}`,
-          '--http',
-          `${host}:${http}`,
-          '--advertise-http',
-          origin,
-          '--cluster',
-          kHosts.map((each, at) => `${String(at + 1)}=${each}:${peer}`).join(','),
-        ],
-        { cwd: folder, stdio: 'ignore' },
-      ),
-    );
+    const node = new NodeProcess({
+      id: index + 1,
+      folder,
+      client: `${host}:${client}`,
+      http: `${host}:${http}`,
+      peers: kHosts.map((each) => `${each}:${peer}`),
+      extraFlags: ['--tls', 'tls', '--advertise-http', origin],
+    });
+    node.start();
+    nodes.set(host, node);
   }
   await until('every node takes writes', () =>
-    kHosts.every((host) => parley('--json', 'cluster', 'status', '--data', host).includes('"writable":true')),
+    [...nodes.values()].every(({ dataFolder }) => parley('--json', 'cluster', 'status', '--data', dataFolder).includes('"writable":true')),
   );
 }
 
@@ -90,7 +74,7 @@ test.beforeAll(async () => {
 });
 
 test.afterAll(async () => {
-  for (const node of nodes.values()) node.kill('SIGKILL');
+  await Promise.all([...nodes.values()].map((node) => node.stop()));
   await browser.close();
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
@@ -155,7 +139,9 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
     await chat.row('ann').click();
   });
 
-  expect(nodes.get(served?.ipAddress ?? '')?.kill('SIGKILL')).toBe(true);
+  const servingNode = nodes.get(served?.ipAddress ?? '');
+  expect(servingNode?.isRunning).toBe(true);
+  await servingNode?.stop();
   await chat.send('meanwhile');
   await chat.expectCommitted('meanwhile');
   await chat.composer.fill('a draft');

@@ -1,29 +1,15 @@
-// Runs real parleyd processes on free loopback ports, with their data in a temporary folder. They exit with
-// the test process, even if it is killed.
-import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-} from 'node:fs';
+// Runs a cluster of real nodes on free loopback ports for the browser tests, optionally behind proxies. The data
+// is in a temporary folder that close() deletes.
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { freePort } from '../../e2e-node/free_port';
-import { freeze } from '../../e2e-node/freeze';
+import { NodeProcess } from '../../e2e-node/node_process';
 import type { GetStatusResponse } from '../../src/gen/parley/v1/api_pb';
 import { Api } from './api';
 import { loseOneReply, LossyProxy, type LostReply } from './lossy_proxy';
 import { until } from './wait';
-
-export const kParleyd =
-  process.env['PARLEYD'] ?? fileURLToPath(new URL('../../../build/release/parleyd', import.meta.url));
 
 export interface ClusterOptions {
   readonly nodes: number;
@@ -35,45 +21,39 @@ export interface ClusterOptions {
 
 interface Node {
   readonly id: number;
-  readonly client: number; // `client`, `peer` and `http` are ports.
-  readonly peer: number;
-  readonly http: number;
+  readonly http: number; // The port.
   readonly proxy: LossyProxy | undefined;
-  process: ChildProcess | undefined;
-  frozen: boolean;
+  readonly process: NodeProcess;
 }
 
 export class Cluster {
-  readonly folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
   // Whether a node has been dead or frozen since this flag was last reset. Browsers log network errors in
   // that case.
   wasFaulty = false;
   private observer: Api | undefined;
 
   private constructor(
+    readonly folder: string,
     private readonly nodes: readonly Node[],
     private readonly host: string,
     private readonly name: string | undefined,
   ) {}
 
   static async start(options: ClusterOptions, environment: NodeJS.ProcessEnv = {}): Promise<Cluster> {
-    if (!existsSync(kParleyd))
-      throw new Error(`there is no ${kParleyd}: build it first (./dev build), or name it in PARLEYD`);
+    const folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
+    const { host = '127.0.0.1', name } = options;
+    const address = (port: number, at = host): string => `${at}:${String(port)}`;
+    const peers: string[] = [];
+    while (peers.length < options.nodes) peers.push(address(await freePort()));
     const nodes: Node[] = [];
     for (let id = 1; id <= options.nodes; ++id) {
       const http = await freePort();
       const proxy = options.proxied ? new LossyProxy(id, await freePort(), http) : undefined;
-      nodes.push({
-        id,
-        client: await freePort(),
-        peer: await freePort(),
-        http,
-        proxy,
-        process: undefined,
-        frozen: false,
-      });
+      const extraFlags = proxy || name !== undefined ? ['--advertise-http', address(proxy?.port ?? http, name)] : [];
+      const settings = { id, folder, client: address(await freePort()), http: address(http), peers, extraFlags };
+      nodes.push({ id, http, proxy, process: new NodeProcess(settings) });
     }
-    const cluster = new Cluster(nodes, options.host ?? '127.0.0.1', options.name);
+    const cluster = new Cluster(folder, nodes, host, name);
     for (const node of nodes) await cluster.startNode(node.id, environment);
     await cluster.waitUntilWritable();
     return cluster;
@@ -84,7 +64,7 @@ export class Cluster {
   }
 
   get running(): number[] {
-    return this.nodes.filter((node) => node.process && !node.frozen).map((node) => node.id);
+    return this.nodes.filter((node) => node.process.isRunning && !node.process.isFrozen).map((node) => node.id);
   }
 
   // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.
@@ -115,52 +95,17 @@ export class Cluster {
   }
 
   logFile(id: number): string {
-    return join(this.folder, `node-${String(id)}.log`);
+    return this.node(id).process.logFile;
   }
 
   async startNode(id: number, environment: NodeJS.ProcessEnv = {}): Promise<void> {
     const node = this.node(id);
-    if (node.process) return;
-    const address = (port: number): string => `${this.host}:${String(port)}`;
-    const log = openSync(this.logFile(id), 'a');
-    const data = join(this.folder, `node-${String(id)}`);
-    mkdirSync(data, { recursive: true });
-    const words = [
-      '--id',
-      String(id),
-      '--data',
-      data,
-      '--client',
-      address(node.client),
-      '--peer',
-      address(node.peer),
-      '--http',
-      address(node.http),
-      '--cluster',
-      this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
-      ...(node.proxy || this.name !== undefined
-        ? ['--advertise-http', new URL(this.origin(id, this.name)).host]
-        : []),
-    ];
-    // setpriv makes the node exit with this process, even if this process is killed.
-    const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], {
-      stdio: ['ignore', log, log],
-      env: { ...process.env, ...environment },
-    });
-    closeSync(log);
-    node.process = started;
-    node.frozen = false;
-    started.once('exit', (code, signal) => {
-      if (node.process !== started) return;
-      node.process = undefined;
-      console.error(
-        `node ${String(id)} ended by itself: code ${String(code)}, signal ${String(signal)}\n${this.endOfLog(id)}`,
-      );
-    });
+    if (node.process.isRunning) return;
+    node.process.start(environment);
     await until(
       `node ${String(id)} answers /healthz`,
       async () =>
-        (await fetch(`http://${address(node.http)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok,
+        (await fetch(`${this.directOrigin(id)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok,
     );
     await node.proxy?.open();
   }
@@ -178,20 +123,16 @@ export class Cluster {
 
   async freeze(id: number): Promise<void> {
     this.wasFaulty = true;
-    const node = this.node(id);
-    node.frozen = true;
-    await freeze(node.process);
+    await this.node(id).process.freeze();
   }
 
   thaw(id: number): void {
-    const node = this.node(id);
-    node.frozen = false;
-    node.process?.kill('SIGCONT');
+    this.node(id).process.thaw();
   }
 
   // Thaws and restarts all nodes, and waits until the cluster accepts writes.
   async heal(): Promise<void> {
-    for (const { id, frozen } of this.nodes) if (frozen) this.thaw(id);
+    for (const id of this.ids) this.thaw(id);
     await Promise.all(this.ids.map((id) => this.startNode(id)));
     await this.waitUntilWritable();
   }
@@ -239,7 +180,7 @@ export class Cluster {
   }
 
   endOfLog(id: number): string {
-    return readFileSync(this.logFile(id), 'utf8').split('\n').slice(-30).join('\n');
+    return this.node(id).process.endOfLog;
   }
 
   logFiles(): string[] {
@@ -253,22 +194,10 @@ export class Cluster {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  private async end(id: number, signal: NodeJS.Signals): Promise<void> {
+  private async end(id: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const node = this.node(id);
-    const { process: running } = node;
-    if (!running) return;
-    node.process = undefined;
-    const ended = new Promise<void>((resolve) => {
-      running.once('exit', () => {
-        resolve();
-      });
-    });
-    if (running.exitCode === null && running.signalCode === null) {
-      running.kill(signal);
-      if (node.frozen) running.kill('SIGCONT');
-      await ended;
-    }
-    node.frozen = false;
+    if (!node.process.isRunning) return;
+    await node.process.stop(signal);
     await node.proxy?.close();
   }
 
