@@ -94,9 +94,9 @@ test('screenshots', async ({ cluster, open }) => {
   await chat.attach({ name: 'load.png', mimeType: 'image/png', buffer: await chart(page) });
   await goOn(chat, 'Still here, and nothing is missing.');
   await page.mouse.move(0, 0);
-  await picture(page, 'page-light');
+  await picture(page, 'web-app-light');
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
-  await picture(page, 'page-dark');
+  await picture(page, 'web-app-dark');
 
   const phone = await open({
     as: people.lena,
@@ -111,11 +111,11 @@ test('screenshots', async ({ cluster, open }) => {
   });
   await phone.page.mouse.move(0, 0);
   await expect(phone.row('Kofi Mensah')).toBeVisible();
-  await picture(phone.page, 'page-phone-list');
+  await picture(phone.page, 'web-app-phone-list');
   await phone.room('operations').click();
   await expect(phone.message('Still here, and nothing is missing.')).toBeInViewport();
   await expect(phone.log().locator('img')).toBeVisible();
-  await picture(phone.page, 'page-phone');
+  await picture(phone.page, 'web-app-phone');
   await phone.page.context().close();
 
   // A failover under load.
