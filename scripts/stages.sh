@@ -1,70 +1,110 @@
 # shellcheck shell=bash
 # Runs a list of stages for ./dev test or ./dev lint, and prints a table of their times and results.
 #
-# A stage is a string "NAME | BUDGET | COMMAND". The budget is a target in minutes, for two cores and an empty compiler
-# cache. A stage that exceeds its budget is marked in the table, but does not fail.
+# A stage is a string "NAME | BUDGET | COMMAND" or "NAME | BUDGET | COMMAND | TRACK". The budget is a target in minutes,
+# for two cores and an empty compiler cache. A stage that exceeds its budget is marked in the table, but does not fail.
 #
-# If a stage with "install" or "build" in its name fails, the remaining stages are skipped. After any other failure they
-# still run. A stage without a command adds a row to the table with the time since the last build.
+# The stages without a track run one after the other in the foreground. A track is a background job that runs all stages
+# with its name, in order. It starts when the foreground reaches its first stage, and prints each stage's output when
+# that stage ends. The track named "idle" has the lowest priority, so it uses only CPU time that the others leave.
+#
+# If a foreground stage with "install" or "build" in its name fails, the later stages are skipped. After any other
+# failure they still run.
 #
 # `set -e` has no effect inside a stage, so a command with several steps must join them with &&.
 
-# run_stage LOG COMMAND: runs the command. Unless the output is a terminal, it is also written to LOG, which is renamed
-# to LOG.failed if the command fails. .ci/run prints those files at its end.
+# stage_field STAGE NUMBER: prints a field of a stage, without the spaces around it.
+stage_field() { awk -F ' *[|] *' -v number="$2" '{ print $number }' <<<"$1"; }
+
+# stage_log LOG_FOLDER STAGE: prints the path of the stage's log.
+stage_log() {
+  local name
+  name=$(stage_field "$2" 1)
+  echo "$1/${name//[^a-z]/_}"
+}
+
+# run_stage LOG_FOLDER STAGE: runs the stage's command, and writes its duration and exit code to LOG.result. Unless the
+# output is a terminal, it is also written to LOG, which is renamed to LOG.failed if the command fails. .ci/run prints
+# those files at its end.
 run_stage() {
-  local log=$1 command=$2 code=0
+  local log command started=$SECONDS code=0
+  log=$(stage_log "$@")
+  command=$(stage_field "$2" 3)
+  heading "$(stage_field "$2" 1)"
   if [[ -t 1 ]]; then
-    ($command)
-    return
+    ($command) || code=$?
+  else
+    ($command) 2>&1 | tee "$log" || code=$?
+    ((code == 0)) || mv "$log" "$log.failed"
   fi
-  ($command) 2>&1 | tee "$log" || code=$?
-  ((code == 0)) || mv "$log" "$log.failed"
+  echo "$((SECONDS - started)) $code" >"$log.result"
   return "$code"
 }
 
-# stage_row NAME SECONDS BUDGET
-stage_row() { printf '%-22s %5d.%d min %4d min' "$1" $(($2 / 60)) $(($2 % 60 / 6)) "$3"; }
+# run_track LOG_FOLDER TRACK STAGE…: runs those of the stages that belong to the track.
+run_track() {
+  local logs=$1 track=$2 stage output
+  [[ $track != idle ]] || renice -n 19 -p "$BASHPID" >/dev/null
+  for stage in "${@:3}"; do
+    [[ $(stage_field "$stage" 4) == "$track" ]] || continue
+    output=$(run_stage "$logs" "$stage") || true
+    printf '%s\n' "$output"
+  done
+}
 
-# run_stages LOG_FOLDER STAGE…: runs the stages in order, with their logs in build/stages/LOG_FOLDER. Fails if any
-# stage failed.
-run_stages() {
-  local logs=build/stages/$1
+# stage_row NAME SECONDS [BUDGET RESULT]
+stage_row() {
+  printf '%-22s %5d.%d min' "$1" $(($2 / 60)) $(($2 % 60 / 6))
+  [[ $# == 2 ]] || printf ' %4d min  %s' "$3" "$4"
+  echo
+}
+
+# print_stage_results LOG_FOLDER STAGE…: prints a row for each stage. Fails if any stage failed or did not run.
+print_stage_results() {
+  local logs=$1 stage name budget file seconds code result failed=0
+  for stage in "${@:2}"; do
+    name=$(stage_field "$stage" 1) budget=$(stage_field "$stage" 2) file=$(stage_log "$logs" "$stage").result
+    if [[ ! -f $file ]]; then
+      stage_row "$name" 0 "$budget" 'not run'
+      failed=1
+      continue
+    fi
+    read -r seconds code <"$file"
+    result=ok
+    ((seconds <= budget * 60)) || result='ok, over budget'
+    ((code == 0)) || result="FAILED ($code)" failed=1
+    stage_row "$name" "$seconds" "$budget" "$result"
+  done
+  return "$failed"
+}
+
+# run_stages LOG_FOLDER STAGE…: runs the stages, with their logs in build/stages/LOG_FOLDER. Fails if any stage failed.
+run_stages() (
+  local logs=build/stages/$1 stage track started=$SECONDS built_at='' failed=0
+  local -A track_pids=()
   shift
   rm -rf "$logs"
   mkdir -p "$logs"
-  local stage name budget command started seconds code result
-  local rows=() failed=0 skipping=0 total_seconds=0 total_budget=0 seconds_since_build=0
+  # Ctrl-C does not reach background jobs, so each track gets a process group of its own, which this trap ends.
+  trap 'for track in "${!track_pids[@]}"; do kill -INT -- "-${track_pids[$track]}" 2>/dev/null || true; done; exit 130' INT TERM HUP
   for stage; do
-    IFS='|' read -r name budget command <<<"$stage"
-    name=${name%"${name##*[! ]}"} # without trailing spaces
-    budget=${budget// /}
-    if [[ -z $command ]]; then
-      ((skipping)) || rows+=("$(stage_row "$name" "$seconds_since_build" "$budget")")
-      continue
+    track=$(stage_field "$stage" 4)
+    if [[ -z $track ]]; then
+      run_stage "$logs" "$stage" || [[ ! $(stage_field "$stage" 1) =~ build|install ]] || break
+      [[ $(stage_field "$stage" 1) != 'build release' ]] || built_at=$SECONDS
+    elif [[ -z ${track_pids[$track]:-} ]]; then
+      set -m
+      run_track "$logs" "$track" "$@" </dev/null 2>&1 &
+      set +m
+      track_pids[$track]=$!
     fi
-    total_budget=$((total_budget + budget))
-    if ((skipping)); then
-      rows+=("$(printf '%-22s %11s %4d min  not run' "$name" - "$budget")")
-      continue
-    fi
-
-    heading "$name"
-    started=$SECONDS code=0
-    run_stage "$logs/${name//[^a-z]/_}" "$command" || code=$?
-    seconds=$((SECONDS - started))
-    total_seconds=$((total_seconds + seconds))
-    seconds_since_build=$((seconds_since_build + seconds))
-    [[ $name != *build* ]] || seconds_since_build=0
-
-    result=ok
-    ((seconds <= budget * 60)) || result='ok, over budget'
-    if ((code != 0)); then
-      result="FAILED ($code)" failed=1
-      [[ $name != *build* && $name != *install* ]] || skipping=1
-    fi
-    rows+=("$(stage_row "$name" "$seconds" "$budget")  $result")
   done
+  [[ -z $(jobs -pr) ]] || heading 'waiting for the stages that run in the background'
+  wait
+
   heading 'stages: time taken, budget'
-  printf '%s\n' "${rows[@]}" "$(stage_row total "$total_seconds" "$total_budget")"
+  print_stage_results "$logs" "$@" || failed=1
+  [[ -z $built_at ]] || stage_row 'all since the build' $((SECONDS - built_at))
+  stage_row total $((SECONDS - started))
   return "$failed"
-}
+)

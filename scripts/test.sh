@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # ./dev test and ./dev sim. scripts/stages.sh explains the format of the stage lists.
 #
-# The stages run one after the other, because many process suites and browser tests depend on timing and fail if they
-# are short of CPU.
+# The tests mostly wait, so the stages of the web app run beside those of the server. They share one track, because each
+# of them regenerates the web app's API code. The track starts only after the fault tolerance suite, which measures how
+# long a cluster is unavailable and so must not compete for the CPU.
 
 # The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
 core_suites=(main_suite persistence_suite fault_tolerance_suite)
@@ -12,27 +13,34 @@ core_browser_spec='direct_messages\.spec\.ts'
 # `./dev soak asan` runs all suites that way.
 asan_suites=(main_suite bad_input_suite random_input_suite)
 
-# .ci/run starts its background work when the log of the stage "unit and simulation" appears.
 quick_stages=(
-  'install              | 2 | require_packages build test'
-  'build release        | 7 | build_targets release'
-  'unit and simulation  | 3 | test_labels release unit sim'
-  'core process suites  | 2 | test_core_suites'
-  'web app unit tests   | 1 | npm_run test'
-  'browser journey      | 2 | test_core_browser_spec'
-  'all since the build  | 8 |'
+  'install              |  2 | require_packages build test'
+  'build release        | 12 | build_targets release'
+  'core process suites  |  2 | test_core_suites'
+  'web app unit tests   |  2 | npm_run test                      | web'
+  'browser journey      |  2 | test_core_browser_spec            | web'
+  'unit and simulation  |  5 | test_labels release unit sim'
 )
-remaining_stages=(
-  'other process suites | 5 | test_other_suites'
-  'npm clients          | 1 | npm_run test:connect'
-  'other browser tests  | 7 | test_other_browser_specs'
-  'simulator seeds      | 3 | test_simulator_seeds'
-  'long process tests   | 3 | test_long_cases'
-  'long browser tests   | 3 | test_views_and_long_browser_specs'
-  'webkit               | 2 | test_webkit'
-  'build asan           | 8 | build_asan_tests'
-  'asan unit tests      | 3 | test_labels asan unit'
-  'asan process suites  | 2 | test_asan_suites'
+# .ci/run starts its background work when the log of the stage "core process suites" appears. The stage "build asan"
+# finishes whatever the idle track has not built by then.
+all_stages=(
+  'install              |  2 | require_packages build test webkit'
+  'build release        | 12 | build_targets release'
+  'prebuild asan        | 20 | build_asan_tests                  | idle'
+  'simulator seeds      | 10 | test_simulator_seeds              | idle'
+  'core process suites  |  2 | test_core_suites'
+  'long process tests   |  3 | test_long_cases'
+  'web app unit tests   |  2 | npm_run test                      | web'
+  'browser journey      |  2 | test_core_browser_spec            | web'
+  'npm clients          |  1 | npm_run test:connect              | web'
+  'other browser tests  | 11 | test_other_browser_specs          | web'
+  'long browser tests   |  4 | test_views_and_long_browser_specs | web'
+  'webkit               |  2 | test_webkit                       | web'
+  'unit and simulation  |  5 | test_labels release unit sim'
+  'other process suites | 10 | test_other_suites'
+  'build asan           |  6 | build_asan_tests'
+  'asan unit tests      |  4 | test_labels asan unit'
+  'asan process suites  |  2 | test_asan_suites'
 )
 
 # run_ctest PRESET [ARGUMENT…]
@@ -59,9 +67,7 @@ test_other_browser_specs() { npm_run e2e --grep-invert "@long|$core_browser_spec
 test_views_and_long_browser_specs() { npm_run test:look && npm_run e2e --grep @long; }
 
 # Runs one journey through the web app in WebKit, Safari's engine. Only Debian's own Python finds Debian's Selenium.
-test_webkit() {
-  require_packages webkit && xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release
-}
+test_webkit() { xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release; }
 
 test_selection() {
   local preset=release regex='' labels=() filters=()
@@ -104,7 +110,7 @@ END
 dev_test() {
   case "$*" in
     '') run_stages test "${quick_stages[@]}" ;;
-    --all) run_stages test "${quick_stages[@]}" "${remaining_stages[@]}" ;;
+    --all) run_stages test "${all_stages[@]}" ;;
     *) test_selection "$@" ;;
   esac
 }

@@ -1,10 +1,10 @@
 // Picks loopback ports for nodes that may be stopped and later restarted on the same port.
 import { createServer } from 'node:net';
 
-// The range is below the kernel's ephemeral ports, so no outgoing connection takes a port while its node is
-// down.
-const kFirstPort = 20_000;
-const kPorts = 10_000;
+// Nothing else may take a port while its node is down. The range is therefore above the kernel's ephemeral
+// ports, which outgoing connections use, and above the ports of the process suites, which run at the same time.
+const kFirstPort = 61_000;
+const kPorts = 4_500;
 const given = new Set<number>();
 
 function isFree(port: number): Promise<boolean> {
