@@ -44,7 +44,9 @@ export class NodeProcess {
   }
 
   get endOfLog(): string {
-    return existsSync(this.logFile) ? readFileSync(this.logFile, 'utf8').split('\n').slice(-30).join('\n') : '';
+    return existsSync(this.logFile)
+      ? readFileSync(this.logFile, 'utf8').split('\n').slice(-30).join('\n')
+      : '';
   }
 
   // Starts the process without waiting until it is ready.

@@ -42,7 +42,9 @@ async function startNodes(): Promise<void> {
     nodes.set(host, node);
   }
   await until('every node takes writes', () =>
-    [...nodes.values()].every(({ dataFolder }) => parley('--json', 'cluster', 'status', '--data', dataFolder).includes('"writable":true')),
+    [...nodes.values()].every(({ dataFolder }) =>
+      parley('--json', 'cluster', 'status', '--data', dataFolder).includes('"writable":true'),
+    ),
   );
 }
 

@@ -15,7 +15,11 @@ import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
 const callerOf = (routes: (router: ConnectRouter) => unknown): FailoverCaller =>
-  new FailoverCaller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
+  new FailoverCaller(
+    new Nodes('http://127.0.0.1:8081'),
+    () => createRouterTransport(routes),
+    new RequestIds(),
+  );
 
 test('registration is open at a node of an older release', async () => {
   const caller = callerOf((router) =>

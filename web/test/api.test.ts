@@ -180,7 +180,11 @@ describe('a call belongs to the session in which it started', () => {
       rpc(MessageService.method.getUnreadCounts, fail);
       rpc(ClusterService.method.getStatus, () => ({ writable: true }));
     });
-    const caller = new FailoverCaller(new Nodes('http://a:1', ['http://b:1']), () => transport, new RequestIds());
+    const caller = new FailoverCaller(
+      new Nodes('http://a:1', ['http://b:1']),
+      () => transport,
+      new RequestIds(),
+    );
     caller.token = 'token-0';
     return { caller, tokens };
   };

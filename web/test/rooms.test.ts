@@ -36,7 +36,8 @@ class ReferenceModel {
       this.log.push(create(WatchResponseSchema, { position, event }));
     const seat = this.memberships.get(roomId);
     if (!seat || kind === 0) {
-      if (!this.memberships.delete(roomId)) this.memberships.set(roomId, { readUpTo: position, muted: false });
+      if (!this.memberships.delete(roomId))
+        this.memberships.set(roomId, { readUpTo: position, muted: false });
       emit({
         case: 'roomChanged',
         value: {
@@ -147,7 +148,11 @@ test('reading a busy room causes one write every few seconds, and the last waits
   const mayWrite = signal(true);
   const write = (_method: unknown, request: () => { upTo: bigint }) =>
     Promise.resolve(sent.push(request().upTo));
-  const marks = new RoomReadMarks({ write } as unknown as FailoverCaller, mayWrite, new AbortController().signal);
+  const marks = new RoomReadMarks(
+    { write } as unknown as FailoverCaller,
+    mayWrite,
+    new AbortController().signal,
+  );
   for (let id = 1n; id <= 100n; ++id) {
     marks.add(7n, id);
     await vi.advanceTimersByTimeAsync(100);

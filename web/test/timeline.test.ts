@@ -294,7 +294,12 @@ test('a message that is deleted before its read mark is sent is left out of the 
       return Promise.resolve();
     },
   };
-  const readMarks = new ReadMarks(caller as unknown as FailoverCaller, signal(true), signal(true), () => undefined);
+  const readMarks = new ReadMarks(
+    caller as unknown as FailoverCaller,
+    signal(true),
+    signal(true),
+    () => undefined,
+  );
   readMarks.add([1n, 2n, 3n]);
   readMarks.forget([1n, 3n]);
   await until(() => marked.length > 0);

@@ -49,8 +49,16 @@ export class Cluster {
     for (let id = 1; id <= options.nodes; ++id) {
       const http = await freePort();
       const proxy = options.proxied ? new LossyProxy(id, await freePort(), http) : undefined;
-      const extraFlags = proxy || name !== undefined ? ['--advertise-http', address(proxy?.port ?? http, name)] : [];
-      const settings = { id, folder, client: address(await freePort()), http: address(http), peers, extraFlags };
+      const extraFlags =
+        proxy || name !== undefined ? ['--advertise-http', address(proxy?.port ?? http, name)] : [];
+      const settings = {
+        id,
+        folder,
+        client: address(await freePort()),
+        http: address(http),
+        peers,
+        extraFlags,
+      };
       nodes.push({ id, http, proxy, process: new NodeProcess(settings) });
     }
     const cluster = new Cluster(folder, nodes, host, name);
@@ -64,7 +72,9 @@ export class Cluster {
   }
 
   get running(): number[] {
-    return this.nodes.filter((node) => node.process.isRunning && !node.process.isFrozen).map((node) => node.id);
+    return this.nodes
+      .filter((node) => node.process.isRunning && !node.process.isFrozen)
+      .map((node) => node.id);
   }
 
   // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.

@@ -28,7 +28,11 @@ export class UploadScheduler {
   private readonly uploader: ChunkUploader;
 
   constructor(
-    private readonly context: { readonly store: Store; readonly caller: FailoverCaller; readonly tabs: TabGroup },
+    private readonly context: {
+      readonly store: Store;
+      readonly caller: FailoverCaller;
+      readonly tabs: TabGroup;
+    },
     private readonly onChanged: () => Promise<void>,
   ) {
     this.uploader = new ChunkUploader(context.caller);
