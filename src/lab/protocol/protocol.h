@@ -1,0 +1,114 @@
+// The interface between a replication protocol and the environment that runs it.
+//
+// A protocol consists of a Replica, which runs on each server, and a Client. Both are deterministic state
+// machines: they reach the network, the clock and random numbers only through an Environment. The same code
+// therefore runs in the simulator and over TCP.
+//
+// Everything runs on one thread. An environment never invokes a callback from inside the call that registered
+// it. When a server crashes, its Replica is destroyed, and its pending callbacks are dropped. A crash happens
+// only between callbacks, and only the server's database survives it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/strong_id.h"
+#include "lab/chat/requests.h"
+
+namespace SQLite {
+class Database;
+}  // namespace SQLite
+
+namespace parley::lab {
+
+using ServerId = base::StrongId<struct ServerTag, std::uint32_t>;  // The first server has the id 1.
+using Duration = std::chrono::milliseconds;
+
+// A call fails if its reply has not arrived after this time.
+inline constexpr Duration kCallTimeout{200};
+
+struct Message {
+  std::string type;  // Such as "Heartbeat". Diagrams label the message's arrow with it.
+  std::string json;  // The message's fields.
+  // True for periodic traffic, such as heartbeats. Diagrams hide it, and the cost of a write excludes it.
+  bool is_periodic = false;
+};
+
+// Receives the reply to a call, or nullopt if the call failed.
+using ReplyHandler = std::function<void(std::optional<Message>)>;
+// Sends the reply to a call. It may be kept and invoked later, at most once.
+using Responder = std::function<void(Message)>;
+
+class Environment {
+ public:
+  virtual ~Environment() = default;
+
+  // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one round
+  // trip, like a refused connection. A call across a partition fails after kCallTimeout. The request may have
+  // been executed even if the call fails.
+  virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
+  // Sends a message that needs no reply, and that may be lost.
+  virtual void send(ServerId server, Message message) = 0;
+  virtual void after(Duration delay, std::function<void()> action) = 0;
+
+  // The time of day. All clocks in the simulator agree.
+  [[nodiscard]] virtual Duration now() const = 0;
+  [[nodiscard]] virtual std::uint64_t random() = 0;
+
+  // Reports an event for diagrams and logs, as a phrase that follows the node's name: "becomes the leader".
+  virtual void note(std::string_view phrase) = 0;
+};
+
+class Replica {
+ public:
+  virtual ~Replica() = default;
+
+  // Called once, after the first start and after each restart.
+  virtual void start() = 0;
+  // Handles a request from a client or from another server. Throws std::exception if the request is
+  // malformed, and then has changed nothing.
+  virtual void handle(const Message& request, Responder respond) = 0;
+  // Returns the server that this replica believes to be the leader, for display.
+  [[nodiscard]] virtual std::optional<ServerId> leader() const = 0;
+};
+
+// Receives the response to a request, or nullopt if no server answered. A write without a response may or may
+// not have taken effect.
+using ResponseHandler = std::function<void(std::optional<Response>)>;
+
+class Client {
+ public:
+  virtual ~Client() = default;
+
+  // Executes a request and invokes `on_response` exactly once, within a bounded time. The caller must wait
+  // for the response before it submits the next request.
+  virtual void submit(Request request, ResponseHandler on_response) = 0;
+};
+
+// The environment and the database outlive the replica.
+struct ReplicaContext {
+  ServerId self;
+  std::vector<ServerId> servers;  // The servers that are known at the start, including `self`, in id order.
+  Environment& environment;
+  SQLite::Database& database;  // Empty at the first start. The replica keeps the chat in it with a ChatStore.
+};
+
+struct ClientContext {
+  std::vector<ServerId> servers;  // In id order.
+  Environment& environment;
+};
+
+struct Protocol {
+  std::string_view name;   // For flags and trace files, such as "write-to-all".
+  std::string_view title;  // For people, such as "Write to all".
+  std::unique_ptr<Replica> (*make_replica)(const ReplicaContext& context);
+  std::unique_ptr<Client> (*make_client)(const ClientContext& context);
+};
+
+}  // namespace parley::lab

@@ -1,0 +1,92 @@
+// The record of one simulated run: what happened, and which promises the protocol broke. The simulator and the
+// checkers produce it, and the diagrams and the narration present it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "lab/chat/requests.h"
+#include "lab/simulation/schedule.h"
+
+namespace parley::lab {
+
+// A message that was sent at the event's time.
+struct Transmission {
+  Node from;
+  Node to;
+  std::string type;
+  bool is_reply = false;
+  bool is_periodic = false;
+  Duration arrives_at{};  // For a lost message, the time at which it would have arrived.
+  bool is_lost = false;   // The link was cut, or the receiver was down.
+};
+// The messages in a server's chat have changed. Both lists hold message texts.
+struct StoreChange {
+  ServerId server;
+  std::vector<std::string> added;
+  std::vector<std::string> removed;
+};
+// A client has begun to execute a request.
+struct Invocation {
+  User user = User::alice;
+  std::optional<std::string> sent_text;  // Empty for a read.
+};
+// A client has finished a request.
+struct Completion {
+  User user = User::alice;
+  std::optional<std::string> sent_text;  // Empty for a read.
+  bool succeeded = false;                // If true for a send, the message is acknowledged.
+  std::vector<std::string> listed;       // The texts that a successful read returned.
+};
+// A crash, restart, cut or heal has taken effect.
+struct Fault {
+  Action action;
+};
+// A protocol has called Environment::note().
+struct Note {
+  Node node;
+  std::string phrase;
+};
+
+struct Event {
+  Duration time{};       // Since the first step.
+  std::size_t step = 0;  // An index into RunRecord::steps.
+  std::variant<Transmission, StoreChange, Invocation, Completion, Fault, Note> what;
+};
+
+struct ServerState {
+  ServerId id;
+  bool is_running = true;
+  bool believes_it_leads = false;
+  std::vector<ChatMessage> messages;  // In the order in which the server would list them.
+};
+
+// The state at the end of a step's wait.
+struct StepOutcome {
+  std::vector<ServerState> servers;
+  std::vector<std::pair<Node, Node>> cut_links;
+};
+
+enum class Promise : std::uint8_t { nothing_lost, nothing_twice, one_order, no_stale_read, replicas_equal };
+
+struct Violation {
+  Promise promise = Promise::nothing_lost;
+  std::string explanation;  // One or two sentences that name the messages and the nodes.
+  // The index of the event at which the promise was broken. For a lost message, that is the moment at which
+  // its last copy was overwritten or, if a copy remains, the first final read that misses it.
+  std::size_t event = 0;
+};
+
+struct RunRecord {
+  std::vector<Event> events;  // In the order of time.
+  // One outcome for each step of the schedule, followed by one for the epilogue. In the epilogue the simulator
+  // heals the network, restarts all servers that are down, waits for them to settle, and makes the final reads.
+  std::vector<StepOutcome> steps;
+  std::vector<Violation> violations;  // At most one for each promise.
+};
+
+}  // namespace parley::lab
