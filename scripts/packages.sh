@@ -9,7 +9,7 @@ packages_build=(
   clang-19=clang++-19 libstdc++-12-dev libc6-dev nodejs=node npm=npm
   libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
-  libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev
+  libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
   libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
