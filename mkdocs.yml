@@ -16,6 +16,13 @@ nav:
       - tutorial.md
       - failover-demo.md
       - glossary.md
+  - The lab:
+      - Overview: lab/index.md
+      - lab/page.md
+      - lab/designs.md
+      - lab/classroom.md
+      - lab/model-checking.md
+      - lab/add-a-protocol.md
   - Using Parley:
       - user-guide.md
       - rooms.md

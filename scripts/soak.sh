@@ -18,6 +18,10 @@ Randomized tests
   blobs [N]                 run N randomized tests of blob replication (default 10,000)
   fuzz [SECONDS [NAME…]]    run libFuzzer on each parser of untrusted input (default 60 seconds each)
 
+The lab
+  lab_raft [N [SEED]]       check that Raft breaks no promise in N of the lab's schedules (default 100,000, random seed)
+  model_check [ARGUMENT…]   explore every interleaving of the Raft core, within larger bounds than the tests use
+
 Repeated and sanitized test runs
   process [N]               run the process suites N times, or until one fails (default 10)
   asan                      run the simulator's tests and all process suites under AddressSanitizer and UBSan
@@ -102,6 +106,17 @@ soak_blobs() {
 soak_fuzz() {
   build_targets fuzz parsers_fuzz
   python3 tests/fuzz/fuzz.py "${1:-60}" "${@:2}"
+}
+
+# ---- The lab
+
+soak_lab_raft() {
+  build_targets release parley-lab
+  build/release/parley-lab compare --protocol raft --check --schedules "${1:-100000}" --seed "${2:-$RANDOM}"
+}
+soak_model_check() {
+  build_targets release parley-lab
+  build/release/parley-lab check-raft "$@"
 }
 
 # ---- Repeated and sanitized test runs
