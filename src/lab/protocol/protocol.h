@@ -49,9 +49,9 @@ class Environment {
  public:
   virtual ~Environment() = default;
 
-  // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one round
-  // trip, like a refused connection. A call across a partition fails after kCallTimeout. The request may have
-  // been executed even if the call fails.
+  // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one
+  // round trip, like a refused connection. A call across a partition fails after kCallTimeout. The request
+  // may have been executed even if the call fails.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
   // Sends a message that needs no reply, and that may be lost.
   virtual void send(ServerId server, Message message) = 0;
@@ -63,6 +63,12 @@ class Environment {
 
   // Reports an event for diagrams and logs, as a phrase that follows the node's name: "becomes the leader".
   virtual void note(std::string_view phrase) = 0;
+
+  // Makes a server reachable that has joined at run time. `address` is that server's ReplicaContext::address,
+  // which the protocol has carried and stored without interpreting it. The replica calls this method again
+  // after each restart. An environment keeps an address that it was configured with, and does not throw if
+  // `address` is unusable: calls to a server without a usable address fail.
+  virtual void learn_address(ServerId /*server*/, std::string_view /*address*/) {}
 };
 
 class Replica {
@@ -97,6 +103,10 @@ struct ReplicaContext {
   std::vector<ServerId> servers;  // The servers that are known at the start, including `self`, in id order.
   Environment& environment;
   SQLite::Database& database;  // Empty at the first start. The replica keeps the chat in it with a ChatStore.
+  // The address at which other servers reach this one, such as "10.0.0.4:7004". It is empty in the simulator.
+  // A write-to-all server joins at run time by starting with a new id and at least one running server in
+  // `servers`. The protocol then passes the address to Environment::learn_address() on every other server.
+  std::string address = {};
 };
 
 struct ClientContext {

@@ -1,0 +1,83 @@
+// Bully election with a commit log. The live server with the highest id leads. The client sends each request
+// to every server, and each server records the writes that it executes in its own commit log. The servers
+// exchange commits only when a leader is elected. docs/lab/designs.md specifies the design.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lab/protocol/protocol.h"
+#include "lab/protocol/rpc.h"
+
+namespace parley::lab::bully {
+
+enum class Ranking : std::uint8_t {
+  highest_id,
+  latest_commit,  // The dropped variant, which causes an election storm. The id breaks ties.
+};
+
+// The server with the greatest rank should lead.
+struct Rank {
+  std::int64_t latest_commit = 0;  // Always 0 under Ranking::highest_id.
+  ServerId server;
+  auto operator<=>(const Rank&) const = default;
+};
+PARLEY_LAB_JSON(Rank, latest_commit, server)
+
+struct Commit {
+  std::int64_t id = 0;  // Each server numbers its own commits, from 1.
+  std::string request;  // An Execute message, as JSON.
+};
+PARLEY_LAB_JSON(Commit, id, request)
+
+// The design has five calls. Each is followed here by its reply.
+
+struct Heartbeat {
+  static constexpr bool kIsPeriodic = true;
+};
+PARLEY_LAB_JSON(Heartbeat)
+struct Alive {
+  static constexpr bool kIsPeriodic = true;
+  std::optional<ServerId> leader;  // According to the server that replies.
+};
+PARLEY_LAB_JSON(Alive, leader)
+
+struct Election {};
+PARLEY_LAB_JSON(Election)
+struct Answer {
+  Rank rank;
+};
+PARLEY_LAB_JSON(Answer, rank)
+
+struct GetCommits {
+  std::int64_t after = 0;
+};
+PARLEY_LAB_JSON(GetCommits, after)
+struct Commits {
+  std::vector<Commit> commits;
+};
+PARLEY_LAB_JSON(Commits, commits)
+
+// The reply is rpc::Ack.
+struct Coordinator {
+  Rank leader;
+  std::vector<Commit> history;
+};
+PARLEY_LAB_JSON(Coordinator, leader, history)
+
+// The reply is rpc::Result. If the request sends a message, the UUID becomes the message's id.
+struct Execute {
+  Request request;
+  std::string uuid;
+  std::int64_t timestamp_ms = 0;
+};
+PARLEY_LAB_JSON(Execute, request, uuid, timestamp_ms)
+
+[[nodiscard]] std::unique_ptr<Replica> make_replica(const ReplicaContext& context, Ranking ranking);
+[[nodiscard]] std::unique_ptr<Client> make_client(const ClientContext& context);
+
+}  // namespace parley::lab::bully
