@@ -1,5 +1,5 @@
-// The record of one simulated run: what happened, and which promises the protocol broke. The simulator and the
-// checkers produce it, and the diagrams and the narration present it.
+// The record of one simulated run: what happened, and which promises the protocol broke. The simulator and
+// the checkers produce it, and the diagrams and the narration present it.
 #pragma once
 
 #include <cstddef>
@@ -81,12 +81,21 @@ struct Violation {
   std::size_t event = 0;
 };
 
+// The simulator stops a run after this many messages in which no step begins and no request finishes.
+// Periodic messages do not count.
+inline constexpr std::size_t kStormMessages = 1000;
+
 struct RunRecord {
   std::vector<Event> events;  // In the order of time.
-  // One outcome for each step of the schedule, followed by one for the epilogue. In the epilogue the simulator
-  // heals the network, restarts all servers that are down, waits for them to settle, and makes the final reads.
+  StepOutcome start;          // The state before the first step.
+  // One outcome for each step of the schedule, followed by one for the epilogue. In the epilogue the
+  // simulator lets the users' requests finish, heals the network, restarts the servers that are down one at a
+  // time, waits for them to settle, and makes the final reads.
   std::vector<StepOutcome> steps;
   std::vector<Violation> violations;  // At most one for each promise.
+  // Set if the simulator stopped the run because the protocol did not come to rest, as in an election storm.
+  // The later steps then have no events and repeat this step's outcome, and there are no final reads.
+  std::optional<std::size_t> stopped_in_step;
 };
 
 }  // namespace parley::lab

@@ -1,8 +1,8 @@
-// A schedule lists what the users do and which faults occur during one simulated run. It names no protocol, so
-// every protocol can be run under the same schedule.
+// A schedule lists what the users do and which faults occur during one simulated run. It names no protocol,
+// so every protocol can be run under the same schedule.
 //
-// A run has three servers and two clients, Alice and Bob, who write to each other. Their accounts exist before
-// the first step.
+// A run has three servers and two clients, Alice and Bob, who write to each other. Their accounts exist
+// before the first step.
 #pragma once
 
 #include <cstdint>

@@ -1,0 +1,27 @@
+// Checks a history against the lab's five promises. The checkers identify a message by its text.
+//
+// nothing_lost    Each acknowledged message is returned by at least one of the final reads.
+// nothing_twice   No read and no final replica lists a message twice.
+// one_order       No two reads or final replicas list two messages in opposite orders.
+// no_stale_read   A read returns each message that was acknowledged, or returned by another read, before the
+//                 read began. The final reads are exempt, or every loss would count as a stale read too.
+// replicas_equal  After the epilogue, all servers hold the same messages with the same ids in the same order.
+//
+// A send that failed may or may not have taken effect, and neither outcome breaks a promise. A run that was
+// stopped has no epilogue, so it can break neither the first promise nor the last. Thread-safe.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "lab/simulation/history.h"
+#include "lab/simulation/run_record.h"
+
+namespace parley::lab {
+
+// Returns the first violation of each promise, in the order of kAllPromises. The events serve only to find
+// the moment of a loss, and may be empty.
+[[nodiscard]] std::vector<Violation> check_promises(const History& history,
+                                                    std::span<const Event> events = {});
+
+}  // namespace parley::lab

@@ -1,0 +1,53 @@
+// Runs several protocols under the same random schedules, and counts the runs that break each promise. The
+// result is the same on every machine and for any number of threads. Thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "lab/checkers/promises.h"
+#include "lab/experiment/gains.h"
+#include "lab/experiment/schedule_generator.h"
+#include "lab/protocol/protocol.h"
+
+namespace parley::lab {
+
+struct ComparisonOptions {
+  std::uint64_t schedules = 1000;  // The total for all kinds of fault.
+  std::uint64_t seed = 1;
+  unsigned threads = 0;  // 0 means one thread for each processor.
+};
+
+// The results of one protocol under one kind of fault.
+struct RunCounts {
+  std::uint64_t runs = 0;
+  std::uint64_t stopped = 0;                                // See RunRecord::stopped_in_step.
+  std::array<std::uint64_t, kAllPromises.size()> broken{};  // In the order of kAllPromises.
+  bool operator==(const RunCounts&) const = default;
+};
+
+struct ProtocolResults {
+  std::string name;
+  std::string title;
+  std::array<RunCounts, kAllFaultKinds.size()> by_fault;  // In the order of kAllFaultKinds.
+  Gains gains;
+
+  // Returns the number of runs that broke the promise, under all kinds of fault.
+  [[nodiscard]] std::uint64_t runs_that_broke(Promise promise) const;
+  bool operator==(const ProtocolResults&) const = default;
+};
+
+struct Comparison {
+  std::uint64_t schedules = 0;
+  std::uint64_t seed = 0;
+  std::vector<ProtocolResults> protocols;
+  bool operator==(const Comparison&) const = default;
+};
+
+[[nodiscard]] Comparison compare_protocols(std::span<const Protocol> protocols,
+                                           const ComparisonOptions& options);
+
+}  // namespace parley::lab

@@ -1,0 +1,14 @@
+// Presents a comparison to people and to programs. Both results end with a newline. Thread-safe.
+#pragma once
+
+#include <string>
+
+#include "lab/experiment/comparison.h"
+
+namespace parley::lab {
+
+// No line is longer than 100 columns.
+[[nodiscard]] std::string format_comparison_table(const Comparison& comparison);
+[[nodiscard]] std::string format_comparison_json(const Comparison& comparison);
+
+}  // namespace parley::lab

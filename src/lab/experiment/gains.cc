@@ -1,0 +1,56 @@
+#include "lab/experiment/gains.h"
+
+#include <bit>
+
+#include "lab/experiment/message_texts.h"
+#include "lab/simulation/links.h"
+#include "lab/simulation/simulator.h"
+#include "lab/simulation/users.h"
+
+namespace parley::lab {
+namespace {
+
+// Bit N - 1 of `alive` is set if server N stays alive.
+Schedule schedule_with_survivors(unsigned alive, std::uint64_t seed) {
+  Schedule schedule{.seed = seed};
+  for (std::uint32_t id = 1; id <= kSimulatedServers; ++id) {
+    if (((alive >> (id - 1)) & 1U) == 0)
+      schedule.steps.push_back({.action = CrashStep{.server = ServerId(id)}});
+  }
+  for (const User user : {User::alice, User::bob}) {
+    schedule.steps.push_back({.action = SendStep{.user = user}});
+    schedule.steps.push_back({.action = ReadStep{.user = partner_of(user)}});
+  }
+  assign_message_texts(schedule);
+  return schedule;
+}
+
+void add_write_cost(const Operation& operation, WriteCost& cost) {
+  if (!operation.sent_text || !operation.succeeded || !operation.hops) return;
+  ++cost.writes;
+  cost.messages += operation.messages;
+  cost.hops += *operation.hops;
+}
+
+}  // namespace
+
+Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t rounds) {
+  Gains gains;
+  for (std::uint64_t round = 0; round < rounds; ++round) {
+    for (unsigned alive = 1; alive < 1U << kSimulatedServers; ++alive) {
+      const auto survivors = static_cast<std::uint32_t>(std::popcount(alive));
+      const Schedule schedule = schedule_with_survivors(alive, derive_seed({seed, round, alive}));
+      Availability& availability = gains.availability[survivors - 1];
+      // This includes the requests that a stopped run never began.
+      availability.requests += schedule.steps.size() - (kSimulatedServers - survivors);
+      const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
+      for (const Operation& operation : run.history.operations) {
+        if (operation.succeeded && !operation.is_final_read) ++availability.answered;
+        if (survivors == kSimulatedServers) add_write_cost(operation, gains.write_cost);
+      }
+    }
+  }
+  return gains;
+}
+
+}  // namespace parley::lab

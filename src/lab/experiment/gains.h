@@ -1,0 +1,38 @@
+// Measures what a protocol offers in return for its weaker promises: availability, and the cost of a write.
+// Thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "lab/protocol/protocol.h"
+#include "lab/simulation/schedule.h"
+
+namespace parley::lab {
+
+struct Availability {
+  std::uint64_t requests = 0;
+  std::uint64_t answered = 0;
+  bool operator==(const Availability&) const = default;
+};
+
+// Totals over the acknowledged writes of runs without faults. Periodic traffic does not count.
+struct WriteCost {
+  std::uint64_t writes = 0;
+  std::uint64_t messages = 0;  // All requests and replies that the writes caused.
+  // The messages on the causal chains from the requests to their acknowledgements. Two make a round trip.
+  std::uint64_t hops = 0;
+  bool operator==(const WriteCost&) const = default;
+};
+
+struct Gains {
+  std::array<Availability, kSimulatedServers> availability;  // With one, two and three servers alive.
+  WriteCost write_cost;
+  bool operator==(const Gains&) const = default;
+};
+
+// In each round, and for each non-empty set of servers, crashes the other servers and then lets both users
+// send and read.
+[[nodiscard]] Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t rounds);
+
+}  // namespace parley::lab

@@ -1,0 +1,26 @@
+// Runs a protocol under a schedule in the simulator, and checks the promises. The result depends only on the
+// arguments. Any number of threads may run simulations at the same time.
+#pragma once
+
+#include <vector>
+
+#include "lab/protocol/protocol.h"
+#include "lab/simulation/run_record.h"
+#include "lab/simulation/schedule.h"
+
+namespace parley::lab {
+
+[[nodiscard]] RunRecord record_run(const Protocol& protocol, const Schedule& schedule);
+
+struct RunVerdict {
+  std::vector<Promise> broken;  // In the order of kAllPromises.
+  bool was_stopped = false;     // See RunRecord::stopped_in_step.
+
+  [[nodiscard]] bool breaks(Promise promise) const;
+  bool operator==(const RunVerdict&) const = default;
+};
+
+// Simulates the same run as record_run(), but is faster because it records no events.
+[[nodiscard]] RunVerdict judge_run(const Protocol& protocol, const Schedule& schedule);
+
+}  // namespace parley::lab

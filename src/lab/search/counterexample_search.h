@@ -1,0 +1,40 @@
+// Searches for the shortest schedule under which a protocol breaks a promise.
+//
+// The search first tries every short schedule (schedule_enumeration.h), in the order of length. It then tries
+// random schedules and minimises those that break a promise. Of two schedules with the same length it prefers
+// the one that is easier to explain. The result does not depend on the number of threads. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lab/protocol/protocol.h"
+#include "lab/trace/trace_file.h"
+
+namespace parley::lab {
+
+struct SearchOptions {
+  std::optional<Promise> promise;  // If empty, the search covers all promises.
+  // The enumeration ends after this length. Each further step multiplies its time by about 70.
+  std::size_t enumerated_steps = 3;
+  std::uint64_t random_schedules = 3000;
+  std::uint64_t seed = 1;
+  unsigned threads = 0;  // 0 means one thread for each processor.
+};
+
+struct Counterexample {
+  std::string name;  // PROTOCOL-PROMISE, as a name for the trace's file.
+  Trace trace;
+  // True if the enumeration has tried every shorter schedule. Otherwise it is only known that no single step
+  // can be removed.
+  bool is_shortest = false;
+};
+
+// Returns one counterexample for each promise that was found to be broken, in the order of kAllPromises.
+[[nodiscard]] std::vector<Counterexample> find_counterexamples(const Protocol& protocol,
+                                                               const SearchOptions& options);
+
+}  // namespace parley::lab

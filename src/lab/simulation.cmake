@@ -1,0 +1,25 @@
+# The files in counterexamples/, in the order in which a learner should see them.
+set(lab_examples
+  clean-crashes one-server-alive split-brain
+  election-storm)
+
+set(lab_example_files "")
+foreach(name IN LISTS lab_examples)
+  set(path ${CMAKE_CURRENT_LIST_DIR}/counterexamples/${name}.json)
+  file(READ ${path} contents)
+  string(APPEND lab_example_files "{\"${name}\", R\"json(${contents})json\"},\n")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+endforeach()
+file(CONFIGURE OUTPUT generated/lab_example_files.inc CONTENT "@lab_example_files@" @ONLY)
+
+parley_library(parley_lab_simulation
+  SOURCES
+    simulation/event_queue.cc simulation/links.cc simulation/recorder.cc simulation/simulated_network.cc
+    simulation/simulated_server.cc simulation/simulated_users.cc simulation/simulator.cc
+    checkers/checkers.cc checkers/promises.cc
+    experiment/comparison.cc experiment/comparison_report.cc experiment/gains.cc experiment/message_texts.cc
+    experiment/parallel_runs.cc experiment/run.cc experiment/schedule_generator.cc
+    search/counterexample_search.cc search/minimization.cc search/schedule_enumeration.cc
+    trace/examples.cc trace/trace_file.cc
+  DEPENDS parley_lab_protocols parley_base parley_raft SQLiteCpp SQLite::SQLite3 fmt::fmt nlohmann_json::nlohmann_json)
+target_include_directories(parley_lab_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

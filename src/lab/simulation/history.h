@@ -1,0 +1,46 @@
+// A history is what the users and an inspector of the databases observe in one run. The checkers see nothing
+// else, so they cannot favour a protocol.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lab/simulation/run_record.h"
+
+namespace parley::lab {
+
+// One send or read.
+struct Operation {
+  User user = User::alice;
+  std::optional<std::string> sent_text;  // Empty for a read.
+  bool is_final_read = false;
+  // Positions in the sequence of all beginnings and ends of operations. Unlike times, they are never equal.
+  std::size_t began_at = 0;
+  std::size_t ended_at = 0;  // Valid if the operation has succeeded.
+  bool succeeded = false;
+  std::vector<std::string> listed;   // The texts that a successful read returned.
+  std::size_t completion_event = 0;  // An index into RunRecord::events, if the run was recorded.
+
+  std::uint32_t messages = 0;  // The number of messages that the operation caused, without periodic ones.
+  // The number of messages on the causal chain from the request to the response. Empty if something else
+  // triggered the response, such as a heartbeat or another operation.
+  std::optional<std::uint32_t> hops;
+};
+
+struct History {
+  std::vector<Operation> operations;  // In the order in which they began.
+  // The servers after the epilogue. Empty if the run was stopped before.
+  std::vector<ServerState> final_servers;
+};
+
+[[nodiscard]] inline std::vector<std::string> texts_of(const std::vector<ChatMessage>& messages) {
+  std::vector<std::string> texts;
+  texts.reserve(messages.size());
+  for (const ChatMessage& message : messages) texts.push_back(message.text);
+  return texts;
+}
+
+}  // namespace parley::lab

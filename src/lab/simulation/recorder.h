@@ -1,0 +1,51 @@
+// Recorder collects the events of a simulated run. Until start() it records nothing and costs almost nothing,
+// which is how bulk runs use it. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lab/simulation/event_queue.h"
+#include "lab/simulation/run_record.h"
+
+namespace parley::lab {
+
+class SimulatedServer;
+
+class Recorder {
+ public:
+  explicit Recorder(const EventQueue& queue) : queue_(queue) {}
+
+  // Begins to record, with the current time as time 0. The servers must outlive all further calls.
+  void start(const std::vector<const SimulatedServer*>& servers);
+  [[nodiscard]] bool is_recording() const { return is_recording_; }
+  void begin_step(std::size_t step) { step_ = step; }
+
+  // Returns the index of the new event, if the recorder has started. A transmission's `arrives_at` is given
+  // in the time of the queue.
+  std::optional<std::size_t> add(decltype(Event::what) what);
+  void mark_lost(std::optional<std::size_t> transmission);
+  // Adds a StoreChange for each server whose messages have changed. add() does this first, so that a server's
+  // write precedes the messages that the server sends about it.
+  void add_store_changes();
+
+  [[nodiscard]] std::vector<Event> take_events() { return std::move(events_); }
+
+ private:
+  struct WatchedStore {
+    const SimulatedServer* server = nullptr;
+    int changed_rows = 0;
+    std::vector<std::string> texts;
+  };
+
+  const EventQueue& queue_;
+  bool is_recording_ = false;
+  Duration started_at_{};
+  std::size_t step_ = 0;
+  std::vector<WatchedStore> stores_;
+  std::vector<Event> events_;
+};
+
+}  // namespace parley::lab

@@ -1,0 +1,29 @@
+// The lab's simulator. It runs three replicas and two clients of any protocol in virtual time.
+//
+// A run has three parts. In the prologue the servers start and the users create their accounts. The steps of
+// the schedule follow. The epilogue repairs all faults and makes the final reads (see RunRecord::steps).
+//
+// The result depends only on the arguments. Any number of threads may run simulations at the same time.
+#pragma once
+
+#include <cstdint>
+
+#include "lab/protocol/protocol.h"
+#include "lab/simulation/history.h"
+#include "lab/simulation/run_record.h"
+#include "lab/simulation/schedule.h"
+
+namespace parley::lab {
+
+enum class Detail : std::uint8_t { history_only, all_events };
+
+struct SimulatedRun {
+  History history;
+  RunRecord record;  // Has no violations. With Detail::history_only, only `stopped_in_step` is set.
+};
+
+// Throws std::runtime_error if the protocol cannot create the accounts although nothing has failed, and
+// passes on the protocol's own exceptions. Both mean that the protocol has a bug.
+[[nodiscard]] SimulatedRun simulate(const Protocol& protocol, const Schedule& schedule, Detail detail);
+
+}  // namespace parley::lab
