@@ -17,6 +17,7 @@ add_custom_command(
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc
   COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs ${parley_web_app_dist} ${CMAKE_CURRENT_BINARY_DIR}/web_app
+    gateway/web/embedded_files.h parley::gateway::embedded_web_app_files
   DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/web_app.built ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs
   COMMENT "Compressing the web app"
   VERBATIM)
