@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Builds the web app from web/ into build/web/dist, unless that is newer than its sources. All presets share the result,
 # so a lock lets only one build run at a time.
+#
+# With the arguments `lab OUT`, builds the lab's page from web/lab into the folder OUT instead.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 dist=build/web/dist
@@ -13,7 +15,10 @@ if [[ ! -f web/node_modules/.package-lock.json || web/package-lock.json -nt web/
   (cd web && npm ci --no-audit --no-fund --loglevel=error)
   touch web/node_modules/.package-lock.json
 fi
-newer=$([[ -f build/web/built ]] && find web proto/parley/v1 \( -name node_modules -o -path web/src/gen -o -path web/e2e -o -path web/e2e-node -o -path web/test \) -prune \
+if [[ ${1-} == lab ]]; then
+  cd web && exec npm run --silent build:lab -- --outDir "$2"
+fi
+newer=$([[ -f build/web/built ]] && find web proto/parley/v1 \( -name node_modules -o -path web/src/gen -o -path web/e2e -o -path web/e2e-node -o -path web/test -o -path web/lab \) -prune \
   -o -type f -newer build/web/built -print -quit || echo all)
 [[ -n $newer || ! -f $dist/index.html ]] || exit 0
 # The stamp gets the start time, so that a file changed during the build triggers another build.

@@ -21,7 +21,7 @@ NAMED_FILE = re.compile(r"`((?:[\w.-]+/)+[\w-]+\.(?:h|cc|ts|tsx|py|proto|txt|md|
 CITED_PAGE = re.compile(r"(?<![\w/.-])((?:[\w-]+/)*[\w-]+\.md)\b")
 URL = re.compile(r"\w+://\S+")
 CODE_SUFFIXES = (".h", ".cc", ".ts", ".tsx", ".py", ".proto", ".txt", ".mjs", ".sh", ".css")
-CODE_FOLDERS = ("src", "tests", "bench", "proto", "cmake", "scripts", "web/src", "web/e2e", "web/test", "web/tools", "web/e2e-node")
+CODE_FOLDERS = ("src", "tests", "bench", "proto", "cmake", "scripts", "web/src", "web/lab", "web/e2e", "web/test", "web/tools", "web/e2e-node")
 
 
 def pages(root: Path) -> list[Path]:

@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
 import checks  # noqa: E402
 
-FOLDERS = ("src", "tests", "bench", "web/src", "docs")
+FOLDERS = ("src", "tests", "bench", "web/src", "web/lab", "docs")
 TEXT_SUFFIXES = (".h", ".cc", ".py", ".ts", ".tsx", ".css", ".md")
 
 # These files must keep released names, or must list the retired terms. proto/ is not checked for the same reason.

@@ -1,0 +1,13 @@
+// The files of the lab's page, which the build embeds in the program as constants.
+#pragma once
+
+#include <span>
+
+#include "base/embedded_file.h"
+
+namespace parley::lab {
+
+// cmake/embed_page.mjs generates the definition from Vite's output folder.
+[[nodiscard]] std::span<const base::EmbeddedFile> embedded_page_files();
+
+}  // namespace parley::lab

@@ -1,0 +1,21 @@
+// Chooses the events that a diagram draws one by one. Retries and election storms repeat the same few
+// messages hundreds of times, which would bury the events that matter.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "lab/simulation/run_record.h"
+
+namespace parley::lab {
+
+enum class Visibility : std::uint8_t {
+  drawn,
+  summarized,  // A repeated message. The diagram counts these messages, and draws one block for each step.
+  omitted      // Periodic traffic, a repeated note, or a message of a final read.
+};
+
+// Returns the visibility of each of the record's events.
+[[nodiscard]] std::vector<Visibility> select_events(const RunRecord& record);
+
+}  // namespace parley::lab

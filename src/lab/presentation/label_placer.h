@@ -1,0 +1,39 @@
+// Finds positions for the labels and arrow ends of a diagram, from top to bottom, so that no two overlap.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "lab/presentation/diagram_layout.h"
+
+namespace parley::lab {
+
+// Each method returns a position that is not above any position that was returned before.
+class LabelPlacer {
+ public:
+  // Centers a label on a lane, as far as the diagram's edges allow.
+  [[nodiscard]] Label place_on_lane(std::size_t lane, LabelKind kind, std::vector<std::string> lines);
+
+  // Places the name of a message beside the sender's lane, on the receiver's side. The arrow begins at the
+  // label's bottom.
+  [[nodiscard]] Label place_message_type(std::size_t from, std::size_t to, const std::string& type);
+
+  // Returns the y at which an arrow may begin or end on a lane. It is at least `min_y`.
+  [[nodiscard]] int place_arrow_end(std::size_t lane, int min_y);
+
+  // Reserves the diagram's full width, below everything else.
+  [[nodiscard]] Box place_row(int height);
+
+  // Moves all later positions below everything that is placed, and returns that y.
+  int skip_to_bottom(int gap);
+
+ private:
+  [[nodiscard]] Box place(int left, int right, int height, int min_top);
+
+  int latest_y_ = 0;                            // The position of the latest event.
+  std::array<int, kDiagramWidth> free_from_{};  // For each x, the y below which nothing is placed.
+};
+
+}  // namespace parley::lab

@@ -1,0 +1,25 @@
+// The lanes of a space-time diagram. Each node has one: Alice on the left, then the servers, then Bob.
+#pragma once
+
+#include <array>
+#include <cstddef>
+
+#include "lab/simulation/run_record.h"
+#include "lab/simulation/schedule.h"
+
+namespace parley::lab {
+
+inline constexpr std::size_t kLaneCount = kSimulatedServers + 2;
+
+[[nodiscard]] std::size_t lane_of(const Node& node);
+[[nodiscard]] Node node_in_lane(std::size_t lane);
+
+// For each lane, the number of its side of the partition. Two nodes can communicate if their numbers are
+// equal. The sides are numbered from 0, from left to right.
+using LaneSides = std::array<std::size_t, kLaneCount>;
+
+[[nodiscard]] LaneSides sides_of(const StepOutcome& outcome);
+// Returns 1 if the network is not partitioned.
+[[nodiscard]] std::size_t count_sides(const LaneSides& sides);
+
+}  // namespace parley::lab

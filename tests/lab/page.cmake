@@ -1,0 +1,1 @@
+parley_test(lab_page_test SOURCES page_routes_test.cc presentation_test.cc DEPENDS parley_lab_page)
