@@ -103,7 +103,7 @@ TEST(WriteToAll, ANewServerJoinsThroughOneServerAndStaysInEveryList) {
   EXPECT_EQ(cluster.texts(4), (Texts{"before", "after"}));
 }
 
-TEST(WriteToAll, AWriteDuringAJoinReachesTheNewServerOnce) {
+TEST(WriteToAll, AWriteDuringAJoinReachesTheNewServer) {
   for (Duration offset{0}; offset < 8 * kScriptedDelay; offset += Duration(2)) {
     ScriptedCluster cluster("write-to-all");
     cluster.start(4, {1, 4});
@@ -112,6 +112,17 @@ TEST(WriteToAll, AWriteDuringAJoinReachesTheNewServerOnce) {
     cluster.settle();
     EXPECT_EQ(cluster.texts(4), Texts{"hello"}) << offset.count();
   }
+}
+
+TEST(WriteToAll, AWriteThatIsForwardedAndAlsoInTheSnapshotIsStoredOnce) {
+  ScriptedCluster cluster("write-to-all");
+  cluster.block(3, 1);  // Server 1 waits for server 3 before it takes the snapshot.
+  cluster.start(4, {1, 4});
+  cluster.run_for(4 * kScriptedDelay);
+  cluster.send(kAlice, "hello");
+  cluster.settle();
+  EXPECT_EQ(std::ranges::count(cluster.take_traffic(), "2>4 Forward"), 1);
+  EXPECT_EQ(cluster.texts(4), Texts{"hello"});
 }
 
 TEST(WriteToAll, AServerRejectsAJoinUnderItsOwnId) {
