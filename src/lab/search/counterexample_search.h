@@ -18,8 +18,9 @@ namespace parley::lab {
 
 struct SearchOptions {
   std::optional<Promise> promise;  // If empty, the search covers all promises.
-  // The enumeration ends after this length. Each further step multiplies its time by about 70.
-  std::size_t enumerated_steps = 3;
+  // The enumeration ends after this length, which proves a counterexample with one more step to be the
+  // shortest. There are about 250 schedules with two steps, and about 24,000 with three.
+  std::size_t enumerated_steps = 2;
   std::uint64_t random_schedules = 3000;
   std::uint64_t seed = 1;
   unsigned threads = 0;  // 0 means one thread for each processor.

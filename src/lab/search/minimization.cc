@@ -33,6 +33,7 @@ std::vector<Schedule> simplifications_of(const Schedule& schedule) {
       simpler.emplace_back(schedule).steps[index].wait = wait;
     }
   }
+  if (schedule.seed > 1) simpler.emplace_back(schedule).seed = 1;
   std::ranges::for_each(simpler, assign_message_texts);
   return simpler;
 }
