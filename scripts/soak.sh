@@ -20,7 +20,7 @@ Randomized tests
 
 The lab
   lab_raft [N [SEED]]       check that Raft breaks no promise in N of the lab's schedules (default 100,000, random seed)
-  model_check [ARGUMENT…]   explore every interleaving of the Raft core, within larger bounds than the tests use
+  model_check [ARGUMENT…]   explore every interleaving of the Raft core, by default within the large preset bounds
 
 Repeated and sanitized test runs
   process [N]               run the process suites N times, or until one fails (default 10)
@@ -116,6 +116,7 @@ soak_lab_raft() {
 }
 soak_model_check() {
   build_targets release parley-lab
+  [[ $# != 0 ]] || set -- --preset soak
   build/release/parley-lab check-raft "$@"
 }
 
