@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Sends requests that depend on each other, while up to two of three servers are killed and restarted.
+
+Where a design cannot pass a step, the test asserts what the design does instead. docs/lab/classroom.md explains those
+steps.
+"""
+import unittest
+
+from lab_cluster import LabTest, wait_until
+
+
+class FailureCases:
+    """The cases that both designs run."""
+
+    def setUp(self):
+        super().setUp()
+        self.servers = self.chat_cluster()
+
+    def send(self, text):
+        return self.done(self.servers.ask("send", "bob", text, user="alice"))["messages"][0]["id"]
+
+    def test_each_server_in_turn_is_down(self):
+        sent = []
+        for server in (3, 2, 1):
+            self.servers.wait_for_texts("bob", sent, 1, 2, 3)
+            self.servers.kill(server)
+            sent.append(f"without {server}")
+            self.done(self.servers.ask("mark-read", self.send(sent[-1]), user="bob"))
+            self.servers.start(server)
+        self.servers.wait_for_texts("bob", sent, 1, 2, 3)
+        for server in (1, 2, 3):
+            messages = self.servers.ask("messages", user="bob", via=(server,))["messages"]
+            self.assertEqual([message["is_read"] for message in messages], [True] * 3)
+
+    def test_each_server_in_turn_is_alone(self):
+        """Each survivor needs the write of the previous survivor, and has had time to copy it."""
+        self.servers.kill(2, 3)
+        self.done(self.servers.ask("create-account", "carol", "carol-secret"))
+        self.servers.start(3)
+        self.servers.kill(1)
+        message = self.done(self.servers.ask("send", "bob", "from carol", user="carol"))["messages"][0]["id"]
+        self.servers.start(2)
+        self.servers.kill(3)
+        self.done(self.servers.ask("mark-read", message, user="bob"))
+        self.servers.start(1, 3)
+        self.servers.wait_for_texts("carol", ["from carol"], 1, 2, 3)
+        self.done(self.servers.ask("delete-message", message, user="bob"))
+        self.servers.wait_for_texts("carol", [], 1, 2, 3)
+
+    def test_no_server_is_running(self):
+        self.servers.kill(1, 2, 3)
+        self.assertEqual(self.servers.ask("accounts")["outcome"], "unavailable")
+        self.assertEqual(self.servers.ask("send", "bob", "Hello", user="alice")["outcome"], "unknown")
+
+    def test_survivors_that_never_meet_lose_a_message(self):
+        """Neither design can pass this case: server 2 answers without the acknowledged write of server 1."""
+        wait_until(lambda: self.servers.ask("accounts", via=(2,))["accounts"] == ["alice", "bob"], "server 2 has the accounts")
+        self.servers.kill(2, 3)
+        first = self.send("first")
+        self.servers.kill(1)
+        self.servers.start(2)
+        self.assert_refused(self.servers.ask("mark-read", first, user="bob"), "no_such_message")
+        self.send("second")
+
+        self.servers.start(1)
+        self.assertEqual(self.servers.texts("bob", via=(2,)), ["second"])
+        self.assertEqual(self.servers.texts("bob", via=(1,)), self.texts_left_on_server_1)
+        self.assertEqual(self.servers.texts("bob"), ["second"])
+
+
+class Bully(FailureCases, LabTest):
+    protocol = "bully"
+    # Both messages have the same commit id, so the leader never asks for the first one.
+    texts_left_on_server_1 = ["first", "second"]
+
+    def test_the_highest_live_id_leads(self):
+        self.servers.wait_for_log(3, "server 3 becomes the leader")
+        self.servers.wait_for_log(1, "server 1 follows server 3")
+        self.servers.kill(3)
+        wait_until(lambda: self.servers.log(1).endswith("server 1 follows server 2\n"), "server 1 follows server 2")
+
+
+class WriteToAll(FailureCases, LabTest):
+    protocol = "write-to-all"
+    # The state transfer has overwritten the only copy of the first message.
+    texts_left_on_server_1 = ["second"]
+
+
+class Raft(LabTest):
+    def test_a_majority_answers_and_a_minority_does_not(self):
+        servers = self.new_cluster("raft")
+
+        def wait_for_accounts(expected):
+            wait_until(lambda: servers.ask("accounts").get("accounts") == expected, f"the accounts are {expected}")
+
+        servers.launch(1)
+        servers.launch(2)
+        wait_until(lambda: servers.ask("create-account", "alice", "secret")["outcome"] != "unknown", "a leader answers")
+        servers.kill(1, 2)
+        servers.launch(3)
+        self.assertEqual(servers.ask("accounts")["outcome"], "unavailable")
+        servers.launch(2)
+        wait_for_accounts(["alice"])
+
+
+if __name__ == "__main__":
+    unittest.main()
