@@ -121,7 +121,6 @@ Availability and cost
                        1 server   2 servers   3 servers  messages per write  round trips per write
 bully                    100.0%      100.0%      100.0%                 6.0                    3.0
 write-to-all             100.0%      100.0%      100.0%                 6.0                    2.0
-raft                       0.0%      100.0%      100.0%                 6.0                    2.0\n
 raft                       0.0%      100.0%      100.0%                 6.0                    2.0
 )");
 }
