@@ -52,7 +52,8 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
-        "glob": [b"a*[!b-d]?\nannex"]}
+        "glob": [b"a*[!b-d]?\nannex"],
+        "lab_trace": [path.read_bytes() for path in sorted(ROOT.glob("src/lab/counterexamples/*.json"))]}
 
 
 def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:

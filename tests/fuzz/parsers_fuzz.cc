@@ -33,6 +33,7 @@
 #include "gateway/rpc/request_decoder.h"
 #include "gateway/server/http2_connection.h"
 #include "gateway/web/download_headers.h"
+#include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
 #include "parleyd/options.h"
 #include "service/auth/download_tickets.h"
@@ -266,6 +267,12 @@ void fuzz_text(std::string_view bytes) {
   }
 }
 
+void fuzz_lab_trace(std::string_view bytes) {
+  if (const auto trace = lab::parse_trace(bytes)) {
+    base::ensure(lab::parse_trace(lab::format_trace(*trace)) == trace, "a trace survives a round trip");
+  }
+}
+
 auto select_parser() {
   google::protobuf::SetLogHandler(nullptr);
   const std::map<std::string_view, void (*)(std::string_view)> parsers = {{"http", fuzz_http},
@@ -280,7 +287,8 @@ auto select_parser() {
                                                                           {"glob", fuzz_glob},
                                                                           {"text", fuzz_text},
                                                                           {"http2", fuzz_http2},
-                                                                          {"peer_wire", fuzz_peer_wire}};
+                                                                          {"peer_wire", fuzz_peer_wire},
+                                                                          {"lab_trace", fuzz_lab_trace}};
   const char* const name = std::getenv("PARLEY_PARSER");
   base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
   return parsers.at(name);
