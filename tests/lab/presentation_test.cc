@@ -108,17 +108,17 @@ TEST(Narration, FollowsTheProtocol) {
 
 TEST(EventSelection, KeepsTheFirstAndLastOfManyRepetitionsAndCountsTheRest) {
   std::vector<Event> events;
-  for (int i = 0; i < 50; ++i) events.push_back(message_at(i, kOne, kTwo, "Election"));
-  events.push_back(message_at(50, kTwo, kOne, "Heartbeat"));
+  for (int i = 0; i < 60; ++i) events.push_back(message_at(i, kOne, kTwo, "Election"));
+  events.push_back(message_at(60, kTwo, kOne, "Heartbeat"));
   std::get<Transmission>(events.back().what).is_periodic = true;
   const RunRecord record = record_of(events);
 
-  std::vector expected(50, Visibility::summarized);
+  std::vector expected(60, Visibility::summarized);
   expected.front() = expected.back() = Visibility::drawn;
   expected.push_back(Visibility::omitted);
   EXPECT_EQ(select_events(record), expected);
   EXPECT_THAT(draw_diagram_parts(one_step(HealStep{}), record).steps.front(),
-              AllOf(HasSubstr("48 repeated messages"), Not(HasSubstr("Heartbeat"))));
+              AllOf(HasSubstr("58 repeated messages"), HasSubstr("burst"), Not(HasSubstr("Heartbeat"))));
 }
 
 TEST(DiagramLayout, AMessageThatOvertakesAnotherArrivesAboveIt) {

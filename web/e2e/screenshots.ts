@@ -2,12 +2,13 @@
 import { mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-import type { Page } from '@playwright/test';
+import { test as testWithoutCluster, type Page } from '@playwright/test';
 
 import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { Api } from './support/api';
 import type { ChatPage } from './support/chat_page';
 import { chart } from './support/drawing';
+import { startLab } from './support/lab';
 import { expect, test } from './support/test';
 import { until } from './support/wait';
 
@@ -144,4 +145,17 @@ test('screenshots', async ({ cluster, open }) => {
   await picture(page, 'cluster-failover');
   isOver = true;
   await load;
+});
+
+testWithoutCluster('the page of the lab', async ({ browser }) => {
+  const lab = await startLab();
+  const page = await browser.newPage({ viewport: kSize, reducedMotion: 'reduce' });
+  try {
+    await page.goto(`${lab.url}#story/2/6`);
+    await expect(page.locator('.diagram-step.current .violation')).toBeInViewport();
+    await picture(page, 'lab/page');
+  } finally {
+    await page.close();
+    lab.stop();
+  }
 });

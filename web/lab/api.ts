@@ -29,6 +29,7 @@ export interface RunStep {
   readonly result: string;
   readonly violations: readonly { readonly headline: string; readonly explanation: string }[];
   readonly servers: readonly ServerState[];
+  readonly isStopped: boolean; // Whether the simulator has given up, as in an endless election storm.
   readonly svg: string;
 }
 

@@ -19,12 +19,12 @@ export function RunDiagram({ run, step, onExport }: Props): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const view = scroller.current;
-    const current = view?.querySelector<HTMLElement>('.current');
-    const names = view?.querySelector<HTMLElement>('.lane-names');
-    if (!view || !current || !names) return;
-    // Shows the whole step and as much of the past as fits. A taller step is shown from its start.
-    const toShowEnd = current.offsetTop + current.offsetHeight - view.clientHeight;
-    view.scrollTo({ top: Math.min(toShowEnd, current.offsetTop - names.offsetHeight) });
+    const current = view?.querySelector('.current');
+    if (!view || !current) return;
+    // The end of a step shows its outcome. In a storm, the sketch of the messages matters more.
+    const burst = current.querySelector('.burst');
+    const bottom = (burst ?? current).getBoundingClientRect().bottom + (burst ? view.clientHeight / 4 : 0);
+    view.scrollTo({ top: view.scrollTop + bottom - view.getBoundingClientRect().bottom });
   }, [run, step]);
 
   const tense = (index: number): string => {

@@ -28,19 +28,24 @@ function ServerCard({ server, before }: { server: ServerState; before: readonly 
   );
 }
 
+function Verdict({ run, step }: { run: Run; step: number }): JSX.Element {
+  const broken = run.steps.slice(0, step).flatMap(({ violations }) => violations).length;
+  const soFar = step < run.steps.length ? ' so far' : '';
+  if (broken > 0)
+    return <span class="verdict broken">{`${broken} promise${broken > 1 ? 's' : ''} broken${soFar}`}</span>;
+  if (run.steps[step - 1]?.isStopped === true)
+    return <span class="verdict stopped">Never comes to rest</span>;
+  return <span class="verdict">No promise broken{soFar}</span>;
+}
+
 export function RunSummary({ run, step }: { run: Run; step: number }): JSX.Element {
   const current = run.steps[step - 1];
   const before = run.steps[step - 2]?.servers ?? run.initialServers;
-  const brokenCount = run.steps.slice(0, step).flatMap(({ violations }) => violations).length;
-  const soFar = step < run.steps.length ? ' so far' : '';
   return (
     <section class="run-summary" aria-label={run.protocol.title}>
       <header>
         <h3>{run.protocol.title}</h3>
-        <span class={brokenCount > 0 ? 'verdict broken' : 'verdict'}>
-          {brokenCount > 1 ? `${brokenCount} promises` : `${brokenCount === 1 ? '1' : 'No'} promise`} broken
-          {soFar}
-        </span>
+        <Verdict run={run} step={step} />
       </header>
       <ul class="server-cards">
         {(current?.servers ?? before).map((server, index) => (

@@ -17,6 +17,12 @@ function usesArrowKeys(target: EventTarget | null): boolean {
   return target instanceof Element && target.matches('select, input:not([type=checkbox])');
 }
 
+// On a phone the introduction fills most of the screen, and would hide what a step changes.
+function scrollPastIntroduction(event: MouseEvent): void {
+  const stage = event.target instanceof Element ? event.target.closest('button')?.closest('.stage') : null;
+  if (stage && stage.getBoundingClientRect().top > innerHeight / 4) stage.scrollIntoView();
+}
+
 export function Stepper({ step, count, title, comment, nextLabel, onBack, onNext }: Props): JSX.Element {
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
@@ -36,7 +42,7 @@ export function Stepper({ step, count, title, comment, nextLabel, onBack, onNext
         <h2>{title}</h2>
         {comment !== undefined && <p>{comment}</p>}
       </div>
-      <div class="stepper-buttons">
+      <div class="stepper-buttons" onClickCapture={scrollPastIntroduction}>
         <button class="button" aria-disabled={!onBack} aria-keyshortcuts="ArrowLeft" onClick={onBack}>
           <span aria-hidden="true">←</span> Back
         </button>

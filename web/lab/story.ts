@@ -27,14 +27,18 @@ export const kStory: readonly Chapter[] = [
     title: 'Three copies',
     paragraphs: [
       'Alice and Bob chat through three servers, and each server keeps a copy. When the chat acknowledges a message, it promises that the message will never be lost.',
-      'Write to all is the obvious design: a server stores the message, passes it to every server that it can reach, and acknowledges it. Raft acknowledges only after a majority, two of the three servers, has the message. Why wait?',
+      'The obvious design is called write to all: a server stores the message, passes it to every server that it can reach, and acknowledges it.',
+      'In Raft, the servers elect a leader. The leader acknowledges a message only after a majority, two of the three servers, has it. Why insist on that?',
     ],
     ...played([
       [
         { action: 'send', user: 'alice', text: 'Hi Bob' },
-        'In the diagrams, time runs downwards and each arrow is a network message. Both designs make three copies.',
+        'In the diagrams, time runs downwards. Both designs make three copies. Raft’s servers first hold the message in a log, and store it in the chat once they know that a majority holds it.',
       ],
-      [{ action: 'crash', server: 1 }, 'Copies exist for this moment. Two of them are left.'],
+      [
+        { action: 'crash', server: 1 },
+        'Two copies are left. Raft has lost its leader, so the remaining servers elect a new one.',
+      ],
       [
         { action: 'read', user: 'bob' },
         'Both designs survive a clean crash. So far, waiting for a majority seems to gain nothing.',

@@ -55,7 +55,7 @@ export function StoryView({
     <>
       <div class="sidebar">
         <h1>Why does Raft need a majority?</h1>
-        <p class="hint">Four short chapters. Press Next, or use the arrow keys.</p>
+        <p class="hint">Press Next, or use the arrow keys.</p>
         <ChapterList current={index} />
       </div>
       <div class="stage">

@@ -63,6 +63,7 @@ std::string run_json(const Trace& trace, const Protocol& protocol) {
                      {"result", narrations[step].result},
                      {"violations", violations_json(record, step)},
                      {"servers", servers_json(record.steps[step])},
+                     {"isStopped", record.stopped_in_step && step >= *record.stopped_in_step},
                      {"svg", diagram.steps[step]}});
   }
   return json{{"protocol", {{"name", protocol.name}, {"title", protocol.title}}},

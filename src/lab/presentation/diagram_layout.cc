@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <optional>
 
@@ -17,19 +16,24 @@ namespace parley::lab {
 namespace {
 
 // A label on a lane must not reach the neighboring lanes. A client's label can extend to only one side.
-constexpr TextFrame kServerLabelFrame{kLabelFontSize, 132, 4};
+constexpr TextFrame kServerLabelFrame{kLabelFontSize, 142, 4};
 constexpr TextFrame kClientLabelFrame{kLabelFontSize, 100, 6};
-constexpr TextFrame kFinalStoreFrame{kLabelFontSize, kLaneWidth - 8, 1};
+constexpr TextFrame kFinalStoreFrame{kLabelFontSize, kLaneWidth - 8, 2};
 constexpr TextFrame kCaptionFrame{kLabelFontSize + 2, kDiagramWidth - kStepNumberWidth - 8, 3};
 constexpr TextFrame kViolationFrame{kLabelFontSize, kDiagramWidth - 32, 6};
 
-constexpr std::size_t kMaxFinalStoreLines = 6;
+constexpr std::size_t kMaxFinalStoreLabels = 5;
+constexpr std::size_t kMinBurstMessages = 50;
 constexpr std::size_t kMaxBurstLines = 160;
 constexpr Duration kIdleTime{100};  // A longer pause between two events appears as a small gap.
+// All arrows descend at least this far, so the arrows of a broadcast have different slopes.
+constexpr int kMinArrowDrop = 11;
+constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;
 
-int lane_distance(std::size_t from, std::size_t to) {
-  return std::abs(lane_x(to) - lane_x(from)) / kLaneWidth;
+// Raft does not use calls. It sends each response as a message of its own.
+bool is_drawn_as_reply(const Transmission& message) {
+  return message.is_reply || message.type.ends_with("Response");
 }
 
 class LayoutBuilder {
@@ -45,9 +49,11 @@ class LayoutBuilder {
       const bool is_epilogue = step == schedule_.steps.size();
       step_end = is_epilogue ? Duration::max() : step_end + schedule_.steps[step].wait;
       begin_step(narrations[step].action);
+      summarized_ = summarized_events(step);
       if (step == 0) add_leaders(record_.start);
       for (; event < record_.events.size() && record_.events[event].step == step; ++event) add_event(event);
       finish_arrows(step_end);
+      if (!summarized_.empty() && current_step().bursts.empty()) add_repetition_count();
       if (record_.stopped_in_step == step) add_row("The simulator stops the run here.");
       if (is_epilogue) add_final_stores(record_.steps[step]);
       current_step().bottom = placer_.skip_to_bottom(10);
@@ -81,9 +87,9 @@ class LayoutBuilder {
       if (previous_time_ && event.time - *previous_time_ >= kIdleTime) placer_.skip_to_bottom(6);
       previous_time_ = event.time;
       std::visit([&](const auto& what) { add(event, what); }, event.what);
-    } else if (visibility_[index] == Visibility::summarized && current_step().bursts.empty()) {
+    } else if (!summarized_.empty() && index == summarized_.front()) {
       finish_arrows(event.time);
-      add_burst(index);
+      add_burst();
     }
     std::optional<Box> cause;
     if (current_step().labels.size() > labels_before) cause = current_step().labels.back().box;
@@ -102,7 +108,7 @@ class LayoutBuilder {
     in_flight_.emplace(message.arrives_at, ArrowInFlight{layout_.arrows.size(), from, to});
     layout_.arrows.push_back(
         {.from = start,
-         .is_reply = message.is_reply,
+         .is_reply = is_drawn_as_reply(message),
          .is_lost = message.is_lost,
          .tooltip = fmt::format("{}{} from {} to {} at {} ms{}", message.is_reply ? "Reply " : "",
                                 message.type, node_phrase(message.from), node_phrase(message.to),
@@ -112,7 +118,7 @@ class LayoutBuilder {
   // The arrows of a broadcast share one starting point and one label. Replies have no label.
   int place_arrow_start(const Event& event, const Transmission& message) {
     const std::size_t from = lane_of(message.from);
-    if (message.is_reply) return placer_.place_arrow_end(from, 0);
+    if (is_drawn_as_reply(message)) return placer_.place_arrow_end(from, 0);
     if (previous_send_ != nullptr && previous_send_->time == event.time) {
       const auto& previous = std::get<Transmission>(previous_send_->what);
       if (!previous.is_reply && previous.from == message.from && previous.type == message.type) {
@@ -129,8 +135,10 @@ class LayoutBuilder {
          next = in_flight_.erase(next)) {
       const auto [index, from, to] = next->second;
       Arrow& arrow = layout_.arrows[index];
-      arrow.to = {arrow.is_lost ? x_of_loss(from, to) : lane_x(to),
-                  placer_.place_arrow_end(to, arrow.from.y + 4 + 3 * lane_distance(from, to))};
+      const int min_y = arrow.from.y + (arrow.is_reply ? kMinReplyDrop : kMinArrowDrop);
+      arrow.to.x = arrow.is_lost ? x_of_loss(from, to) : lane_x(to);
+      arrow.to.y =
+          arrow.is_lost ? placer_.place_cross(arrow.to.x, min_y) : placer_.place_arrow_end(to, min_y);
     }
   }
 
@@ -192,11 +200,17 @@ class LayoutBuilder {
 
   void change_partition(const LaneSides& sides) {
     if (sides == sides_) return;
-    const int y = placer_.skip_to_bottom(2);
+    const int y = current_step().labels.empty() ? current_step().caption_bottom : placer_.skip_to_bottom(2);
     if (count_sides(sides_) > 1) layout_.partitions.back().bottom = y;
     sides_ = sides;
     if (count_sides(sides_) > 1) layout_.partitions.push_back({sides_, y, kLastsToTheEnd});
-    placer_.skip_to_bottom(count_sides(sides_) > 1 ? 12 : 4);
+    // If a side's lanes are not adjacent, its messages cross the other side, and colors alone would confuse.
+    if (!std::ranges::is_sorted(sides_)) {
+      for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
+        add_label(lane, LabelKind::note, fmt::format("side {}", static_cast<char>('A' + sides_[lane])));
+      }
+    }
+    placer_.skip_to_bottom(4);
   }
 
   Box add_label(std::size_t lane, LabelKind kind, const std::string& text) {
@@ -224,14 +238,22 @@ class LayoutBuilder {
     placer_.skip_to_bottom(4);
   }
 
-  // Draws all summarized messages of the step at the position of the first one.
-  void add_burst(std::size_t first) {
-    std::vector<const Transmission*> messages;
-    const std::size_t step = record_.events[first].step;
-    for (std::size_t i = first; i < record_.events.size() && record_.events[i].step == step; ++i) {
-      if (visibility_[i] != Visibility::summarized) continue;
-      messages.push_back(&std::get<Transmission>(record_.events[i].what));
+  [[nodiscard]] std::vector<std::size_t> summarized_events(std::size_t step) const {
+    std::vector<std::size_t> events;
+    for (std::size_t i = 0; i < record_.events.size(); ++i) {
+      if (record_.events[i].step == step && visibility_[i] == Visibility::summarized) events.push_back(i);
     }
+    return events;
+  }
+
+  // Sketches the step's summarized messages, if many of them arrive.
+  void add_burst() {
+    std::vector<const Transmission*> messages;
+    for (const std::size_t event : summarized_) {
+      const auto& message = std::get<Transmission>(record_.events[event].what);
+      if (!message.is_lost) messages.push_back(&message);
+    }
+    if (messages.size() < kMinBurstMessages) return;
     const std::size_t line_count = std::min(messages.size(), kMaxBurstLines);
     placer_.skip_to_bottom(4);
     Burst burst{.box = placer_.place_row(kBurstLineHeight + static_cast<int>(line_count))};
@@ -240,9 +262,11 @@ class LayoutBuilder {
       burst.lanes.emplace_back(lane_of(message.from), lane_of(message.to));
     }
     current_step().bursts.push_back(std::move(burst));
-    add_row(count_phrase(messages.size(), "repeated message") + " in this step");
+    add_repetition_count();
     previous_send_ = nullptr;
   }
+
+  void add_repetition_count() { add_row("+ " + count_phrase(summarized_.size(), "repeated message")); }
 
   void add_violation(const Violation& violation, const std::optional<Box>& cause) {
     std::vector<std::string> lines = wrap_text(violation.explanation, kViolationFrame);
@@ -257,28 +281,30 @@ class LayoutBuilder {
     previous_send_ = nullptr;
   }
 
+  // Stacks the server's messages on its lane, and returns the y below them.
+  int add_final_store(const ServerState& server, int y) {
+    const int x = lane_x(lane_of(server.id));
+    const auto stack = [&](LabelKind kind, const std::string& text) {
+      std::vector<std::string> lines = wrap_text(text, kFinalStoreFrame);
+      const Box box{x - kLaneWidth / 2 + 2, y, x + kLaneWidth / 2 - 2,
+                    y + static_cast<int>(lines.size()) * kLineHeight + 6};
+      current_step().labels.push_back({kind, box, std::move(lines)});
+      y = box.bottom + 2;
+    };
+    const std::size_t size = server.messages.size();
+    const std::size_t counted = size > kMaxFinalStoreLabels ? size - kMaxFinalStoreLabels + 1 : 0;
+    if (size == 0) stack(LabelKind::note, "nothing");
+    if (counted > 0) stack(LabelKind::note, fmt::format("{} earlier", counted));
+    for (std::size_t i = counted; i < size; ++i) stack(LabelKind::stored, server.messages[i].text);
+    return y;
+  }
+
   void add_final_stores(const StepOutcome& outcome) {
     add_row("What each server stores at the end");
     const int top = placer_.skip_to_bottom(0);
-    int height = 0;
-    for (const ServerState& server : outcome.servers) {
-      std::vector<std::string> lines;
-      const std::size_t size = server.messages.size();
-      const std::size_t counted = size > kMaxFinalStoreLines ? size - kMaxFinalStoreLines + 1 : 0;
-      if (counted > 0) lines.push_back(fmt::format("{} earlier", counted));
-      for (std::size_t i = counted; i < size; ++i) {
-        for (std::string& line : wrap_text(server.messages[i].text, kFinalStoreFrame)) {
-          lines.push_back(std::move(line));
-        }
-      }
-      if (size == 0) lines.emplace_back("(nothing)");
-      const int x = lane_x(lane_of(server.id));
-      const int bottom = top + static_cast<int>(lines.size()) * kLineHeight + 8;
-      const Box box{x - kLaneWidth / 2 + 2, top, x + kLaneWidth / 2 - 2, bottom};
-      current_step().labels.push_back({LabelKind::stored, box, std::move(lines)});
-      height = std::max(height, bottom - top);
-    }
-    placer_.skip_to_bottom(height);
+    int bottom = top;
+    for (const ServerState& server : outcome.servers) bottom = std::max(bottom, add_final_store(server, top));
+    placer_.skip_to_bottom(bottom - top);
     // No single event breaks this promise, so its label goes below the stores that differ.
     const auto difference =
         std::ranges::find(record_.violations, Promise::replicas_equal, &Violation::promise);
@@ -291,6 +317,7 @@ class LayoutBuilder {
   DiagramLayout layout_;
   LabelPlacer placer_;
   LaneSides sides_{};
+  std::vector<std::size_t> summarized_;               // The indexes of the current step's summarized events.
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
   const Event* previous_send_ = nullptr;              // Null if a label has followed it.
   std::optional<Duration> previous_time_;             // Of the latest event that is drawn in this step.

@@ -11,7 +11,7 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  summarized,  // A repeated message. The diagram counts these messages, and draws one block for each step.
+  summarized,  // A repeated message. The diagram counts these messages in each step.
   omitted      // Periodic traffic, a repeated note, or a message of a final read.
 };
 

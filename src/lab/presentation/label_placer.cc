@@ -13,6 +13,7 @@ constexpr int kEdgeMargin = 3;
 constexpr int kLabelGap = 4;
 constexpr int kLabelPadding = 3;
 constexpr int kArrowEndRadius = 3;
+constexpr int kCrossRadius = 4;
 
 }  // namespace
 
@@ -23,7 +24,7 @@ Label LabelPlacer::place_on_lane(std::size_t lane, LabelKind kind, std::vector<s
   }
   const int left = std::clamp(lane_x(lane) - width / 2, kEdgeMargin, kDiagramWidth - kEdgeMargin - width);
   const int height = static_cast<int>(lines.size()) * kLineHeight + 2 * kLabelPadding;
-  Box box = place(left, left + width, height + 2 * kLabelGap, latest_y_ - kLabelGap / 2);
+  Box box = place(left, left + width, height + kLabelGap + 1, latest_y_ - kLabelGap / 2);
   box.top += kLabelGap / 2 + 1;
   box.bottom = box.top + height;
   latest_y_ = std::max(latest_y_, box.top - 1);
@@ -36,10 +37,11 @@ Label LabelPlacer::place_message_type(std::size_t from, std::size_t to, const st
   const int width = estimate_text_width(lines.front(), kMessageTypeFontSize);
   const int wanted_left = to > from ? lane_x(from) + kLabelGap : lane_x(from) - kLabelGap - width;
   const int left = std::clamp(wanted_left, 0, kDiagramWidth - width);
-  // The label's box includes the start of the arrow, so that no other label covers that point.
+  // The start of the arrow is reserved too, so that no other label covers it.
   const Box box = place(std::min(left, lane_x(from)), std::max(left + width, lane_x(from) + 1), kLineHeight,
                         latest_y_ + 1);
   latest_y_ = box.bottom;
+  place(lane_x(from), lane_x(from) + 1, 2 * kArrowEndRadius, latest_y_);
   return {LabelKind::message_type, {left, box.top, left + width, box.bottom}, std::move(lines)};
 }
 
@@ -47,6 +49,13 @@ int LabelPlacer::place_arrow_end(std::size_t lane, int min_y) {
   const Box box = place(lane_x(lane) - kArrowEndRadius, lane_x(lane) + kArrowEndRadius, kArrowEndRadius + 1,
                         std::max(latest_y_, min_y) - 1);
   latest_y_ = box.top + 1;
+  return latest_y_;
+}
+
+int LabelPlacer::place_cross(int x, int min_y) {
+  const Box box =
+      place(x - kCrossRadius, x + kCrossRadius, 2 * kCrossRadius, std::max(latest_y_, min_y) - kCrossRadius);
+  latest_y_ = box.top + kCrossRadius;
   return latest_y_;
 }
 

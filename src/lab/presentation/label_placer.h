@@ -23,6 +23,9 @@ class LabelPlacer {
   // Returns the y at which an arrow may begin or end on a lane. It is at least `min_y`.
   [[nodiscard]] int place_arrow_end(std::size_t lane, int min_y);
 
+  // Returns the y of the cross at which a lost message ends. It is at least `min_y`.
+  [[nodiscard]] int place_cross(int x, int min_y);
+
   // Reserves the diagram's full width, below everything else.
   [[nodiscard]] Box place_row(int height);
 
@@ -30,7 +33,7 @@ class LabelPlacer {
   int skip_to_bottom(int gap);
 
  private:
-  [[nodiscard]] Box place(int left, int right, int height, int min_top);
+  Box place(int left, int right, int height, int min_top);
 
   int latest_y_ = 0;                            // The position of the latest event.
   std::array<int, kDiagramWidth> free_from_{};  // For each x, the y below which nothing is placed.

@@ -21,11 +21,18 @@ constexpr std::size_t kRemarkableMessageCount = 100;
 
 using Sentences = std::vector<std::string>;
 
+// Capitalizes the sentence, and drops its full stop if a quotation already ends it.
+std::string polished_sentence(std::string sentence) {
+  if (sentence.ends_with("?”.") || sentence.ends_with("!”.") || sentence.ends_with(".”."))
+    sentence.pop_back();
+  return capitalized_phrase(std::move(sentence));
+}
+
 std::string join_sentences(const Sentences& sentences) {
   std::string text;
   for (const std::string& sentence : sentences) {
     if (!text.empty()) text += ' ';
-    text += capitalized_phrase(sentence);
+    text += polished_sentence(sentence);
   }
   return text;
 }
@@ -197,7 +204,7 @@ class Narrator {
 
   [[nodiscard]] std::string describe_action(std::size_t step) const {
     if (step == schedule_.steps.size()) return "Final check: all faults end, and Bob reads.";
-    return capitalized_phrase(std::visit(ActionSentence{state_before(step)}, schedule_.steps[step].action));
+    return polished_sentence(std::visit(ActionSentence{state_before(step)}, schedule_.steps[step].action));
   }
 
   std::string describe_result(std::size_t step, std::span<const Event> events) {

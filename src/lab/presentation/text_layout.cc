@@ -67,6 +67,14 @@ std::string join_graphemes(std::span<const Grapheme> graphemes) {
   return text;
 }
 
+// A single digit stays with the word before it, as in "server 2".
+bool can_break_at(std::span<const Grapheme> graphemes, std::size_t index) {
+  const auto is_digit = [&](std::size_t i) {
+    return i < graphemes.size() && graphemes[i].bytes.front() >= '0' && graphemes[i].bytes.front() <= '9';
+  };
+  return graphemes[index].bytes == " " && (!is_digit(index + 1) || is_digit(index + 2));
+}
+
 // Returns how many of the first graphemes fit into the width. That is at least one, so that wrapping ends.
 std::size_t count_fitting(std::span<const Grapheme> graphemes, int width_percent) {
   std::size_t count = 0;
@@ -128,7 +136,7 @@ std::vector<std::string> wrap_text(std::string_view text, const TextFrame& frame
     }
     if (count < rest.size()) {
       std::size_t space = count;
-      while (space > 0 && rest[space].bytes != " ") --space;
+      while (space > 0 && !can_break_at(rest, space)) --space;
       if (space > 0) count = space;
     }
     lines.push_back(join_graphemes(rest.first(count)));
