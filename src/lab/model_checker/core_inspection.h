@@ -1,0 +1,34 @@
+// Reads the internal state of a raft::Core, and reduces a node to a key: a byte string that is equal for two
+// nodes if they will behave alike. This is the only part of the model checker that includes the core's
+// private headers, and it changes nothing. All functions are pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lab/model_checker/model_node.h"
+#include "raft/core.h"
+
+namespace parley::lab::model_checker {
+
+[[nodiscard]] raft::HardState hard_state_of(const raft::Core& core);
+// Returns the log in memory, which may be ahead of the disk.
+[[nodiscard]] std::vector<raft::Entry> entries_of(const raft::Core& core);
+// `core` must be the leader.
+[[nodiscard]] std::uint64_t heartbeat_round(const raft::Core& core);
+
+// The key leaves out ticks, timers and the random generator, because no timer expires in the model. It counts
+// batches from the oldest unsynced one.
+struct NodeKey {
+  std::string lasting;  // The term, the log, the commit index and the disk, which all outlast a new term.
+  std::string in_term;  // The role and the votes, which a new term resets.
+  std::string held;     // The messages that wait for the disk, which a new term discards.
+};
+
+// Returns nullopt if two equal messages wait for the same batch. Duplicated requests could otherwise make
+// that queue grow without bound.
+[[nodiscard]] std::optional<NodeKey> key_of(const ModelNode& node);
+
+}  // namespace parley::lab::model_checker

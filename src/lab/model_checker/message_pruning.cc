@@ -1,0 +1,58 @@
+#include "lab/model_checker/message_pruning.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace parley::lab::model_checker {
+namespace {
+
+template <class... Bodies>
+bool has_body(const raft::Message& message) {
+  return (std::holds_alternative<Bodies>(message.body) || ...);
+}
+
+// The message has the receiver's term. A node is a candidate, and then perhaps the leader, only once in a
+// term, so it never needs the responses for a role that it has left.
+bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
+  if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
+  if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {
+    return receiver.role != raft::Role::leader || response->round == 0;
+  }
+  const auto* response = std::get_if<raft::AppendResponse>(&message.body);
+  if (response == nullptr) return false;
+  if (receiver.role != raft::Role::leader) return true;
+  // The acknowledged index never decreases, unless the peer is removed and then added again.
+  return response->rejected && bounds.membership_changes < 2 &&
+         response->rejected_prev.value() <= receiver.match[index_of(message.from)];
+}
+
+Relevance obsolete_if(bool condition) { return condition ? Relevance::obsolete : Relevance::current; }
+
+}  // namespace
+
+Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, std::uint8_t open_term,
+                       const Bounds& bounds) {
+  const std::uint64_t term = message.term.value();
+  // The receiver's term can never fall below this one, even in a crash.
+  const std::uint8_t lowest_term = bounds.crashes_lose_terms ? receiver.synced_term : receiver.term;
+  if (has_body<raft::PreVoteRequest>(message)) return Relevance::current;
+  if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body)) {
+    return obsolete_if(response->next_term.value() <= lowest_term &&
+                       (response->granted || term <= lowest_term));
+  }
+  // TimeoutNow causes a step in the term after its own, so it is still needed when its own term is closed.
+  if (has_body<raft::TimeoutNow>(message)) return obsolete_if(term < lowest_term || term + 1 < open_term);
+  if (term < std::max(lowest_term, open_term)) {
+    return has_body<raft::AppendRequest, raft::HeartbeatRequest>(message) ? Relevance::from_past_leader
+                                                                          : Relevance::obsolete;
+  }
+  return obsolete_if(term == lowest_term && term == receiver.term &&
+                     is_useless_response(message, receiver, bounds));
+}
+
+raft::Message past_leader_message(NodeIndex from, NodeIndex to) {
+  return {
+      .from = member_of(from), .to = member_of(to), .term = raft::Term(), .body = raft::HeartbeatRequest{}};
+}
+
+}  // namespace parley::lab::model_checker

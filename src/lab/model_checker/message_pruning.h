@@ -1,0 +1,29 @@
+// Decides which messages can never have an effect again. Removing them lets states merge that differ only in
+// their past. These rules are assumptions about the core, which the tests compare with a search without them.
+// All functions are pure.
+#pragma once
+
+#include <cstdint>
+
+#include "lab/model_checker/bounds.h"
+#include "lab/model_checker/node_table.h"
+#include "raft/message.h"
+
+namespace parley::lab::model_checker {
+
+enum class Relevance : std::uint8_t {
+  current,
+  // The message is from the leader of a past term. The receiver only responds with its own term, so all such
+  // messages between two nodes are interchangeable.
+  from_past_leader,
+  obsolete,
+};
+
+// `open_term` is the oldest term in which any node may still take a step.
+[[nodiscard]] Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver,
+                                     std::uint8_t open_term, const Bounds& bounds);
+
+// Returns the message that stands for all messages from a past leader to one receiver.
+[[nodiscard]] raft::Message past_leader_message(NodeIndex from, NodeIndex to);
+
+}  // namespace parley::lab::model_checker

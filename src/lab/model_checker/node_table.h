@@ -1,0 +1,122 @@
+// NodeTable numbers the states of single nodes and memoizes their transitions. The real core therefore runs
+// once for each node state and input, however many cluster states contain that node state. Not thread-safe.
+//
+// The table also verifies that the core is symmetric. It computes each transition under every permutation of
+// the node ids, and compares the results. Symmetry reduction is sound as long as asymmetry() is empty.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "lab/model_checker/bounds.h"
+#include "lab/model_checker/core_inspection.h"
+#include "lab/model_checker/id_table.h"
+#include "lab/model_checker/log_table.h"
+#include "lab/model_checker/message_table.h"
+#include "lab/model_checker/model_node.h"
+#include "lab/model_checker/node_ids.h"
+
+namespace parley::lab::model_checker {
+
+enum class NodeStateId : std::uint32_t {};
+enum class LastingStateId : std::uint32_t {};  // Identifies NodeKey::lasting.
+enum class OutcomeId : std::uint32_t {};       // Identifies a term, a log, a synced log and a commit index.
+enum class ProblemId : std::uint32_t { none = 0 };
+
+// The compact form of an Event.
+struct Input {
+  EventKind kind = EventKind::receive;
+  NodeSet nodes = 0;
+  MessageId message{};
+
+  [[nodiscard]] bool has_message() const {
+    return kind == EventKind::receive || kind == EventKind::receive_after_lease;
+  }
+};
+
+// The facts about a node state that the search and the safety properties need.
+struct NodeFacts {
+  std::uint8_t term = 0;
+  std::uint8_t synced_term = 0;
+  std::uint8_t commit = 0;
+  raft::Role role = raft::Role::follower;
+  Voters voters;
+  PerNode<std::uint8_t> match{};  // On a leader, the index that each peer has acknowledged.
+  LogId log{};
+  LogId synced_log{};
+  bool operator==(const NodeFacts&) const = default;
+};
+
+struct Transition {
+  NodeStateId next{};  // The same state if the input is impossible or leaves the node unchanged.
+  MessageSetId sent = MessageSetId::empty;
+  ProblemId problem = ProblemId::none;
+};
+
+class NodeTable {
+ public:
+  // All references must outlive the table.
+  NodeTable(const Bounds& bounds, Symmetry symmetry, MessageTable& messages, LogTable& logs);
+
+  [[nodiscard]] const PerNode<NodeStateId>& initial_states() const { return initial_; }
+  [[nodiscard]] Transition transition(NodeStateId state, Input input);
+  [[nodiscard]] Event event_of(Input input) const;
+
+  [[nodiscard]] NodeFacts facts(NodeStateId state) const { return summary(state).facts; }
+  [[nodiscard]] LastingStateId lasting_state(NodeStateId state) const { return summary(state).lasting; }
+  [[nodiscard]] OutcomeId outcome(NodeStateId state) const { return summary(state).outcome; }
+  // Returns the state that the node would be in if all ids had been permuted from the start.
+  [[nodiscard]] NodeStateId image(NodeStateId state, std::size_t permutation) const {
+    return (*summary(state).images)[permutation];
+  }
+  [[nodiscard]] const Problem& problem(ProblemId id) const { return problems_[id]; }
+  [[nodiscard]] std::size_t size() const { return nodes_.size(); }
+
+  // Describes the first transition whose result depended on the node ids.
+  [[nodiscard]] const std::optional<std::string>& asymmetry() const { return asymmetry_; }
+
+ private:
+  struct Summary {
+    NodeFacts facts;
+    LastingStateId lasting{};
+    OutcomeId outcome{};
+    std::optional<PerPermutation<NodeStateId>> images;
+  };
+  // The first node that was found in a state represents all nodes with the same key.
+  struct Representative {
+    ModelNode node;
+    std::string in_term_key;
+  };
+
+  [[nodiscard]] const Summary& summary(NodeStateId state) const {
+    return summaries_[std::to_underlying(state)];
+  }
+  [[nodiscard]] NodeStateId intern(const ModelNode& node, const NodeKey& key);
+  [[nodiscard]] NodeFacts facts_of(const ModelNode& node);
+  [[nodiscard]] Transition run_core(NodeStateId state, Input input);
+  [[nodiscard]] Transition run_under_all_permutations(NodeStateId state, Input input);
+  // Records that states[p] is the image of states[0] under permutation p. Returns false if that contradicts
+  // the states' facts or their known images.
+  [[nodiscard]] bool link_images(const PerPermutation<NodeStateId>& states);
+  [[nodiscard]] NodeFacts image_of(const NodeFacts& original, std::size_t permutation);
+
+  Symmetry symmetry_;
+  MessageTable* messages_;
+  LogTable* logs_;
+  Interner<LastingStateId, std::string> lasting_ids_;
+  Interner<NodeStateId, std::tuple<LastingStateId, std::string, std::string>> state_ids_;
+  Interner<OutcomeId, std::tuple<std::uint8_t, LogId, LogId, std::uint8_t>> outcome_ids_;
+  IdTable<NodeStateId, Representative> nodes_;
+  std::vector<Summary> summaries_;  // By NodeStateId. Separate from nodes_, so that it fits in the CPU cache.
+  IdTable<ProblemId, Problem> problems_;
+  boost::unordered_flat_map<std::uint64_t, Transition> transitions_;
+  PerNode<NodeStateId> initial_{};
+  std::optional<std::string> asymmetry_;
+};
+
+}  // namespace parley::lab::model_checker

@@ -1,0 +1,116 @@
+#include "lab/model_checker/search.h"
+
+#include <fmt/format.h>
+
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <deque>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "lab/model_checker/cluster_model.h"
+#include "lab/model_checker/trace.h"
+#include "lab/model_checker/visited_states.h"
+
+namespace parley::lab::model_checker {
+namespace {
+
+// A node state holds a whole core, which takes about as much memory as this many cluster states.
+constexpr std::uint64_t kStatesPerNodeState = 60;
+
+class BreadthFirstSearch {
+ public:
+  BreadthFirstSearch(const Bounds& bounds, const Options& options)
+      : max_states_(options.max_states),
+        model_(bounds, options.reductions),
+        visited_(model_.messages(), options.reductions.subsumption),
+        report_{.bounds = bounds, .reductions = options.reductions} {}
+
+  std::expected<Report, Interruption> run() && {
+    visit(model_.initial_state(), StateId::none, {});
+    while (!queue_.empty() && !report_.violation) {
+      visited_.start_next_depth();
+      for (std::size_t left = queue_.size(); left > 0 && !report_.violation; --left) {
+        expand(queue_.front());
+        queue_.pop_front();
+        if (auto reason = interruption()) return std::unexpected(std::move(*reason));
+      }
+      if (!queue_.empty()) ++report_.depth;
+    }
+    report_.states = visited_.size();
+    report_.node_states = model_.nodes().size();
+    report_.outcomes = outcomes_.size();
+    return std::move(report_);
+  }
+
+ private:
+  // The queue holds each state as it was reached, not its canonical form. Every path is therefore a real run,
+  // in which no node changes its id.
+  struct Queued {
+    StateId id{};
+    ClusterState state;
+  };
+
+  void expand(const Queued& queued) {
+    if (visited_.is_superseded(queued.id)) return;
+    if (std::optional<FailedStep> failed = model_.expand(queued.state, successors_)) {
+      std::vector<Step> path = visited_.path_to(queued.id);
+      path.push_back(failed->step);
+      report_.violation = Violation{.property = failed->problem.property,
+                                    .explanation = std::move(failed->problem.explanation),
+                                    .trace = trace_of(model_, path)};
+      return;
+    }
+    report_.transitions += successors_.size();
+    for (const Successor& successor : successors_) visit(successor.state, queued.id, successor.step);
+  }
+
+  void visit(const ClusterState& state, StateId parent, const Step& step) {
+    const std::optional<StateId> id = visited_.add(model_.canonical(state), state.budget, parent, step);
+    if (!id) return;
+    queue_.push_back({.id = *id, .state = state});
+    record_outcomes(state);
+  }
+
+  // Records the outcome under every permutation, so that the count is the same without symmetry reduction.
+  void record_outcomes(const ClusterState& state) {
+    const NodeTable& nodes = model_.nodes();
+    for (std::size_t p = 0; p < model_.symmetry().size(); ++p) {
+      PerNode<OutcomeId> outcome{};
+      for (NodeIndex node = 0; node < kNodeCount; ++node) {
+        outcome[model_.symmetry()[p][node]] = nodes.outcome(nodes.image(state.nodes[node], p));
+      }
+      if (!outcomes_.insert(outcome).second && p == 0) return;
+    }
+  }
+
+  std::optional<Interruption> interruption() {
+    using Cause = Interruption::Cause;
+    if (const auto& step = model_.nodes().asymmetry()) return Interruption{Cause::asymmetry, *step};
+    if (const auto& step = model_.term_disorder()) return Interruption{Cause::term_disorder, *step};
+    const std::uint64_t node_states = model_.nodes().size();
+    if (report_.violation || visited_.size() + kStatesPerNodeState * node_states <= max_states_) {
+      return std::nullopt;
+    }
+    return Interruption{
+        Cause::too_many_states,
+        fmt::format("{} cluster states and {} node states, which count {} times each, at depth {}",
+                    visited_.size(), node_states, kStatesPerNodeState, report_.depth)};
+  }
+
+  std::uint64_t max_states_;
+  ClusterModel model_;
+  VisitedStates visited_;
+  std::deque<Queued> queue_;
+  std::vector<Successor> successors_;
+  boost::unordered_flat_set<PerNode<OutcomeId>> outcomes_;
+  Report report_;
+};
+
+}  // namespace
+
+std::expected<Report, Interruption> search(const Bounds& bounds, const Options& options) {
+  return BreadthFirstSearch(bounds, options).run();
+}
+
+}  // namespace parley::lab::model_checker

@@ -1,0 +1,23 @@
+// The breadth-first search over the states of a ClusterModel. Calls on different threads are independent.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+
+#include "lab/model_checker/model_checker.h"
+
+namespace parley::lab::model_checker {
+
+// The reason why a search ended without a verdict.
+struct Interruption {
+  enum class Cause : std::uint8_t { too_many_states, asymmetry, term_disorder };
+
+  Cause cause = Cause::too_many_states;
+  std::string details;
+};
+
+// Searches with exactly the given reductions. `bounds` must be valid.
+[[nodiscard]] std::expected<Report, Interruption> search(const Bounds& bounds, const Options& options);
+
+}  // namespace parley::lab::model_checker

@@ -1,0 +1,71 @@
+// VisitedStates is the set of states that a breadth-first search has found, with the step that led to each.
+// It compares whole states and not just their hashes, so a collision cannot hide a state. Not thread-safe.
+//
+// A state subsumes another if both have the same nodes and history, and the first has at least the same
+// messages and budget. Every path from the second state is then also a path from the first.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "lab/model_checker/cluster_model.h"
+#include "lab/model_checker/id_table.h"
+#include "lab/model_checker/message_table.h"
+
+namespace parley::lab::model_checker {
+
+enum class StateId : std::uint32_t { none = UINT32_MAX };
+
+class VisitedStates {
+ public:
+  // `messages` must outlive this object.
+  VisitedStates(const MessageTable& messages, bool use_subsumption);
+
+  // Returns nullopt if the state is known, or if a known state subsumes it. The parent of the initial state
+  // is StateId::none.
+  [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
+                                           const Step& step);
+
+  // Call this before adding the states of the next depth.
+  void start_next_depth() { first_at_depth_ = static_cast<StateId>(origins_.size()); }
+  // Returns true if a state at the same depth subsumes this one, which therefore needs no expansion. A deeper
+  // state does not count, because the paths through it are longer.
+  [[nodiscard]] bool is_superseded(StateId id) const { return superseded_[std::to_underlying(id)]; }
+
+  [[nodiscard]] std::vector<Step> path_to(StateId id) const;
+  [[nodiscard]] std::size_t size() const { return origins_.size(); }
+
+ private:
+  struct Origin {
+    StateId parent = StateId::none;
+    Step step;
+  };
+  // The parts of a state that are not in its key.
+  struct Listed {
+    PerNode<std::uint32_t> signatures{};  // Of the inboxes. A copy here saves most cache misses.
+    PerNode<MessageSetId> inboxes{};
+    Budget budget{};
+    StateId id{};
+  };
+
+  // Adds `added` to the list and returns true, unless a state in the list subsumes it.
+  [[nodiscard]] bool add_unless_subsumed(std::vector<Listed>& list, const Listed& added);
+  [[nodiscard]] bool subsumes(const Listed& larger, const Listed& smaller) const;
+
+  const MessageTable* messages_;
+  bool use_subsumption_;
+  IdTable<StateId, Origin> origins_;
+  std::vector<bool> superseded_;
+  boost::unordered_flat_set<std::tuple<CanonicalState::Key, PerNode<MessageSetId>, Budget>> known_;
+  // For each key, the newest states that no later state subsumes, oldest first.
+  boost::unordered_flat_map<CanonicalState::Key, std::vector<Listed>> lists_;
+  StateId first_at_depth_{};
+};
+
+}  // namespace parley::lab::model_checker
