@@ -13,7 +13,11 @@ foreach(name IN LISTS lab_examples)
   string(APPEND lab_example_files "{\"${name}\", R\"json(${contents})json\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
 endforeach()
-file(CONFIGURE OUTPUT generated/lab_example_files.inc CONTENT "@lab_example_files@" @ONLY)
+file(CONFIGURE OUTPUT example_files.cc @ONLY CONTENT [[
+#include "lab/trace/example_files.h"
+std::vector<parley::lab::ExampleFile> parley::lab::example_files() { return {
+@lab_example_files@}; }
+]])
 
 parley_library(parley_lab_simulation
   SOURCES
@@ -23,6 +27,5 @@ parley_library(parley_lab_simulation
     experiment/comparison.cc experiment/comparison_report.cc experiment/gains.cc experiment/message_texts.cc
     experiment/parallel_runs.cc experiment/run.cc experiment/schedule_generator.cc
     search/counterexample_search.cc search/minimization.cc search/schedule_enumeration.cc
-    trace/examples.cc trace/trace_file.cc
+    trace/examples.cc trace/trace_file.cc ${CMAKE_CURRENT_BINARY_DIR}/example_files.cc
   DEPENDS parley_lab_protocols parley_base parley_raft SQLiteCpp SQLite::SQLite3 fmt::fmt nlohmann_json::nlohmann_json)
-target_include_directories(parley_lab_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
