@@ -77,7 +77,7 @@ class Bully(FailureCases, LabTest):
         self.servers.wait_for_log(3, "server 3 becomes the leader")
         self.servers.wait_for_log(1, "server 1 follows server 3")
         self.servers.kill(3)
-        wait_until(lambda: self.servers.log(1).endswith("server 1 follows server 2\n"), "server 1 follows server 2")
+        wait_until(lambda: self.servers.log(1).rpartition("follows ")[2].startswith("server 2"), "server 1 follows server 2")
 
 
 class WriteToAll(FailureCases, LabTest):
