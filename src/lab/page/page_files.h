@@ -7,7 +7,7 @@
 
 namespace parley::lab {
 
-// cmake/embed_page.mjs generates the definition from Vite's output folder.
+// cmake/embed_web_app.mjs generates the definition from Vite's output folder.
 [[nodiscard]] std::span<const base::EmbeddedFile> embedded_page_files();
 
 }  // namespace parley::lab
