@@ -85,7 +85,7 @@ END
 dev_screenshots() {
   [[ $# == 0 ]] || die './dev screenshots takes no arguments'
   require_packages build test screenshots
-  build_targets release parleyd
+  build_targets release parleyd parley-lab
   npm_run screenshots
 }
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 #include "load/leader_poller.h"
 #include "load/temporary_accounts.h"
 
@@ -75,7 +75,7 @@ bool measure_deletion(const DeletionOptions& options, client::Client& client, lo
   load::TemporaryAccounts victim(client, "load-doomed");
   const auto error = victim.create(1, {});
   if (error) {
-    fmt::print(stderr, "CreateAccount: {}\n", cli::escape_line(error->message));
+    fmt::print(stderr, "CreateAccount: {}\n", base::escape_line(error->message));
   } else {
     fill_inbox(load, victim.all().front().name, options.messages);
     measure_sends("sends before the deletion", load, options.phase_length);

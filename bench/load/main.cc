@@ -14,9 +14,9 @@
 
 #include "args/program.h"
 #include "args/value_parsers.h"
+#include "base/text/terminal_escaping.h"
 #include "bench/load/account_deletion.h"
 #include "bench/load/local_cluster.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "load/leader_poller.h"
 #include "load/load_generator.h"
 #include "load/temporary_accounts.h"
@@ -96,7 +96,7 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
   }
   const auto after = load::query_leader(test_bed.client).value_or(before);
   fmt::print("  elections {}  retries {}{}{}\n", after.term - before.term, stats.retries,
-             stats.last_error.empty() ? "" : ", last error: ", cli::escape_line(stats.last_error));
+             stats.last_error.empty() ? "" : ", last error: ", base::escape_line(stats.last_error));
   std::fflush(stdout);
 }
 
@@ -198,7 +198,7 @@ int measure(const Flags& flags, std::size_t clients, const std::vector<base::Add
   int code = EXIT_FAILURE;
   if (const auto error = accounts.create(clients, {})) {
     fmt::print(stderr, "could not create all accounts within {} s: {}\n", kTimeout.count(),
-               cli::escape_line(error->message));
+               base::escape_line(error->message));
   } else {
     code = measure_with(accounts.all(), flags, servers, client, cluster);
   }

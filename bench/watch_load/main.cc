@@ -15,8 +15,8 @@
 
 #include "args/program.h"
 #include "args/value_parsers.h"
+#include "base/text/terminal_escaping.h"
 #include "bench/load/local_cluster.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "load/leader_poller.h"
 #include "load/load_generator.h"
 #include "load/temporary_accounts.h"
@@ -63,7 +63,7 @@ class TemporaryFolder {
 };
 
 int fail(const std::string& reason) {
-  fmt::print(stderr, "watch_load: {}\n", cli::escape_line(reason));
+  fmt::print(stderr, "watch_load: {}\n", base::escape_line(reason));
   return EXIT_FAILURE;
 }
 

@@ -27,6 +27,6 @@ parley_library(parley_cli
     process/exit_code.cc process/interrupt_handler.cc process/library_logs.cc process/mailbox.cc
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
-    terminal/progress.cc terminal/terminal_escaping.cc
+    terminal/progress.cc
   DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_launcher parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

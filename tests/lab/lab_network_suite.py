@@ -236,7 +236,7 @@ class Client(LabTest):
         self.command(*client, "create-account", "alice", "secret")
         self.command(*client, "send", "alice", text)
         self.assertEqual(self.command(*client, "messages"),
-                         "1  unread  alice to alice: \\u{1b}[2Jred\\u{a}forged line\\u{7f}\\u{9b}\\u{202e} é\n")
+                         "1  unread  alice to alice: \\x1b[2Jred\\nforged line\\x7f\\x9b\\u{202e} é\n")
         printed = self.command(*client, "--json", "messages")
         self.assertRegex(printed, r"^[ -~]*\n$")
         self.assertEqual(json.loads(printed)["messages"][0]["text"], text)

@@ -10,8 +10,8 @@
 
 #include "base/limits.h"
 #include "base/text/normalize_text.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/process/exit_code.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -83,7 +83,7 @@ base::Result<std::string> body_from_arguments(const std::vector<std::string>& wo
   }
   // The shell drops the NUL bytes of UTF-16 text, so such text cannot be decoded reliably. It is returned
   // unchanged, and check_body() rejects it.
-  return is_utf8(body) ? base::normalize_text(body) : body;
+  return base::is_utf8(body) ? base::normalize_text(body) : body;
 }
 
 base::Result<void> check_name(std::string_view name) {
@@ -103,7 +103,7 @@ base::Result<void> check_name(std::string_view name) {
 
 base::Result<void> check_pattern(std::string_view pattern) {
   const std::string limit = fmt::format("{} characters", base::kMaxGlobChars);
-  return is_utf8(pattern)
+  return base::is_utf8(pattern)
              ? base::Result<void>()
              : invalid_input("INVALID_UTF8", "pattern", limit,
                              "the pattern is not UTF-8; use at most " + limit + " of UTF-8 text");
@@ -115,11 +115,11 @@ base::Result<void> check_body(std::string_view body) {
     return invalid_input("INVALID_BODY", "body", limit,
                          fmt::format("the message is too long; it must be {} long", limit));
   }
-  if (!is_utf8(body) || looks_like_other_encoding(body)) {
+  if (!base::is_utf8(body) || looks_like_other_encoding(body)) {
     return invalid_input("INVALID_UTF8", "body", "valid UTF-8",
                          "the text is not UTF-8; save it as UTF-8 and send it again");
   }
-  if (is_blank(body)) {
+  if (base::is_blank(body)) {
     return invalid_input("INVALID_BODY", "body", limit, "the message is empty");
   }
   return {};
@@ -132,7 +132,7 @@ base::Result<void> check_password(std::string_view password) {
   if (password.size() > base::kMaxPasswordBytes) {
     return invalid_password("is too long");
   }
-  return is_utf8(password) ? base::Result<void>() : password_not_utf8_error();
+  return base::is_utf8(password) ? base::Result<void>() : password_not_utf8_error();
 }
 
 base::Result<void> check_new_password(std::string_view password) {
@@ -142,7 +142,7 @@ base::Result<void> check_new_password(std::string_view password) {
   if (password.contains('\0')) {
     return password_not_utf8_error();  // NUL bytes indicate UTF-16 without a byte-order mark.
   }
-  if (escape_line(password) != password) {
+  if (base::escape_line(password) != password) {
     return invalid_input("INVALID_PASSWORD", "password", "what can be typed",
                          "the password contains a control character or an invisible character, which would "
                          "be hard to type again");

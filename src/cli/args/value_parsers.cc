@@ -6,9 +6,9 @@
 #include "base/net/address.h"
 #include "base/net/web_address.h"
 #include "base/request_id.h"
+#include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -52,7 +52,7 @@ ValueParser link_code_into(std::string& into, LinkKind kind) {
     }
     // A link copied from an email or a chat may end with a closing bracket or punctuation.
     const std::string link = value.substr(0, value.find_last_not_of(" \t\r\n/>).,") + 1);
-    into = escape_invalid_utf8(link.substr(link.rfind('/') + 1));
+    into = base::escape_invalid_utf8(link.substr(link.rfind('/') + 1));
     return into.empty() ? std::unexpected("the link is empty") : ParseStatus();
   };
 }
@@ -60,7 +60,7 @@ ValueParser link_code_into(std::string& into, LinkKind kind) {
 ValueParser line_into(std::optional<std::string>& into) {
   return [&into](const std::string& value) -> ParseStatus {
     into = into ? *into + " " + value : value;
-    return is_utf8(value) ? ParseStatus() : std::unexpected("the text is not UTF-8");
+    return base::is_utf8(value) ? ParseStatus() : std::unexpected("the text is not UTF-8");
   };
 }
 

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/bench/number_format.h"
 #include "cli/terminal/output.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -56,7 +56,7 @@ void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
   if (report.watch && report.watch->connection_losses > 0) {
     lines.push_back(note_row("disconnects", format_count(report.watch->connection_losses),
                              "times that a watcher lost its connection"));
-    lines.push_back("last reason " + escape_line(report.watch->last_connection_error));
+    lines.push_back("last reason " + base::escape_line(report.watch->last_connection_error));
   }
   if (report.watch && report.watch->disconnected > 0) {
     lines.push_back(note_row("unconnected", format_count(report.watch->disconnected),
@@ -76,7 +76,7 @@ void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
       cpu_us ? note_row("CPU", fmt::format("{:.0f} us", *cpu_us), "per operation, summed over all nodes")
              : note_row("CPU", "-", "unknown: a node did not report it at /metrics"));
   if (!report.last_error.empty()) {
-    lines.push_back("last error  " + escape_line(report.last_error));
+    lines.push_back("last error  " + base::escape_line(report.last_error));
   }
 }
 

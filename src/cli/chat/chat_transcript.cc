@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/terminal/message_format.h"
 #include "cli/terminal/output.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -28,9 +28,9 @@ std::optional<std::string> ChatTranscript::line_for_message(const v1::Message& m
     if (!is_addressed_to(message, parties_.own_id) || !shown_ids_.insert(message.id()).second) {
       return std::nullopt;
     }
-    const std::string sender = escape_line(message.sender());
+    const std::string sender = base::escape_line(message.sender());
     if (message.room_id() != 0) {
-      return fmt::format("-- {} mentioned you in #{}", sender, escape_line(message.details().room()));
+      return fmt::format("-- {} mentioned you in #{}", sender, base::escape_line(message.details().room()));
     }
     return fmt::format("-- {0} wrote to you; see: parley history {0}", sender);
   }
@@ -42,8 +42,8 @@ std::optional<std::string> ChatTranscript::line_for_message(const v1::Message& m
     unread_ids_.push_back(message.id());
   }
   return fmt::format("{} {}{}: {}", local_hour_minute(message.sent_at()),
-                     is_own ? "you" : escape_line(message.sender()), format_annotations(message),
-                     escape_multiline(message.body(), kIndent));
+                     is_own ? "you" : base::escape_line(message.sender()), format_annotations(message),
+                     base::escape_multiline(message.body(), kIndent));
 }
 
 std::optional<std::string> ChatTranscript::line_for_event(const v1::WatchResponse& event) {
@@ -55,7 +55,7 @@ std::optional<std::string> ChatTranscript::line_for_event(const v1::WatchRespons
     return "-- " + format_event(event);
   }
   if (event.has_account_gone() && event.account_gone().account_id() == parties_.peer_id) {
-    return fmt::format("-- {} deleted their account", escape_line(parties_.peer));
+    return fmt::format("-- {} deleted their account", base::escape_line(parties_.peer));
   }
   return std::nullopt;
 }

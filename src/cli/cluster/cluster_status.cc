@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/net/address.h"
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -48,7 +48,8 @@ std::string format_addresses(const v1::Node* node) {
   if (node == nullptr) {
     return "";
   }
-  return fmt::format("{:<22}  {}", escape_line(node->client_addr()), escape_line(node->peer_addr()));
+  return fmt::format("{:<22}  {}", base::escape_line(node->client_addr()),
+                     base::escape_line(node->peer_addr()));
 }
 
 std::string responding_node_row(std::uint32_t id, const v1::GetStatusResponse& node_status,
@@ -167,8 +168,8 @@ std::vector<std::string> format_status_table(const v1::GetStatusResponse& first,
                                              bool were_all_queried) {
   std::vector<std::string> lines;
   const std::string cluster =
-      first.cluster_id().empty() ? "no cluster yet" : "cluster " + escape_line(first.cluster_id());
-  lines.push_back(fmt::format("{}, parley {}", cluster, escape_line(first.version())));
+      first.cluster_id().empty() ? "no cluster yet" : "cluster " + base::escape_line(first.cluster_id());
+  lines.push_back(fmt::format("{}, parley {}", cluster, base::escape_line(first.version())));
   lines.push_back(fmt::format("{:>4}  {:<10}  {:>6}  {:>6}  {:>10}  {:>10}  {:<6}  {:<22}  {}", "node",
                               "role", "term", "leader", "committed", "applied", "writes", "clients",
                               "peers"));
@@ -195,7 +196,7 @@ std::vector<std::string> format_status_table(const v1::GetStatusResponse& first,
   }
   for (const auto& [id, node_status] : statuses) {
     if (!node_status.trouble().empty()) {
-      lines.push_back(fmt::format("node {}: {}", id, escape_line(node_status.trouble())));
+      lines.push_back(fmt::format("node {}: {}", id, base::escape_line(node_status.trouble())));
     }
   }
   return lines;

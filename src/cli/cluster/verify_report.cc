@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -42,8 +42,8 @@ void add_lost_files(const v1::VerifyFilesResponse& response, std::vector<std::st
           ? "These files cannot be opened now. A node that did not respond may have them, so start it again."
           : "No node has an intact copy of these files. Uploading the same file again repairs it.");
   for (const v1::LostFile& file : response.lost_files()) {
-    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), escape_line(file.owner()),
-                                escape_line(file.name())));
+    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), base::escape_line(file.owner()),
+                                base::escape_line(file.name())));
   }
   if (response.more_lost_files()) {
     lines.emplace_back("  This list is truncated: more files may be affected.");

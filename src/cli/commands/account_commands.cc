@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -89,7 +89,7 @@ ExitCode register_account(CliContext& context, const std::string& name, const st
     saved = save_login_if_done(context, *profile_file, outcome);
   }
   const ExitCode code = context.finish_write(outcome, [](const v1::CreateAccountResponse& response) {
-    print_line(fmt::format("registered {}", escape_line(response.account().name())));
+    print_line(fmt::format("registered {}", base::escape_line(response.account().name())));
   });
   return report_if_not_saved(context, saved, code);
 }
@@ -123,7 +123,7 @@ ExitCode log_in(CliContext& context, const std::string& name) {
     saved = save_login_if_done(context, *profile_file, outcome);
   }
   const ExitCode code = context.finish_write(outcome, [](const v1::LogInResponse& response) {
-    print_line(fmt::format("logged in as {} until {}", escape_line(response.account().name()),
+    print_line(fmt::format("logged in as {} until {}", base::escape_line(response.account().name()),
                            local_time(response.expires_at())));
   });
   return report_if_not_saved(context, saved, code);
@@ -221,7 +221,7 @@ ExitCode delete_account(CliContext& context, const std::string& request_id) {
   }
   const auto password = read_password(context.password_source(),
                                       fmt::format("Password for {} (this permanently deletes the account): ",
-                                                  escape_line(context.profile().account)));
+                                                  base::escape_line(context.profile().account)));
   if (!password) {
     return context.fail(password.error());
   }
@@ -284,7 +284,7 @@ ExitCode list_users(CliContext& context, const UsersOptions& options) {
     }
     progress.print_above([&] {
       for (const v1::Account& account : page->accounts()) {
-        print_line(context.json() ? to_json(account) : escape_line(account.name()));
+        print_line(context.json() ? to_json(account) : base::escape_line(account.name()));
         ++shown;
       }
       if (options.stale && request.page_token().empty()) {

@@ -9,12 +9,12 @@
 
 #include "base/net/web_address.h"
 #include "base/text/format_size.h"
+#include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -51,7 +51,7 @@ std::string enumerator_to_words(const std::string& enumerator) {
 }
 
 std::string escaped_or(const std::string& text, const char* fallback) {
-  return text.empty() ? fallback : escape_line(text);
+  return text.empty() ? fallback : base::escape_line(text);
 }
 
 std::string registration_line(v1::Registration mode) {
@@ -91,7 +91,7 @@ ExitCode create_link(RpcHelper& rpc, const auto& request, std::string_view kind)
     }
   }
   return rpc.write<Response>(request, [&](const Response& response) {
-    print_line(escape_line(fmt::format("{}#/{}/{}", web_app_url, kind, response.code())));
+    print_line(base::escape_line(fmt::format("{}#/{}/{}", web_app_url, kind, response.code())));
     const std::uint32_t uses = response.link().uses_left();
     print_stderr(fmt::format("this link can be used {} until {}; it will not be shown again",
                              uses == 1 ? "once" : fmt::format("{} times", uses),
@@ -114,8 +114,9 @@ ExitCode create_reset_link(RpcHelper& rpc, const AdminArgs& args) {
 
 ExitCode list_links(RpcHelper& rpc, const AdminArgs&) {
   return rpc.list(v1::ListLinksRequest(), &v1::ListLinksResponse::links, [](const v1::Link& link) {
-    const std::string purpose = link.resets().empty() ? fmt::format("invitation for {}", link.uses_left())
-                                                      : "password reset for " + escape_line(link.resets());
+    const std::string purpose = link.resets().empty()
+                                    ? fmt::format("invitation for {}", link.uses_left())
+                                    : "password reset for " + base::escape_line(link.resets());
     return fmt::format("{}  {}, created by {}, expires {}", link.id(), purpose,
                        escaped_or(link.created_by(), "the operator"), local_time(link.expires_at()));
   });
@@ -135,7 +136,7 @@ ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
   v1::ListPeopleRequest request;
   request.set_pattern(args.pattern);
   return rpc.list(request, &v1::ListPeopleResponse::people, [](const v1::Person& person) {
-    return fmt::format("{:<16}  {:<8}  since {}", escape_line(person.account().name()),
+    return fmt::format("{:<16}  {:<8}  since {}", base::escape_line(person.account().name()),
                        enumerator_to_words(v1::Standing_Name(person.standing())),
                        local_time(person.account().created_at()));
   });
@@ -148,14 +149,14 @@ ExitCode list_or_end_sessions(RpcHelper& rpc, const AdminArgs& args) {
     request.set_session_id(*args.session_to_end);
     request.set_request_id(args.request_id);
     const std::string all =
-        args.name.empty() ? "all other sessions" : "the sessions of " + escape_line(args.name);
+        args.name.empty() ? "all other sessions" : "the sessions of " + base::escape_line(args.name);
     return rpc.write<v1::EndSessionsResponse>(
         request, request.session_id().empty() ? all + " have ended" : "the session has ended");
   }
   v1::ListSessionsRequest request;
   request.set_name(args.name);
   return rpc.list(request, &v1::ListSessionsResponse::sessions, [](const v1::Session& session_info) {
-    return fmt::format("{}  since {}  {:<15}  {}{}", escape_line(session_info.id()),
+    return fmt::format("{}  since {}  {:<15}  {}{}", base::escape_line(session_info.id()),
                        local_time(session_info.created_at()), escaped_or(session_info.address(), "-"),
                        escaped_or(session_info.device(), "an unknown device"),
                        session_info.current() ? " (this one)" : "");
@@ -194,7 +195,7 @@ void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
                         if (base::trimmed(value).empty()) {
                           return std::unexpected("expected a session id or \"all\"");
                         }
-                        args->session_to_end = value == "all" ? "" : escape_invalid_utf8(value);
+                        args->session_to_end = value == "all" ? "" : base::escape_invalid_utf8(value);
                         return {};
                       }}};
   add_request_id_option(command, args->request_id);
@@ -358,7 +359,7 @@ void add_limits_command(Command& admin, const AdminArgsPtr& args) {
 }
 
 std::string file_usage_line(const v1::FileUsage& usage) {
-  return fmt::format("{:>7}  {}{}", base::format_size(usage.used_bytes()), escape_line(usage.name()),
+  return fmt::format("{:>7}  {}{}", base::format_size(usage.used_bytes()), base::escape_line(usage.name()),
                      usage.deleted() ? fmt::format(" (deleted; --account-id {})", usage.account_id()) : "");
 }
 
@@ -366,7 +367,7 @@ std::string account_file_line(const v1::AccountFile& entry) {
   const char* const unused_state = entry.complete() ? "unsent" : "incomplete";
   return fmt::format("{:>6}  {:>7}  {:<10}  {}", entry.file().id(),
                      base::format_size(entry.file().size_bytes()), entry.uses() > 0 ? "sent" : unused_state,
-                     escape_line(entry.file().name()));
+                     base::escape_line(entry.file().name()));
 }
 
 ExitCode list_account_files(RpcHelper& rpc, const AdminArgs& args) {

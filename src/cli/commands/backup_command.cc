@@ -6,11 +6,11 @@
 
 #include "backup/backup_format.h"
 #include "base/hex.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/cluster/backup_target.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -70,7 +70,7 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
             ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
                           json_string(file), base::to_string(contents.cluster_id), contents.position.value(),
                           contents.hash, extra_json)
-            : fmt::format("{} is complete: {}", escape_line(file), backup::describe(contents)));
+            : fmt::format("{} is complete: {}", base::escape_line(file), backup::describe(contents)));
   return ExitCode::done;
 }
 

@@ -15,6 +15,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
@@ -27,7 +28,6 @@
 #include "cli/terminal/line_editor.h"
 #include "cli/terminal/output.h"
 #include "cli/terminal/progress.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/watch.h"
 
 namespace parley::cli {
@@ -38,17 +38,17 @@ constexpr std::size_t kQuotedChars = 40;
 
 // Returns the first characters of a message in quotes, to identify the message in a status line.
 std::string quoted_excerpt(const std::string& body) {
-  const std::string_view shown = utf8_prefix(body, kQuotedChars);
-  return fmt::format("\"{}{}\"", escape_line(shown), shown.size() < body.size() ? "..." : "");
+  const std::string_view shown = base::utf8_prefix(body, kQuotedChars);
+  return fmt::format("\"{}{}\"", base::escape_line(shown), shown.size() < body.size() ? "..." : "");
 }
 
 // Returns the shell arguments that make `parley send` address this conversation.
 std::string recipient_arguments(const ChatParties& parties) {
   if (parties.room_id == 0) {
-    return fmt::format("{} --recipient-id {}", escape_line(parties.peer), parties.peer_id);
+    return fmt::format("{} --recipient-id {}", base::escape_line(parties.peer), parties.peer_id);
   }
   std::string quoted = "'";
-  for (const char c : escape_line(parties.peer)) {
+  for (const char c : base::escape_line(parties.peer)) {
     quoted += c == '\'' ? R"('\'')" : std::string(1, c);
   }
   return quoted + "'";
@@ -78,14 +78,14 @@ class InteractiveChat final : public client::WatchHandler {
   InteractiveChat(CliContext& context, ChatParties parties)
       : context_(context),
         transcript_(std::move(parties)),
-        editor_(escape_line(context.profile().account) + "> ",
+        editor_(base::escape_line(context.profile().account) + "> ",
                 [this](std::optional<std::string> line) { on_line_entered(std::move(line)); }),
         worker_(
             std::make_unique<ChatWorker>(context.client(), transcript_.parties(), mailbox_, callbacks())) {}
 
   ExitCode run(const SignalFd& signals) {
     editor_.print_above(fmt::format("-- chatting with {}; /help for help, /quit to leave",
-                                    escape_line(transcript_.parties().peer)));
+                                    base::escape_line(transcript_.parties().peer)));
     auto watch =
         std::make_unique<client::Watch>(context_.client(), client::WatchOptions{.all_events = true}, *this);
     while (!is_quitting_) {
@@ -243,8 +243,8 @@ class InteractiveChat final : public client::WatchHandler {
       send(line->substr(1));
     } else if (command) {
       show(fmt::format("-- unknown command {}; type /help for a list, or /{} to send it as text",
-                       escape_line(*command), escape_line(*command)));
-    } else if (!is_blank(*line)) {
+                       base::escape_line(*command), base::escape_line(*command)));
+    } else if (!base::is_blank(*line)) {
       send(*std::move(line));
     }
   }
@@ -271,12 +271,12 @@ class InteractiveChat final : public client::WatchHandler {
 };
 
 base::Result<ChatParties> look_up_room_parties(CliContext& context, const std::string& name) {
-  if (!is_utf8(name)) {
+  if (!base::is_utf8(name)) {
     return std::unexpected(usage_error("the room's name is not UTF-8"));
   }
   v1::GetRoomRequest request;
   request.set_name(name);
-  Progress progress("looking up " + escape_line(name));
+  Progress progress("looking up " + base::escape_line(name));
   const auto response = context.client().read<v1::GetRoomResponse>(request, context.call_options(progress));
   if (!response) {
     return std::unexpected(response.error());
@@ -292,7 +292,7 @@ base::Result<ChatParties> look_up_room_parties(CliContext& context, const std::s
 base::Result<ChatParties> look_up_direct_parties(CliContext& context, const std::string& name) {
   v1::GetAccountRequest request;
   request.set_name(name);
-  Progress progress("looking up " + escape_line(name));
+  Progress progress("looking up " + base::escape_line(name));
   const auto response = context.client().get_account(request, context.call_options(progress));
   if (!response) {
     return std::unexpected(response.error());

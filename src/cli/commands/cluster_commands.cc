@@ -7,12 +7,12 @@
 #include <functional>
 #include <memory>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/verify_report.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/admin_client.h"
 
 namespace parley::cli {

@@ -12,10 +12,10 @@
 #include "base/limits.h"
 #include "base/net/web_address.h"
 #include "base/text/prometheus_text.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/cluster/diagnosis.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "http_client/get.h"
 #include "tls/blocking_connection.h"
 
@@ -138,7 +138,7 @@ void print_finding(const Finding& finding, bool as_json) {
                            json_string(finding.description), json_string(finding.remedy)));
     return;
   }
-  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, escape_line(finding.description)));
+  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, base::escape_line(finding.description)));
   if (!finding.remedy.empty()) {
     print_line(fmt::format("{:<23}-> {}", "", finding.remedy));
   }

@@ -5,12 +5,12 @@
 #include <ctime>
 #include <memory>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -72,14 +72,15 @@ ExitCode show_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
   std::string text = format_message(response->message());
   for (const v1::EarlierText& earlier : response->earlier()) {
     text += fmt::format("\nas of {}: {}", local_time(earlier.written_at()),
-                        escape_multiline(earlier.body(), "        "));
+                        base::escape_multiline(earlier.body(), "        "));
   }
   for (const v1::Reaction& reaction : response->message().details().reactions()) {
-    text += "\n" + escape_line(fmt::format("{} {}", reaction.emoji(), fmt::join(reaction.names(), ", ")));
+    text +=
+        "\n" + base::escape_line(fmt::format("{} {}", reaction.emoji(), fmt::join(reaction.names(), ", ")));
   }
   if (response->read_by_count() != 0) {
-    text += "\n" + escape_line(fmt::format("read by {}: {}", response->read_by_count(),
-                                           fmt::join(response->read_by(), ", ")));
+    text += "\n" + base::escape_line(fmt::format("read by {}: {}", response->read_by_count(),
+                                                 fmt::join(response->read_by(), ", ")));
   }
   print_line(rpc.context().json() ? to_json(*response) : text);
   return ExitCode::done;
@@ -104,7 +105,7 @@ ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
   for (const std::string& word : args.words) {
     *request.mutable_query() += restore_quotes(word) + " ";
   }
-  if (!is_utf8(request.query())) {
+  if (!base::is_utf8(request.query())) {
     return rpc.context().fail_usage("the search terms are not UTF-8");
   }
   const std::time_t now = std::time(nullptr);
@@ -112,8 +113,8 @@ ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
   request.set_utc_offset_minutes(static_cast<std::int32_t>(::localtime_r(&now, &local_now)->tm_gmtoff / 60));
   const auto format_neighbor = [](const v1::Quote& quote) {
     return quote.message_id() == 0 ? ""
-                                   : escape_line(fmt::format("    [{}] {}: {}", quote.message_id(),
-                                                             quote.sender(), quote.text())) +
+                                   : base::escape_line(fmt::format("    [{}] {}: {}", quote.message_id(),
+                                                                   quote.sender(), quote.text())) +
                                          "\n";
   };
   return rpc.list(

@@ -11,12 +11,12 @@
 
 #include "base/os/atomic_file.h"
 #include "base/text/percent_encoding.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/files/local_file.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/file_transfer.h"
 
 namespace parley::cli {
@@ -244,10 +244,10 @@ ExitCode run_export(CliContext& context, const ExportArgs& args) {
   if (!count) {
     return context.fail(count.error());
   }
-  print_line(context.json()
-                 ? fmt::format(R"({{"folder":{},"messages":{}}})", json_string(folder), *count)
-                 : escape_line(fmt::format("exported {} message{} to {} and {}", *count,
-                                           *count == 1 ? "" : "s", folder + kHtmlFile, folder + kJsonFile)));
+  print_line(context.json() ? fmt::format(R"({{"folder":{},"messages":{}}})", json_string(folder), *count)
+                            : base::escape_line(fmt::format("exported {} message{} to {} and {}", *count,
+                                                            *count == 1 ? "" : "s", folder + kHtmlFile,
+                                                            folder + kJsonFile)));
   return ExitCode::done;
 }
 

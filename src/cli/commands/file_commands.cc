@@ -9,11 +9,11 @@
 
 #include "base/os/atomic_file.h"
 #include "base/text/format_size.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/files/local_file.h"
 #include "cli/files/uploads.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/file_transfer.h"
 
 namespace parley::cli {
@@ -31,9 +31,9 @@ struct FileArgs {
 };
 
 std::string file_row(const v1::File& file, const std::string& origin) {
-  return escape_line(fmt::format("{:>6}  {:>7}  {}{}", file.id(),
-                                 file.gone() ? "deleted" : base::format_size(file.size_bytes()), origin,
-                                 file.name()));
+  return base::escape_line(fmt::format("{:>6}  {:>7}  {}{}", file.id(),
+                                       file.gone() ? "deleted" : base::format_size(file.size_bytes()), origin,
+                                       file.name()));
 }
 
 std::string file_rows(const v1::Message& message) {
@@ -77,7 +77,7 @@ ExitCode list_files(RpcHelper& rpc, const FileArgs& args) {
   }
   v1::ListFilesRequest request;
   request.set_conversation_id(room->id());
-  request.set_peer(room->id() == 0 ? escape_invalid_utf8(args.conversation) : "");
+  request.set_peer(room->id() == 0 ? base::escape_invalid_utf8(args.conversation) : "");
   request.set_stale(args.stale);
   return rpc.list(request, &v1::ListFilesResponse::messages, file_rows, args.limit);
 }
@@ -141,9 +141,9 @@ ExitCode save_file(CliContext& context, const v1::File& file, const FileArgs& ar
   if (const auto committed = args.overwrites ? saved->commit() : saved->commit_if_absent(); !committed) {
     return context.fail_usage(committed.error());
   }
-  print_line(context.json()
-                 ? fmt::format(R"({{"path":{},"file":{}}})", json_string(path), to_json(file))
-                 : fmt::format("saved {} ({})", escape_line(path), base::format_size(file.size_bytes())));
+  print_line(context.json() ? fmt::format(R"({{"path":{},"file":{}}})", json_string(path), to_json(file))
+                            : fmt::format("saved {} ({})", base::escape_line(path),
+                                          base::format_size(file.size_bytes())));
   return ExitCode::done;
 }
 

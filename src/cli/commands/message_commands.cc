@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -75,7 +75,7 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
   return context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
     print_line(fmt::format(
         "sent [{}] to {}", response.message().id(),
-        escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
+        base::escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
     if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
       print_diagnostic(
           "no file was sent, because --file after the text is part of the text; put --file before the text");
@@ -317,7 +317,7 @@ ExitCode show_unread_counts(CliContext& context, bool stale) {
     return ExitCode::done;
   }
   for (const v1::UnreadCount& count : all.counts()) {
-    print_line(fmt::format("{:>6}  {}", count.unread_count(), escape_line(count.peer())));
+    print_line(fmt::format("{:>6}  {}", count.unread_count(), base::escape_line(count.peer())));
   }
   print_line(fmt::format("{:>6}  total", all.total()));
   if (stale) {

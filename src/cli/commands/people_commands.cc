@@ -4,13 +4,13 @@
 
 #include <memory>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {

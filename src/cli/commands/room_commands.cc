@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
@@ -10,7 +11,6 @@
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -41,7 +41,7 @@ std::string room_line(const v1::Room& room) {
   note(membership.muted(), "muted");
   note(membership.unread_count() != 0, fmt::format("{} unread", membership.unread_count()));
   note(membership.mention_count() != 0, fmt::format("{} for you", membership.mention_count()));
-  return escape_line(
+  return base::escape_line(
       fmt::format("#{:<20}  {}{}{}", room.name(), notes, room.topic().empty() ? "" : ": ", room.topic()));
 }
 
@@ -89,7 +89,7 @@ ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const
   }
   request.set_room_id(room->id());
   request.set_request_id(args.request_id);
-  return rpc.write<Response>(request, success_text + " #" + escape_line(room->name()));
+  return rpc.write<Response>(request, success_text + " #" + base::escape_line(room->name()));
 }
 
 using RoomCommand = std::function<ExitCode(RpcHelper&, const RoomArgs&)>;

@@ -7,10 +7,10 @@
 
 #include "base/hex.h"
 #include "base/membership_record.h"
+#include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "tls/certificate_files.h"
 #include "tls/join_token.h"
 
@@ -36,9 +36,9 @@ ExitCode report_ca(const CliContext& context, const std::string& folder, const t
   if (context.json()) {
     print_line(fmt::format(R"({{"certificate":{},"sha256":"{}"}})", json_string(file), fingerprint));
   } else {
-    print_line(escape_line(
+    print_line(base::escape_line(
         fmt::format("the cluster's CA is in {0}; start the node with --tls {0}{1}", folder, extra_hint)));
-    print_line(escape_line(
+    print_line(base::escape_line(
         fmt::format("CA certificate for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
   }
   return ExitCode::done;

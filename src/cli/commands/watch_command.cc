@@ -10,12 +10,12 @@
 #include <memory>
 #include <string_view>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/process/mailbox.h"
 #include "cli/process/signal_fd.h"
 #include "cli/terminal/message_format.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/watch.h"
 
 namespace parley::cli {
@@ -48,8 +48,8 @@ void notify(CliContext& context, const v1::Message& message) {
       return;
     }
   }
-  const std::string text =
-      escape_line(fmt::format("{}: {}", message.sender(), utf8_prefix(message.body(), kShownChars)));
+  const std::string text = base::escape_line(
+      fmt::format("{}: {}", message.sender(), base::utf8_prefix(message.body(), kShownChars)));
   const bool supports_osc_9 =
       std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
   std::fputs(fmt::format("\x1b]{}{}\a\a", supports_osc_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),

@@ -8,9 +8,9 @@
 #include "base/ensure.h"
 #include "base/limits.h"
 #include "base/net/address.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/context/connection_diagnosis.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "tls/certificate_files.h"
 
 namespace parley::cli {
@@ -225,7 +225,7 @@ client::CallOptions CliContext::call_options(Progress& progress) {
   options.on_retry = [&progress, as_json = json(),
                       was_reported = std::make_shared<bool>(false)](const client::RetryInfo& retry) {
     const bool is_unknown = retry.error.outcome == base::Outcome::unknown;
-    const std::string line = fmt::format("{}: {}; {}retrying", escape_line(retry.server),
+    const std::string line = fmt::format("{}: {}; {}retrying", base::escape_line(retry.server),
                                          describe(retry.error), is_unknown ? "outcome unknown, " : "");
     if (is_unknown && !std::exchange(*was_reported, true)) {
       progress.print_notice(as_json ? retry_json(retry.server, retry.error) : "parley: " + line);

@@ -12,7 +12,7 @@
 #include <sstream>
 
 #include "base/text/normalize_text.h"
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -120,7 +120,7 @@ std::expected<Profile, std::string> ProfileStore::load() const {
   std::ostringstream bytes;
   bytes << file.rdbuf();
   const std::string text = base::normalize_text(bytes.view());
-  if (!is_utf8(text)) {
+  if (!base::is_utf8(text)) {
     return invalid_profile_error(file_, "the file is not UTF-8");
   }
   try {

@@ -1,7 +1,7 @@
 #include "cli/context/rpc_helper.h"
 
+#include "base/text/terminal_escaping.h"
 #include "cli/context/admin_socket.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 
@@ -20,7 +20,7 @@ ExitCode RpcHelper::run(CliContext& context, const std::string& data,
 }
 
 std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, bool stale) {
-  if (!is_utf8(name)) {
+  if (!base::is_utf8(name)) {
     return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
   }
   v1::GetRoomRequest request;

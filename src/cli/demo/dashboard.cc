@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/terminal_escaping.h"
 #include "cli/demo/action_runner.h"
 #include "cli/demo/strip_chart.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::demo {
 namespace {
@@ -130,7 +130,7 @@ void add_counts(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
         Style::bold},
        {fmt::format("   waiting {}", counts.pending), counts.pending > 4 ? Style::warn : Style::plain}});
   lines.push_back({{fmt::format("  refused {}   unknown at first {}", counts.refused, counts.resolved)},
-                   {"   " + cli::escape_line(dashboard.last_message), Style::dim}});
+                   {"   " + base::escape_line(dashboard.last_message), Style::dim}});
 }
 
 // Appends the hint, or else the list of keys in as many columns as fit into `width`.
@@ -215,7 +215,7 @@ std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& si
   const std::size_t timeline_rows = flexible_rows > used ? flexible_rows - used : 0;
   const std::size_t shown_events = std::min(timeline_rows, dashboard.timeline.size());
   for (std::size_t i = dashboard.timeline.size() - shown_events; i < dashboard.timeline.size(); ++i) {
-    lines.push_back({{"  " + cli::escape_line(format_timeline_line(dashboard.timeline[i]))}});
+    lines.push_back({{"  " + base::escape_line(format_timeline_line(dashboard.timeline[i]))}});
   }
   lines.resize(lines.size() + (timeline_rows - shown_events) + (blanks >= 3 ? 1 : 0));
   std::ranges::copy(keys, std::back_inserter(lines));

@@ -4,8 +4,8 @@
 
 #include "base/request_id.h"
 #include "base/text/format_size.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/files/local_file.h"
-#include "cli/terminal/terminal_escaping.h"
 #include "client/file_transfer.h"
 
 namespace parley::cli {
@@ -27,7 +27,7 @@ base::Result<void> upload_one(CliContext& context, const LocalFile& local, const
   Progress progress("uploading");
   const client::CallOptions call = context.call_options(progress);
   v1::CreateFileRequest request;
-  request.set_name(args.name.value_or(escape_invalid_utf8(local.path)));
+  request.set_name(args.name.value_or(base::escape_invalid_utf8(local.path)));
   const std::string type = local.image_media_type();
   request.set_media_type(type.empty() && args.is_picture ? "application/octet-stream" : type);
   request.set_size_bytes(local.size_bytes);
@@ -83,7 +83,7 @@ std::expected<std::vector<LocalFile>, ExitCode> open_upload_files(RpcHelper& rpc
 }  // namespace
 
 std::string format_transfer_progress(const v1::File& file, std::uint64_t done_bytes) {
-  return fmt::format("{}: {}% of {}", escape_line(file.name()),
+  return fmt::format("{}: {}% of {}", base::escape_line(file.name()),
                      100 * done_bytes / std::max<std::uint64_t>(1, file.size_bytes()),
                      base::format_size(file.size_bytes()));
 }

@@ -6,8 +6,8 @@
 #include <array>
 
 #include "base/text/format_size.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/terminal/output.h"
-#include "cli/terminal/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -32,9 +32,9 @@ std::string format_change(const v1::MessageChanged& changed) {
   const std::string& detail =
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
   return fmt::format("{} {} [{}]{}{}",
-                     changed.actor().empty() ? "the operator" : escape_line(changed.actor()),
+                     changed.actor().empty() ? "the operator" : base::escape_line(changed.actor()),
                      verb_for_change(changed.change(), kVerbs), changed.message().id(),
-                     detail.empty() ? "" : ": ", escape_multiline(detail, kBodyIndent));
+                     detail.empty() ? "" : ": ", base::escape_multiline(detail, kBodyIndent));
 }
 
 std::string format_change(const v1::RoomChanged& changed) {
@@ -43,15 +43,15 @@ std::string format_change(const v1::RoomChanged& changed) {
     return fmt::format("you are no longer in room {}", room.id());
   }
   if (changed.change() == v1::MEMBER_CHANGE_UNSPECIFIED) {
-    return escape_line(fmt::format("{} updated the room #{}{}{}{}{}", changed.actor(), room.name(),
-                                   room.by_invitation() ? ", private" : "",
-                                   room.archived() ? ", archived" : "", room.topic().empty() ? "" : ": ",
-                                   room.topic()));
+    return base::escape_line(fmt::format("{} updated the room #{}{}{}{}{}", changed.actor(), room.name(),
+                                         room.by_invitation() ? ", private" : "",
+                                         room.archived() ? ", archived" : "",
+                                         room.topic().empty() ? "" : ": ", room.topic()));
   }
   constexpr std::array kVerbs = {"changed", "joined", "left", "became owner", "stopped being owner"};
-  return escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(), changed.account_ids_size(),
-                                 verb_for_change(changed.change(), kVerbs), changed.actor(),
-                                 room.member_count()));
+  return base::escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(),
+                                       changed.account_ids_size(), verb_for_change(changed.change(), kVerbs),
+                                       changed.actor(), room.member_count()));
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ std::string format_annotations(const v1::Message& message) {
   annotations += details.has_edited_at() ? " (edited)" : "";
   annotations += details.pinned() ? " (pinned)" : "";
   for (const v1::Reaction& reaction : details.reactions()) {
-    annotations += fmt::format(" ({} {})", escape_line(reaction.emoji()), reaction.count());
+    annotations += fmt::format(" ({} {})", base::escape_line(reaction.emoji()), reaction.count());
   }
   return annotations + format_file_annotations(message);
 }
@@ -71,7 +71,7 @@ std::string format_annotations(const v1::Message& message) {
 std::string format_file_annotations(const v1::Message& message) {
   std::string annotations;
   for (const v1::File& file : message.details().files()) {
-    const std::string name = message.body() == file.name() ? "" : escape_line(file.name()) + ", ";
+    const std::string name = message.body() == file.name() ? "" : base::escape_line(file.name()) + ", ";
     annotations +=
         file.gone() ? " (file deleted)"
                     : fmt::format(" (file {}, {}{})", file.id(), name, base::format_size(file.size_bytes()));
@@ -83,8 +83,8 @@ std::string format_message(const v1::Message& message) {
   const std::string to = message.room_id() != 0 ? "#" + message.details().room()
                                                 : message.recipient() + (message.read() ? "" : " (unread)");
   return fmt::format("[{}] {} {} -> {}{}: {}", message.id(), local_time(message.sent_at()),
-                     escape_line(message.sender()), escape_line(to), format_annotations(message),
-                     escape_multiline(message.body(), kBodyIndent));
+                     base::escape_line(message.sender()), base::escape_line(to), format_annotations(message),
+                     base::escape_multiline(message.body(), kBodyIndent));
 }
 
 std::string format_event(const v1::WatchResponse& event) {
@@ -92,12 +92,12 @@ std::string format_event(const v1::WatchResponse& event) {
     case v1::WatchResponse::kMessage:
       return format_message(event.message());
     case v1::WatchResponse::kRead:
-      return fmt::format("{} read {}", escape_line(event.read().reader()),
+      return fmt::format("{} read {}", base::escape_line(event.read().reader()),
                          id_list(event.read().message_ids()));
     case v1::WatchResponse::kDeleted:
       return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
     case v1::WatchResponse::kAccountGone:
-      return fmt::format("{} deleted their account", escape_line(event.account_gone().name()));
+      return fmt::format("{} deleted their account", base::escape_line(event.account_gone().name()));
     case v1::WatchResponse::kMessageChanged:
       return format_change(event.message_changed());
     case v1::WatchResponse::kRoomChanged:
@@ -107,7 +107,7 @@ std::string format_event(const v1::WatchResponse& event) {
                          event.seat_changed().read_up_to(),
                          event.seat_changed().muted() ? ", and muted" : "");
     case v1::WatchResponse::kProfileChanged:
-      return fmt::format("{} updated their profile", escape_line(event.profile_changed().name()));
+      return fmt::format("{} updated their profile", base::escape_line(event.profile_changed().name()));
     default:
       return fmt::format("unknown event at position {}; upgrade parley to display it", event.position());
   }
@@ -118,7 +118,7 @@ std::string format_profile(const v1::Profile& profile) {
   const std::string line =
       fmt::format("{:<16}  {:<6}  {}{}{}", profile.name(), profile.online() ? "online" : "",
                   profile.display_name(), has_both ? ": " : "", profile.about());
-  return escape_line(line.substr(0, line.find_last_not_of(' ') + 1));
+  return base::escape_line(line.substr(0, line.find_last_not_of(' ') + 1));
 }
 
 bool is_addressed_to(const v1::Message& message, std::uint64_t account_id) {

@@ -10,7 +10,7 @@
 #include <ctime>
 
 #include "base/ensure.h"
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -36,7 +36,7 @@ void print_stderr(std::string_view line) {
   std::fflush(stderr);
 }
 
-void print_diagnostic(std::string_view text) { print_stderr("parley: " + escape_line(text)); }
+void print_diagnostic(std::string_view text) { print_stderr("parley: " + base::escape_line(text)); }
 
 void print_error(const base::Error& error, bool as_json) {
   if (as_json) {
@@ -64,7 +64,7 @@ std::string to_json(const google::protobuf::Message& message) {
   std::string json;
   const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);
   base::ensure(status.ok(), "every API message can be converted to JSON");
-  return escape_json(json);
+  return base::escape_json(json);
 }
 
 std::string to_json(const base::Error& error, std::string_view request_id) {
@@ -89,7 +89,7 @@ std::string to_json(const base::Error& error, std::string_view request_id) {
 
 std::string json_string(std::string_view text) {
   google::protobuf::StringValue value;
-  value.set_value(escape_invalid_utf8(text));
+  value.set_value(base::escape_invalid_utf8(text));
   return to_json(value);
 }
 
@@ -117,7 +117,7 @@ std::string local_hour_minute(const google::protobuf::Timestamp& time) {
 }
 
 std::string describe(const base::Error& error) {
-  std::string text = escape_line(error.message.empty() ? base::to_string(error.code) : error.message);
+  std::string text = base::escape_line(error.message.empty() ? base::to_string(error.code) : error.message);
   if (error.code == base::Code::deadline_exceeded) {
     text = "timed out: " + text;
   }

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
 namespace {
@@ -21,7 +21,7 @@ std::size_t columns() {
 
 std::string format_progress_line(std::string_view text, long seconds, std::size_t columns) {
   const std::string time = " ... " + std::to_string(seconds) + " s";
-  return std::string(utf8_prefix(text, columns > time.size() ? columns - time.size() - 1 : 0)) + time;
+  return std::string(base::utf8_prefix(text, columns > time.size() ? columns - time.size() - 1 : 0)) + time;
 }
 
 Progress::Progress(std::string text, InterruptOptions options)

@@ -1,4 +1,4 @@
-#include "cli/terminal/terminal_escaping.h"
+#include "base/text/terminal_escaping.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 
 #include "base/text/normalize_text.h"
 
-namespace parley::cli {
+namespace parley::base {
 namespace {
 
 struct Decoded {
@@ -147,7 +147,7 @@ std::string escape_line(std::string_view text) {
 
 std::string escape_multiline(std::string_view text, std::string_view indent) {
   return replace_unsafe(
-      base::normalize_text(text),
+      normalize_text(text),
       [indent](std::uint32_t code_point) {
         if (is_in(kLineBreaks, code_point)) {
           return fmt::format("\n{}", indent);
@@ -213,4 +213,4 @@ std::string escape_invalid_utf8(std::string_view text) {
   return out;
 }
 
-}  // namespace parley::cli
+}  // namespace parley::base

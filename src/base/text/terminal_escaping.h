@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace parley::cli {
+namespace parley::base {
 
 // Escapes text so that it stays on one line. C0 and C1 controls, DEL, bidirectional overrides, line
 // separators, and invisible and tag characters become escapes such as \n, \x1b and \u{202e}. Bytes that are
@@ -31,4 +31,4 @@ namespace parley::cli {
 // UTF-8.
 [[nodiscard]] std::string escape_invalid_utf8(std::string_view text);
 
-}  // namespace parley::cli
+}  // namespace parley::base
