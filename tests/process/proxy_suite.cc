@@ -36,8 +36,8 @@ struct ProxyEnvironment {
   std::uint16_t port = 0;
 };
 
-// Describes one kind of proxy. `start` embeds the documented block in a complete configuration file, and
-// returns the command that runs the proxy.
+// Describes one kind of proxy. The operator's manual shows a block of configuration for each kind. `start`
+// embeds that block in a complete configuration file, and returns the command that runs the proxy.
 struct Proxy {
   std::string name;
   // The text in the documented block that the test replaces with its own listen address.

@@ -1,8 +1,9 @@
 // Lists every schedule of a given length over a small alphabet. Thread-safe.
 //
 // A step is a send or a read by either user, a crash or a restart of any server, any of the 15 ways to cut
-// the five nodes in two, or a heal. It is followed by one of kEnumeratedWaits, except that the last step
-// always settles. Schedules that contain no send, or a step without effect, are left out.
+// the three servers and two clients into two sides, or a heal. Each step is followed by one of
+// kEnumeratedWaits, and the last step by kSettlingWait. Schedules that contain no send, or a step without
+// effect, are left out.
 #pragma once
 
 #include <array>
