@@ -21,7 +21,7 @@
 #include "base/strong_id.h"
 #include "lab/chat/requests.h"
 
-namespace SQLite {
+namespace SQLite {  // NOLINT(readability-identifier-naming): the library chose this name.
 class Database;
 }  // namespace SQLite
 
