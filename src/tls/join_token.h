@@ -3,7 +3,8 @@
 // half is a secret, with which the node authenticates the machine. The node stores only a hash of the secret,
 // as the name of an empty file in its TLS folder.
 //
-// These functions may be called from any thread, and block on disk or network I/O.
+// These functions may be called from any thread. create_join_token(), consume_join_token() and fetch_ca()
+// block on disk or network I/O.
 #pragma once
 
 #include <cstdint>

@@ -39,7 +39,7 @@ class Measurement {
 
   [[nodiscard]] load::LoadOptions load_options() const;
   [[nodiscard]] bool is_interrupted() const;
-  // Fills the conversations before a benchmark with reads, so that each read returns a full page.
+  // Fills the conversations before a benchmark with reads, so that almost every read returns a full page.
   [[nodiscard]] std::optional<base::Error> prefill_conversations() const;
   [[nodiscard]] std::optional<base::Error> open_watches();
   // Runs the load until `end` or an interrupt, in short time slices, and calls `after_slice` after each.
