@@ -36,7 +36,7 @@ groups:
         expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB of free disk space, or too little to accept writes."}
+        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB of free disk space, or too little to accept writes. Free some space, or enlarge the disk."}
       - alert: ParleyDiskIsSlow
         expr: rate(parley_log_write_seconds_total[5m]) / rate(parley_log_writes_total[5m]) > 0.05
         for: 10m

@@ -104,7 +104,7 @@ int recover_alone(const Options& options) {
   }
   fmt::print(
       "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
-      "a remaining node of the old cluster, start that node once with --reset, which sets its data aside, "
+      "a remaining node of the old cluster, start that node once with --reset, which empties that node, "
       "and with --join and the address of this node.\n",
       options.id.value());
   return EXIT_SUCCESS;

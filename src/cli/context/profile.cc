@@ -42,7 +42,7 @@ std::string to_toml(const Profile& profile) {
     table.insert("authority", profile.ca_pem);
   }
   std::ostringstream text;
-  text << "# Kept by parley. The token is as good as the password.\n" << table << '\n';
+  text << "# Written by parley. Keep the token secret: it gives access to your account.\n" << table << '\n';
   return text.str();
 }
 
