@@ -65,10 +65,14 @@ std::string responding_node_row(std::uint32_t id, const v1::GetStatusResponse& n
 // the node, because only the leader tracks replication progress. `leader` may be null.
 std::string unresponsive_node_row(const v1::Node& node, const v1::GetStatusResponse* leader) {
   const v1::Node* const known = leader == nullptr ? nullptr : find_node(*leader, node.id());
-  const std::string description = known == nullptr
-                                      ? "no response"
-                                      : fmt::format("no response; leader: stored {}, {}",
-                                                    known->match_index(), format_last_contact(*known));
+  std::string description = "no response";
+  if (known != nullptr) {
+    description += "; " + format_last_contact(*known);
+    // A new leader reports 0 until the node has acknowledged an entry.
+    if (known->match_index() > 0) {
+      description += fmt::format(", log stored up to {}", known->match_index());
+    }
+  }
   return fmt::format("{:>4}  {:<58}  {}", node.id(), description, format_addresses(&node));
 }
 

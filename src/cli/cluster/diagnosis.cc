@@ -210,7 +210,7 @@ constexpr NodeCheck kNodeChecks[] = {
     {"files", check_files, "no node is missing any"},
     {"clock", check_clock, "within 5 s of this machine's"},
     {"certificates", check_certificate,
-     "none expires within 14 days; all traffic between machines is encrypted"}};
+     "none expires within 14 days; no unencrypted traffic leaves a machine"}};
 
 }  // namespace
 
