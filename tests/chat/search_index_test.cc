@@ -264,5 +264,17 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   EXPECT_FALSE(index_file_bytes().contains("layoffs"));
 }
 
+// A trailing dash adds no word, but it is not ASCII, so it makes search_words() apply the general rules.
+TEST(SearchWords, AsciiTextGivesTheSameWordsAsTheGeneralRules) {
+  std::minstd_rand random(1);
+  for (int round = 0; round < 5'000; ++round) {
+    std::string text(random() % 12, ' ');
+    for (char& c : text) {
+      c = static_cast<char>(random() % 128);
+    }
+    ASSERT_EQ(search_words(text), search_words(text + " —")) << ::testing::PrintToString(text);
+  }
+}
+
 }  // namespace
 }  // namespace parley::chat

@@ -178,9 +178,37 @@ std::size_t word_length(std::span<const CodePoint> text, bool follows_word) {
   return length == 1 && is_in_ranges(first, {{'a', 'z'}}) ? 1 + name_suffix_length(text.subspan(1)) : length;
 }
 
+// Whether the words of `text` are simply its runs of ASCII letters and digits.
+bool is_simple_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && c != '+' && c != '#'; });
+}
+
+// Gives the same result as the general rules, without their Unicode lookups. Those lookups would add about a
+// sixth to the instructions that a send executes.
+std::string simple_ascii_words(std::string_view text) {
+  std::string words;
+  words.reserve(text.size());
+  for (const char c : text) {
+    if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')) {
+      words.push_back(c);
+    } else if (c >= 'A' && c <= 'Z') {
+      words.push_back(static_cast<char>(c - 'A' + 'a'));
+    } else {
+      end_word(words);
+    }
+  }
+  if (words.ends_with(' ')) {
+    words.pop_back();
+  }
+  return words;
+}
+
 }  // namespace
 
 std::string search_words(std::string_view text) {
+  if (is_simple_ascii(text)) {
+    return simple_ascii_words(text);
+  }
   const CodePoints chars = normalized_for_search(text);
   std::string words;
   bool follows_word = false;
