@@ -1,8 +1,7 @@
 # The files in counterexamples/, in the order in which a learner should see them.
 set(lab_examples
-  clean-crashes one-server-alive split-brain
-  write-to-all-nothing-lost write-to-all-nothing-twice write-to-all-one-order write-to-all-no-stale-read
-  write-to-all-replicas-equal
+  clean-crashes one-server-alive split-brain overwritten-copy
+  write-to-all-nothing-lost write-to-all-one-order write-to-all-no-stale-read write-to-all-replicas-equal
   bully-nothing-lost bully-no-stale-read bully-replicas-equal
   election-storm)
 

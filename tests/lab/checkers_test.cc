@@ -69,12 +69,15 @@ TEST(LabCheckers, AFailedRequestBreaksNoPromise) {
               IsEmpty());
 }
 
-TEST(LabCheckers, AMessageIsLostOnlyIfNoFinalReadReturnsIt) {
+TEST(LabCheckers, AMessageIsLostIfAnyFinalReadMissesIt) {
   const HistoryBuilder lost = HistoryBuilder().sent("a").read({"a"}).final_read({}).server({});
   EXPECT_THAT(lost.broken(), ElementsAre(Promise::nothing_lost));
   EXPECT_EQ(lost.explanation(),
             "Alice was told that \"a\" had been sent. In the end no server has the message.");
-  EXPECT_THAT(HistoryBuilder().sent("a").final_read({}).final_read({"a"}).server({"a"}).broken(), IsEmpty());
+  const HistoryBuilder missed_once =
+      HistoryBuilder().sent("a").final_read({"a"}).final_read({}).final_read({"a"}).server({"a"});
+  ASSERT_THAT(missed_once.broken(), ElementsAre(Promise::nothing_lost));
+  EXPECT_EQ(check_promises(missed_once.history).at(0).event, 102) << "the read that misses the message";
   EXPECT_THAT(HistoryBuilder().sent("a").server({"a"}).explanation(), HasSubstr("server 1 still has"));
   EXPECT_THAT(HistoryBuilder().sent("a").broken(), IsEmpty()) << "a stopped run has no final reads";
 }
@@ -146,7 +149,7 @@ Protocol raft_with_client_bug() {
 
 void expect_only_the_bug_breaks(const Protocol& buggy, Promise promise, std::vector<Step> steps) {
   const Schedule schedule{.seed = 1, .steps = std::move(steps)};
-  EXPECT_EQ(judge_run(sound_raft(), schedule), RunVerdict());
+  EXPECT_TRUE(judge_run(sound_raft(), schedule).is_clean());
   EXPECT_THAT(judge_run(buggy, schedule).broken, ElementsAre(promise));
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 #include <sstream>
+#include <utility>
 
 #include "lab/experiment/comparison_report.h"
 #include "lab/experiment/run.h"
@@ -91,29 +92,35 @@ TEST(LabComparison, ASeedDeterminesTheTable) {
   EXPECT_EQ("\n" + format_comparison_table(small_comparison()), R"(
 Runs that broke each promise, by kind of fault (600 schedules, seed 1)
 
-bully                no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
-  all runs                 100          100            100            100         100         100
-  nothing-lost               0            0              0              2           8          11
-  nothing-twice              0            0              0              0           0           0
-  one-order                  0            0              0              0           0           0
-  no-stale-read              0            0              0              1           9          15
-  replicas-equal             0            0              0              2           8          12
+bully                 no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
+  all runs                  100          100            100            100         100         100
+  nothing-lost                0            0              0              2           8          11
+  nothing-twice               0            0              0              0           0           0
+  one-order                   0            0              0              0           0           0
+  no-stale-read               0            0              0              1           9          15
+  replicas-equal              0            0              0              2           8          12
+  sends acknowledged     100.0%       100.0%         100.0%          95.3%       94.0%       88.3%
+  reads answered         100.0%       100.0%         100.0%          98.2%       93.4%       88.6%
 
-write-to-all         no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
-  all runs                 100          100            100            100         100         100
-  nothing-lost               0            0              0              6           0          13
-  nothing-twice              0            0              0              3           0           2
-  one-order                  0           19              0              1           0           0
-  no-stale-read              0            0              0              1          20          20
-  replicas-equal             0           19              0              1          70          37
+write-to-all          no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
+  all runs                  100          100            100            100         100         100
+  nothing-lost                0            0              0              6          70          45
+  nothing-twice               0            0              0              0           0           0
+  one-order                   0           19              0              1           0           0
+  no-stale-read               0            0              0              1          20          18
+  replicas-equal              0           19              0              1          70          34
+  sends acknowledged     100.0%       100.0%         100.0%          93.8%       94.0%       84.1%
+  reads answered         100.0%       100.0%         100.0%          98.2%       93.4%       90.8%
 
-raft                 no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
-  all runs                 100          100            100            100         100         100
-  nothing-lost               0            0              0              0           0           0
-  nothing-twice              0            0              0              0           0           0
-  one-order                  0            0              0              0           0           0
-  no-stale-read              0            0              0              0           0           0
-  replicas-equal             0            0              0              0           0           0
+raft                  no-faults  concurrency  clean-crashes  rough-crashes  partitions  everything
+  all runs                  100          100            100            100         100         100
+  nothing-lost                0            0              0              0           0           0
+  nothing-twice               0            0              0              0           0           0
+  one-order                   0            0              0              0           0           0
+  no-stale-read               0            0              0              0           0           0
+  replicas-equal              0            0              0              0           0           0
+  sends acknowledged     100.0%       100.0%         100.0%          83.2%       69.0%       67.3%
+  reads answered         100.0%       100.0%         100.0%          78.8%       70.4%       65.9%
 
 Availability and cost
 
@@ -123,6 +130,23 @@ bully                    100.0%      100.0%      100.0%                 6.0     
 write-to-all             100.0%      100.0%      100.0%                 6.0                    2.0
 raft                       0.0%      100.0%      100.0%                 6.0                    2.0
 )");
+}
+
+// A protocol could keep every promise by answering nothing.
+TEST(LabComparison, RaftAnswersMostRequestsUnderEveryKindOfFault) {
+  const ProtocolResults& raft = small_comparison().protocols.back();
+  ASSERT_EQ(raft.name, "raft");
+  for (const FaultKind kind : kAllFaultKinds) {
+    const bool always_has_majority =
+        kind == FaultKind::none || kind == FaultKind::concurrency || kind == FaultKind::clean_crashes;
+    const std::uint64_t minimum_percent = always_has_majority ? 100 : 60;
+    const RunCounts& counts = raft.by_fault[std::to_underlying(kind)];
+    for (const Availability& availability : {counts.sends, counts.reads}) {
+      EXPECT_GT(availability.requests, counts.runs) << fault_kind_name(kind);
+      EXPECT_GE(100 * availability.answered, minimum_percent * availability.requests)
+          << fault_kind_name(kind);
+    }
+  }
 }
 
 TEST(LabComparison, TheSeedMattersAndTheNumberOfThreadsDoesNot) {
@@ -156,12 +180,15 @@ TEST(LabComparison, TheTableFitsATerminalAndReportsStorms) {
 TEST(LabComparison, TheJsonHoldsEveryCount) {
   ProtocolResults results{
       .name = "p", .title = "P", .gains = {.availability = {{{9, 8}}}, .write_cost = {5, 6, 7}}};
-  results.by_fault[1] = {.runs = 20, .stopped = 10, .broken = {1, 2, 3, 4, 5}};
+  results.by_fault[1] = {
+      .runs = 20, .stopped = 10, .broken = {1, 2, 3, 4, 5}, .sends = {40, 30}, .reads = {60, 50}};
   std::string json = format_comparison_json({.schedules = 20, .seed = 3, .protocols = {results}});
   std::erase_if(json, [](char c) { return c == ' ' || c == '\n'; });
   EXPECT_THAT(json, HasSubstr(R"({"schedules":20,"seed":3,"protocols":[{"name":"p","title":"P","faults":{)"));
-  EXPECT_THAT(json, HasSubstr(R"("concurrency":{"runs":20,"stopped":10,"broken":{"nothing-lost":1,)"
-                              R"("nothing-twice":2,"one-order":3,"no-stale-read":4,"replicas-equal":5}})"));
+  EXPECT_THAT(json,
+              HasSubstr(R"("concurrency":{"runs":20,"stopped":10,"broken":{"nothing-lost":1,)"
+                        R"("nothing-twice":2,"one-order":3,"no-stale-read":4,"replicas-equal":5},)"
+                        R"("sends":{"requests":40,"answered":30},"reads":{"requests":60,"answered":50}})"));
   EXPECT_THAT(json, HasSubstr(R"("availability":[{"servers_alive":1,"requests":9,"answered":8},)"));
   EXPECT_THAT(json, HasSubstr(R"("write_cost":{"writes":5,"messages":6,"hops":7})"));
 }

@@ -87,14 +87,14 @@ TEST(LabExamples, AShortestCounterexampleNeedsEveryStep) {
 
 TEST(LabExamples, RaftKeepsEveryPromiseInEveryExample) {
   for (const auto& [name, trace] : all_examples()) {
-    EXPECT_EQ(judge_run(*find_protocol("raft"), trace.schedule), RunVerdict()) << name;
+    EXPECT_TRUE(judge_run(*find_protocol("raft"), trace.schedule).is_clean()) << name;
   }
 }
 
 TEST(LabExamples, CleanCrashesLoseNothing) {
   const Schedule schedule = example_named("clean-crashes").schedule;
   for (const Protocol& protocol : all_protocols()) {
-    EXPECT_EQ(judge_run(protocol, schedule), RunVerdict()) << protocol.name;
+    EXPECT_TRUE(judge_run(protocol, schedule).is_clean()) << protocol.name;
     EXPECT_THAT(outcomes_under(protocol.name, schedule), ElementsAre(true, true, true)) << protocol.name;
   }
 }
@@ -103,7 +103,7 @@ TEST(LabExamples, OnlyTheSimpleDesignsAnswerWithOneServerAlive) {
   const Schedule schedule = example_named("one-server-alive").schedule;
   for (const char* const protocol : {"bully", "write-to-all"}) {
     EXPECT_THAT(outcomes_under(protocol, schedule), ElementsAre(true, true)) << protocol;
-    EXPECT_EQ(judge_run(*find_protocol(protocol), schedule), RunVerdict()) << protocol;
+    EXPECT_TRUE(judge_run(*find_protocol(protocol), schedule).is_clean()) << protocol;
   }
   EXPECT_THAT(outcomes_under("raft", schedule), ElementsAre(false, false));
 }
@@ -117,6 +117,14 @@ TEST(LabExamples, OnlyTheSimpleDesignsAcceptMessagesOnBothSidesOfACut) {
   EXPECT_THAT(outcomes_under("raft", schedule), ElementsAre(false, true, true));
 }
 
+TEST(LabExamples, ARestartOverwritesTheOnlyCopy) {
+  const Trace trace = example_named("overwritten-copy");
+  const RunRecord record = record_run(*find_protocol(trace.protocol), trace.schedule);
+  const auto* const loss = std::get_if<StoreChange>(&record.events.at(record.violations.at(0).event).what);
+  ASSERT_NE(loss, nullptr);
+  EXPECT_THAT(loss->removed, ElementsAre("Lunch at noon?"));
+}
+
 TEST(LabExamples, OnlyTheDroppedVariantHasAnElectionStorm) {
   const Trace trace = example_named("election-storm");
   const RunRecord record = record_run(*find_protocol(trace.protocol), trace.schedule);
@@ -126,7 +134,7 @@ TEST(LabExamples, OnlyTheDroppedVariantHasAnElectionStorm) {
     return message != nullptr && message->type == "Election";
   });
   EXPECT_GT(elections, kStormMessages / 4);
-  EXPECT_EQ(judge_run(*find_protocol("bully"), trace.schedule), RunVerdict());
+  EXPECT_TRUE(judge_run(*find_protocol("bully"), trace.schedule).is_clean());
 }
 
 }  // namespace

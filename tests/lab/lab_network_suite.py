@@ -182,6 +182,23 @@ class BadConnections(LabTest):
                 cluster.thaw(1)
                 cluster.wait_until_settled(1)
 
+    def test_the_write_to_all_client_repeats_only_a_write_that_was_not_delivered(self):
+        cluster = self.new_cluster("write-to-all")
+        cluster.start(2)
+        greeting = json.dumps({"protocol": "write-to-all", "server": 1, "servers": cluster.server_list()}) + "\n"
+        # Server 1 is a stand-in that closes the connection, either after it has read the write or before its greeting.
+        for receives_write, outcome, accounts in ((True, "unknown", []), (False, "done", ["alice"])):
+            with self.subTest(outcome), socket.create_server(("127.0.0.1", cluster.ports[1])) as listener:
+                listener.settimeout(TIMEOUT_S)
+                command = [*cluster.client_command(1, 2), "--json", "create-account", "alice", "secret"]
+                with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as client:
+                    with listener.accept()[0] as connection, connection.makefile("rb") as lines:
+                        if receives_write:
+                            connection.sendall(greeting.encode())
+                            self.assertTrue(any(b"Execute" in line for line in lines))
+                    self.assertEqual(json.loads(client.communicate(timeout=TIMEOUT_S)[0])["outcome"], outcome)
+                self.assertEqual(cluster.ask("accounts", via=(2,))["accounts"], accounts)
+
     def test_a_client_reports_a_program_that_is_not_a_server(self):
         greeting = b'{"protocol":"bully","server":1,"servers":"1=127.0.0.1:%d"}\n' % free_port()
         for reply, problem in ((b"220 mail ready\r\n", "not a server of the lab"), (greeting + b"?\n", "its reply is malformed")):

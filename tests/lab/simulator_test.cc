@@ -66,7 +66,7 @@ class ProbeClient final : public Client {
     const auto* const send = std::get_if<SendMessage>(&request);
     if (send != nullptr && send->text == "hang") return;
     environment_.call(ServerId(1), {.type = send != nullptr ? send->text : "other"},
-                      [on_response](const std::optional<Message>& reply) {
+                      [on_response](const CallResult& reply) {
                         on_response(reply ? std::optional(Response()) : std::nullopt);
                       });
   }

@@ -66,18 +66,17 @@ std::optional<std::size_t> removal_of_last_copy(const std::string& text, std::sp
   return copies == 0 ? removal : std::nullopt;
 }
 
-Violation explain_loss(const Operation& send, const History& history, std::span<const Event> events) {
+// `missed_at` is the event at which a final read misses the message.
+Violation explain_loss(const Operation& send, std::size_t missed_at, const History& history,
+                       std::span<const Event> events) {
   const std::string& text = *send.sent_text;
   const auto holder = std::ranges::find_if(history.final_servers, [&](const ServerState& server) {
     return lists(texts_of(server.messages), text);
   });
-  const auto first_final_read = std::ranges::find_if(history.operations, &Operation::is_final_read);
-  const std::size_t missed_at =
-      first_final_read != history.operations.end() ? first_final_read->completion_event : 0;
   const std::string fate =
       holder == history.final_servers.end()
           ? "In the end no server has the message."
-          : fmt::format("In the end server {} still has the message, but no read returns it.",
+          : fmt::format("In the end server {} still has the message, but a final read misses it.",
                         holder->id.value());
   return {.promise = Promise::nothing_lost,
           .explanation =
@@ -87,12 +86,15 @@ Violation explain_loss(const Operation& send, const History& history, std::span<
 
 std::optional<Violation> check_nothing_lost(const History& history, std::span<const Event> events) {
   if (history.final_servers.empty()) return std::nullopt;
+  std::vector<const Operation*> final_reads = successful_reads(history);
+  std::erase_if(final_reads, [](const Operation* read) { return !read->is_final_read; });
   for (const Operation& send : history.operations) {
     if (!send.sent_text || !send.succeeded) continue;
-    const auto returns_it = [&](const Operation& read) {
-      return read.is_final_read && lists(read.listed, *send.sent_text);
-    };
-    if (std::ranges::none_of(history.operations, returns_it)) return explain_loss(send, history, events);
+    if (final_reads.empty()) return explain_loss(send, last_completion(history), history, events);
+    for (const Operation* read : final_reads) {
+      if (!lists(read->listed, *send.sent_text))
+        return explain_loss(send, read->completion_event, history, events);
+    }
   }
   return std::nullopt;
 }

@@ -1,6 +1,6 @@
 // Checks a history against the lab's five promises. The checkers identify a message by its text.
 //
-// nothing_lost    Each acknowledged message is returned by at least one of the final reads.
+// nothing_lost    No final read misses an acknowledged message, and at least one final read succeeds.
 // nothing_twice   No read and no final replica lists a message twice.
 // one_order       No two reads or final replicas list two messages in opposite orders.
 // no_stale_read   A read returns each message that was acknowledged, or returned by another read, before the

@@ -28,8 +28,9 @@ struct CompareOptions {
 
 // A run that the simulator stopped was not checked to its end, so it does not count as keeping the promises.
 bool kept_all_promises(const ProtocolResults& results) {
-  return std::ranges::all_of(
-      results.by_fault, [](const RunCounts& counts) { return counts == RunCounts{.runs = counts.runs}; });
+  return std::ranges::all_of(results.by_fault, [](const RunCounts& counts) {
+    return counts.stopped == 0 && counts.broken == RunCounts().broken;
+  });
 }
 
 CommandResult run_compare(const CompareOptions& options) {

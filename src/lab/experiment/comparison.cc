@@ -25,6 +25,8 @@ ProtocolResults results_of(const Protocol& protocol, const ComparisonOptions& op
     RunCounts& counts = results.by_fault[std::to_underlying(fault_kind_of(index))];
     ++counts.runs;
     if (verdict.was_stopped) ++counts.stopped;
+    counts.sends += verdict.sends;
+    counts.reads += verdict.reads;
     for (const Promise promise : verdict.broken) ++counts.broken[std::to_underlying(promise)];
   });
   return results;

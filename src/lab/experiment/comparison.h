@@ -26,6 +26,9 @@ struct RunCounts {
   std::uint64_t runs = 0;
   std::uint64_t stopped = 0;                                // See RunRecord::stopped_in_step.
   std::array<std::uint64_t, kAllPromises.size()> broken{};  // In the order of kAllPromises.
+  // A protocol that answers nothing breaks no promise, so the counts above mean little without these.
+  Availability sends;
+  Availability reads;  // Without the final reads.
   bool operator==(const RunCounts&) const = default;
 };
 

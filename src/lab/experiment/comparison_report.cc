@@ -16,9 +16,13 @@ std::string quotient_text(std::uint64_t dividend, std::uint64_t divisor, std::st
   return fmt::format("{}.{}{}", tenths / 10, tenths % 10, unit);
 }
 
+std::string answered_share(const Availability& availability) {
+  return quotient_text(100 * availability.answered, availability.requests, "%");
+}
+
 // Returns a row with one cell for each kind of fault. `cell` receives the kind and its counts.
 std::string promise_row(std::string_view label, const ProtocolResults& results, const auto& cell) {
-  std::string row = fmt::format("{:<19}", label);
+  std::string row = fmt::format("{:<20}", label);
   for (const FaultKind kind : kAllFaultKinds) {
     row += fmt::format("  {:>{}}", cell(kind, results.by_fault[std::to_underlying(kind)]),
                        fault_kind_name(kind).size());
@@ -39,6 +43,10 @@ std::string promise_table(const ProtocolResults& results) {
     table += promise_row("  stopped (storm)", results,
                          [](FaultKind, const RunCounts& counts) { return counts.stopped; });
   }
+  table += promise_row("  sends acknowledged", results,
+                       [](FaultKind, const RunCounts& counts) { return answered_share(counts.sends); });
+  table += promise_row("  reads answered", results,
+                       [](FaultKind, const RunCounts& counts) { return answered_share(counts.reads); });
   return table;
 }
 
@@ -49,8 +57,7 @@ std::string gains_table(const Comparison& comparison) {
                        "round trips per write");
   for (const ProtocolResults& results : comparison.protocols) {
     const auto answered = [&](std::size_t servers) {
-      const Availability& availability = results.gains.availability[servers - 1];
-      return quotient_text(100 * availability.answered, availability.requests, "%");
+      return answered_share(results.gains.availability[servers - 1]);
     };
     const WriteCost& cost = results.gains.write_cost;
     table +=
@@ -70,6 +77,8 @@ nlohmann::ordered_json results_as_json(const ProtocolResults& results) {
     for (const Promise promise : kAllPromises) {
       cell["broken"][std::string(promise_name(promise))] = counts.broken[std::to_underlying(promise)];
     }
+    cell["sends"] = {{"requests", counts.sends.requests}, {"answered", counts.sends.answered}};
+    cell["reads"] = {{"requests", counts.reads.requests}, {"answered", counts.reads.answered}};
   }
   std::size_t servers = 0;
   for (const Availability& availability : results.gains.availability) {

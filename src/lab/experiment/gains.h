@@ -13,6 +13,12 @@ namespace parley::lab {
 struct Availability {
   std::uint64_t requests = 0;
   std::uint64_t answered = 0;
+
+  Availability& operator+=(const Availability& other) {
+    requests += other.requests;
+    answered += other.answered;
+    return *this;
+  }
   bool operator==(const Availability&) const = default;
 };
 

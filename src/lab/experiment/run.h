@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "lab/experiment/gains.h"
 #include "lab/protocol/protocol.h"
 #include "lab/simulation/run_record.h"
 #include "lab/simulation/schedule.h"
@@ -15,9 +16,12 @@ namespace parley::lab {
 struct RunVerdict {
   std::vector<Promise> broken;  // In the order of kAllPromises.
   bool was_stopped = false;     // See RunRecord::stopped_in_step.
+  Availability sends;
+  Availability reads;  // Without the final reads.
 
   [[nodiscard]] bool breaks(Promise promise) const;
-  bool operator==(const RunVerdict&) const = default;
+  // Returns true if the run reached its end and broke no promise.
+  [[nodiscard]] bool is_clean() const { return broken.empty() && !was_stopped; }
 };
 
 // Simulates the same run as record_run(), but is faster because it records no events.

@@ -31,20 +31,34 @@ void ServerLink::call(Message request, ReplyHandler on_reply) {
           finish_call(call, std::nullopt);
         }
       });
-  transmit(format_wire_message({.call = call, .message = std::move(request)}));
+  transmit({.call = call, .text = format_wire_message({.call = call, .message = std::move(request)})});
 }
 
-void ServerLink::send(Message message) { transmit(format_wire_message({.message = std::move(message)})); }
+void ServerLink::send(Message message) {
+  transmit({.text = format_wire_message({.message = std::move(message)})});
+}
 
-void ServerLink::transmit(std::string line) {
+void ServerLink::transmit(OutgoingLine line) {
   if (!connection_) {
     connect();
   }
   if (is_greeted_) {
-    connection_->send(line);
+    write(line);
   } else {
     unsent_.push_back(std::move(line));
   }
+}
+
+void ServerLink::write(const OutgoingLine& line) {
+  if (line.call) {
+    const auto pending = pending_.find(*line.call);
+    // A call that timed out before the greeting was reported as not delivered, so it must not be sent now.
+    if (pending == pending_.end()) {
+      return;
+    }
+    pending->second.failure = CallFailure::outcome_unknown;
+  }
+  connection_->send(line.text);
 }
 
 void ServerLink::connect() {
@@ -86,8 +100,8 @@ LineConnection::LineResult ServerLink::on_greeting(std::string_view line) {
   }
   is_greeted_ = true;
   last_problem_.clear();
-  for (const std::string& unsent : std::exchange(unsent_, {})) {
-    connection_->send(unsent);
+  for (const OutgoingLine& unsent : std::exchange(unsent_, {})) {
+    write(unsent);
   }
   return {};
 }
@@ -111,14 +125,15 @@ void ServerLink::on_closed(const std::optional<std::string>& problem) {
   disconnect();
   // The handlers may make new calls, which use a new connection.
   for (auto& [call, pending] : std::exchange(pending_, {})) {
-    pending.on_reply(std::nullopt);
+    pending.on_reply(std::unexpected(pending.failure));
   }
 }
 
 void ServerLink::finish_call(std::uint64_t call, std::optional<Message> reply) {
   // A reply that arrives after its timeout finds no pending call.
   if (const auto finished = pending_.extract(call)) {
-    finished.mapped().on_reply(std::move(reply));
+    const PendingCall& pending = finished.mapped();
+    pending.on_reply(reply ? CallResult(std::move(*reply)) : std::unexpected(pending.failure));
   }
 }
 

@@ -33,9 +33,16 @@ class ServerLink {
   struct PendingCall {
     ReplyHandler on_reply;
     boost::asio::steady_timer timeout;
+    CallFailure failure = CallFailure::not_delivered;  // Changes when the request is written to a connection.
   };
 
-  void transmit(std::string line);
+  struct OutgoingLine {
+    std::optional<std::uint64_t> call;  // Empty for a message that needs no reply.
+    std::string text;
+  };
+
+  void transmit(OutgoingLine line);
+  void write(const OutgoingLine& line);
   void connect();
   void disconnect();
   LineConnection::LineResult on_greeting(std::string_view line);
@@ -53,7 +60,7 @@ class ServerLink {
   std::shared_ptr<LineConnection> connection_;  // Null while disconnected.
   bool is_greeted_ = false;
   boost::asio::steady_timer greeting_timeout_;
-  std::vector<std::string> unsent_;  // The lines that wait for the greeting.
+  std::vector<OutgoingLine> unsent_;  // The lines that wait for the greeting.
 
   std::uint64_t last_call_ = 0;
   std::map<std::uint64_t, PendingCall> pending_;

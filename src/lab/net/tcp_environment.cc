@@ -30,7 +30,8 @@ void TcpEnvironment::call(ServerId server, Message request, ReplyHandler on_repl
   if (const auto link = links_.find(server); link != links_.end()) {
     link->second.call(std::move(request), std::move(on_reply));
   } else {
-    after(Duration(0), [on_reply = std::move(on_reply)] { on_reply(std::nullopt); });
+    after(Duration(0),
+          [on_reply = std::move(on_reply)] { on_reply(std::unexpected(CallFailure::not_delivered)); });
   }
 }
 

@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -40,8 +41,13 @@ struct Message {
   bool is_periodic = false;
 };
 
-// Receives the reply to a call, or nullopt if the call failed.
-using ReplyHandler = std::function<void(std::optional<Message>)>;
+enum class CallFailure : std::uint8_t {
+  not_delivered,  // The server will never receive the request, for example because it refused the connection.
+  outcome_unknown  // The server may have executed the request, or may still do so.
+};
+
+using CallResult = std::expected<Message, CallFailure>;
+using ReplyHandler = std::function<void(CallResult)>;
 // Sends the reply to a call. It may be kept and invoked later, at most once.
 using Responder = std::function<void(Message)>;
 
@@ -50,8 +56,8 @@ class Environment {
   virtual ~Environment() = default;
 
   // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one
-  // round trip, like a refused connection. A call across a partition fails after kCallTimeout. The request
-  // may have been executed even if the call fails.
+  // round trip, as not delivered. A call across a partition fails after kCallTimeout, and its outcome is
+  // unknown.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
   // Sends a message that needs no reply, and that may be lost.
   virtual void send(ServerId server, Message message) = 0;

@@ -60,7 +60,7 @@ template <typename Expected>
 
 // A malformed reply counts as a failed call.
 template <typename Reply>
-[[nodiscard]] std::optional<Reply> decode_reply(const std::optional<Message>& reply) {
+[[nodiscard]] std::optional<Reply> decode_reply(const CallResult& reply) {
   try {
     return reply ? std::optional(decode<Reply>(*reply)) : std::nullopt;
   } catch (const MalformedInput&) {
@@ -71,10 +71,9 @@ template <typename Reply>
 // Calls a server, and invokes `on_reply` with a std::optional<Reply>, which is empty if the call failed.
 template <typename Reply>
 void call(Environment& environment, ServerId server, const auto& request, auto on_reply) {
-  environment.call(server, encode(request),
-                   [on_reply = std::move(on_reply)](const std::optional<Message>& reply) {
-                     on_reply(decode_reply<Reply>(reply));
-                   });
+  environment.call(server, encode(request), [on_reply = std::move(on_reply)](const CallResult& reply) {
+    on_reply(decode_reply<Reply>(reply));
+  });
 }
 
 // The replies to the calls that succeeded.
@@ -99,7 +98,7 @@ void call_all(Environment& environment, const std::vector<ServerId>& servers, co
   if (servers.empty()) return gathering->finish();
   const Message message = encode(request);
   for (const ServerId server : servers) {
-    environment.call(server, message, [gathering, server](const std::optional<Message>& reply) {
+    environment.call(server, message, [gathering, server](const CallResult& reply) {
       if (auto decoded = decode_reply<Reply>(reply)) gathering->replies.emplace(server, std::move(*decoded));
       if (--gathering->open_calls == 0) gathering->finish();
     });

@@ -244,7 +244,8 @@ class BullyReplica final : public Replica {
   std::vector<std::pair<Execute, Responder>> waiting_requests_;
 };
 
-// Sends each request to every server in turn, and returns the last response.
+// Sends each request to every server in turn, and returns the last successful response. If the servers that
+// answer all refuse the request, it returns the last refusal.
 class BullyClient final : public Client {
  public:
   explicit BullyClient(const ClientContext& context)
@@ -264,7 +265,9 @@ class BullyClient final : public Client {
     if (index == servers_.size()) return std::exchange(on_response_, nullptr)(last_response);
     rpc::call<rpc::Result>(environment_, servers_[index], call_, [=, this](const auto& result) {
       if (!result) environment_.note(fmt::format("skips server {}", servers_[index].value()));
-      call_server(index + 1, result ? result->response : last_response);
+      const bool has_succeeded = last_response && !last_response->refusal;
+      const bool replaces_response = result && (!result->response.refusal || !has_succeeded);
+      call_server(index + 1, replaces_response ? result->response : last_response);
     });
   }
 

@@ -40,7 +40,8 @@ class RaftReplica final : public Replica {
         environment_(context.environment),
         storage_(context.database),
         core_(make_core_config(context), storage_.recover(), storage_.applied()) {
-    // As in the Raft paper, followers learn the commit index from the next append or heartbeat.
+    // As in the Raft paper, followers learn the commit index from the next append or heartbeat. parleyd
+    // allows this delay only while it expects more proposals.
     core_.commit_news_may_wait(true);
   }
 
@@ -122,8 +123,11 @@ class RaftReplica final : public Replica {
       environment_.note(
           fmt::format("discards {} uncommitted {}", discarded, discarded == 1 ? "entry" : "entries"));
     }
-    if (batch.entries.size() > 1)
+    if (batch.entries.size() > 1) {
       environment_.note(fmt::format("catches up on {} entries", batch.entries.size()));
+    } else if (batch.entries.size() == 1 && batch.entries.front().kind == raft::EntryKind::command) {
+      environment_.note("appends the write to its log");
+    }
     core_.persisted(batch.number);
   }
 

@@ -183,6 +183,9 @@ class WriteToAllReplica final : public Replica {
       chat_.replace_with(snapshot.chat);
       set_max_message_id(snapshot.max_message_id);
     });
+    // A forward of one of these messages may be waiting here, or may still be on its way.
+    unmatched_messages_ = snapshot.chat.messages;
+    environment_.after(kCallTimeout, [this] { unmatched_messages_ = {}; });
     become_live();
   }
 
@@ -191,13 +194,24 @@ class WriteToAllReplica final : public Replica {
     for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) serve(call, respond);
   }
 
+  // Returns true if the snapshot contained the forwarded message. The snapshot's sender may have renumbered
+  // the message, but only upwards. Each stored message matches one forward at most, because a user can repeat
+  // a text.
+  bool match_with_snapshot(const SendMessage& send, std::int64_t message_id) {
+    const auto match = std::ranges::find_if(unmatched_messages_, [&](const StoredMessage& stored) {
+      return stored.order >= message_id && stored.message.sender == send.account.user &&
+             stored.message.recipient == send.recipient && stored.message.text == send.text;
+    });
+    if (match == unmatched_messages_.end()) return false;
+    unmatched_messages_.erase(match);
+    return true;
+  }
+
   void apply_forwarded(const Forward& write) {
     std::int64_t id = write.message_id;
     const auto* send = std::get_if<SendMessage>(&write.request);
-    if (const auto stored = send != nullptr ? chat_.find_message({std::to_string(id)}) : std::nullopt) {
-      const bool came_with_snapshot = stored->sender == send->account.user &&
-                                      stored->recipient == send->recipient && stored->text == send->text;
-      if (came_with_snapshot) return;
+    if (send != nullptr && match_with_snapshot(*send, id)) return;
+    if (send != nullptr && chat_.find_message({std::to_string(id)})) {
       id = max_message_id() + 1;
       environment_.note(
           fmt::format("already has a message {}, so numbers this one {}", write.message_id, id));
@@ -228,9 +242,11 @@ class WriteToAllReplica final : public Replica {
   ReplicaList others_;
   bool is_live_ = false;  // False until the state transfer has ended.
   std::vector<std::pair<Forward, Responder>> waiting_forwards_;
+  std::vector<StoredMessage> unmatched_messages_;  // From a recent snapshot. See match_with_snapshot().
 };
 
-// Sends each request to the next server in round-robin order, and to further servers if that call fails.
+// Sends each request to the next server in round-robin order. If that call fails, the client tries further
+// servers, unless doing so could execute a write twice.
 class WriteToAllClient final : public Client {
  public:
   explicit WriteToAllClient(const ClientContext& context)
@@ -258,11 +274,10 @@ class WriteToAllClient final : public Client {
     const ServerId server = candidates_.front();
     candidates_.pop_front();
     std::ranges::rotate(rotation_, std::ranges::find(rotation_, server) + 1);
-    using Reply = std::variant<rpc::Result, Starting>;
-    rpc::call<Reply>(environment_, server, call_, [this, server](const std::optional<Reply>& reply) {
+    environment_.call(server, rpc::encode(call_), [this, server](const CallResult& outcome) {
+      const auto reply = rpc::decode_reply<std::variant<rpc::Result, Starting>>(outcome);
       if (!reply) {
-        skip(server);
-        call_next_candidate();
+        on_failure(server, outcome ? CallFailure::outcome_unknown : outcome.error());
       } else if (const auto* result = std::get_if<rpc::Result>(&*reply)) {
         std::exchange(on_response_, nullptr)(result->response);
       } else {
@@ -270,6 +285,14 @@ class WriteToAllClient final : public Client {
         environment_.after(kRetryDelay, [this] { call_next_candidate(); });
       }
     });
+  }
+
+  // Requests have no ids, so another server could not recognize a write that has already been executed.
+  void on_failure(ServerId server, CallFailure failure) {
+    skip(server);
+    if (failure == CallFailure::not_delivered || !is_write(call_.request)) return call_next_candidate();
+    environment_.note("gives up, because a retry could repeat the write");
+    std::exchange(on_response_, nullptr)(std::nullopt);
   }
 
   void send_heartbeats() {

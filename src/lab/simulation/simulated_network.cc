@@ -32,8 +32,9 @@ class SimulatedNetwork::Endpoint final : public Environment {
                                                .caller_crashes = crashes,
                                                .is_periodic = request.is_periodic,
                                                .on_reply = std::move(on_reply)});
-    network_.queue_.schedule(now() + kCallTimeout, network_.queue_.cause(),
-                             [this, pending] { network_.finish(*pending, std::nullopt); });
+    network_.queue_.schedule(now() + kCallTimeout, network_.queue_.cause(), [this, pending] {
+      network_.finish(*pending, std::unexpected(CallFailure::outcome_unknown));
+    });
     network_.send_request(node_, server, std::move(request), std::move(pending));
   }
 
@@ -152,11 +153,12 @@ void SimulatedNetwork::deliver_reply(Packet& packet) {
 }
 
 void SimulatedNetwork::refuse_connection(const Packet& request) {
-  queue_.schedule(links_.reserve_arrival(request.to, request.from, request.message.type, queue_.now()),
-                  queue_.cause(), [this, call = request.call] { finish(*call, std::nullopt); });
+  queue_.schedule(
+      links_.reserve_arrival(request.to, request.from, request.message.type, queue_.now()), queue_.cause(),
+      [this, call = request.call] { finish(*call, std::unexpected(CallFailure::not_delivered)); });
 }
 
-void SimulatedNetwork::finish(Call& call, std::optional<Message> reply) {
+void SimulatedNetwork::finish(Call& call, CallResult reply) {
   const ReplyHandler on_reply = std::exchange(call.on_reply, nullptr);
   if (on_reply && endpoint_of(call.caller).crashes == call.caller_crashes) on_reply(std::move(reply));
 }

@@ -46,7 +46,7 @@ class SimulatedNetwork {
   void refuse_connection(const Packet& request);
   void transmit(Packet packet);
   // Invokes the call's handler, unless the call has already finished or the caller has crashed.
-  void finish(Call& call, std::optional<Message> reply);
+  void finish(Call& call, CallResult reply);
   [[nodiscard]] Endpoint& endpoint_of(Node node) { return *endpoints_[node_index(node)]; }
 
   EventQueue& queue_;

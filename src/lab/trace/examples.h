@@ -10,8 +10,8 @@ namespace parley::lab {
 
 struct Example {
   // The file's name without ".json". The shortest counterexamples are named PROTOCOL-PROMISE, such as
-  // "bully-nothing-lost". The other examples are "clean-crashes", "one-server-alive", "split-brain" and
-  // "election-storm".
+  // "bully-nothing-lost". The other examples are "clean-crashes", "one-server-alive", "split-brain",
+  // "overwritten-copy" and "election-storm".
   std::string name;
   Trace trace;
 };

@@ -68,6 +68,15 @@ TEST(Bully, TheClientUsesTheLastSuccessfulAnswer) {
   EXPECT_EQ(cluster.execute(kBob, ListMessages{credentials_of(kBob)})->messages.size(), 0U);
 }
 
+TEST(Bully, ARefusalDoesNotOverrideAnEarlierSuccess) {
+  ScriptedCluster cluster("bully");
+  cluster.block(kAlice, 3);
+  cluster.execute(kAlice, CreateAccount{{"carol", "c"}});
+  EXPECT_EQ(cluster.execute(kBob, LogIn{{"carol", "c"}}), Response{});
+  // If all servers refuse, the last refusal counts.
+  EXPECT_EQ(cluster.execute(kBob, LogIn{{"carol", "guess"}}), Response{.refusal = Refusal::no_such_account});
+}
+
 TEST(Bully, OnlyAcceptedWritesMakeCommits) {
   ScriptedCluster cluster("bully");
   cluster.execute(kAlice, ListAccounts{});

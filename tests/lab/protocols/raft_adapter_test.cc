@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tests/lab/protocols/scripted_cluster.h"
 
 namespace parley::lab::raft_adapter {
@@ -26,6 +28,17 @@ TEST_F(RaftAdapter, AWriteAndAReadEachTakeSixMessagesAndIdleTrafficIsPeriodic) {
     cluster_.settle();
     EXPECT_EQ(cluster_.take_traffic().size(), 6U);
   }
+}
+
+TEST_F(RaftAdapter, TheNotesShowAWriteInTheLogsBeforeItIsCommitted) {
+  cluster_.send(kAlice, "hello");
+  const auto appends = [](NodeNumber server) {
+    return fmt::format("{} appends the write to its log", server);
+  };
+  EXPECT_EQ(cluster_.take_notes(),
+            (Texts{appends(leader_), appends(std::min(follower_, other_follower_)),
+                   appends(std::max(follower_, other_follower_)),
+                   fmt::format("{} commits the write, which a majority has stored", leader_)}));
 }
 
 TEST_F(RaftAdapter, AFollowerNamesTheLeader) {

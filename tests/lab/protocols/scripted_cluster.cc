@@ -23,15 +23,17 @@ struct ScriptedCluster::Node final : Environment {
       : cluster(owner), number(own_number), generator(number) {}
 
   void call(ServerId server, Message request, ReplyHandler on_reply) override {
-    const auto finish = [this, crashes_before = crashes, handler = std::make_shared<ReplyHandler>(on_reply)](
-                            const std::optional<Message>& reply) {
+    const auto finish = [this, crashes_before = crashes,
+                         handler = std::make_shared<ReplyHandler>(on_reply)](const CallResult& reply) {
       if (*handler && crashes == crashes_before) std::exchange(*handler, nullptr)(reply);
     };
-    after(kCallTimeout, [finish] { finish(std::nullopt); });
+    after(kCallTimeout, [finish] { finish(std::unexpected(CallFailure::outcome_unknown)); });
     const NodeNumber receiver = server.value();
     cluster.transmit(number, receiver, request, [=, this] {
       Replica* const target = cluster.node(receiver).replica.get();
-      if (target == nullptr) return after(kScriptedDelay, [finish] { finish(std::nullopt); });
+      if (target == nullptr) {
+        return after(kScriptedDelay, [finish] { finish(std::unexpected(CallFailure::not_delivered)); });
+      }
       target->handle(request, [=, this](const Message& reply) {
         cluster.transmit(receiver, number, reply, [finish, reply] { finish(reply); });
       });

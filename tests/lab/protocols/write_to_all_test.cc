@@ -4,12 +4,20 @@
 
 #include <algorithm>
 
+#include "lab/chat/password_hash.h"
 #include "tests/lab/protocols/scripted_cluster.h"
 
 namespace parley::lab::write_to_all {
 namespace {
 
 // In a new ScriptedCluster, both clients send their next request to server 2.
+
+// Passes a message from Alice to the server at once, without a client.
+void send_at(ScriptedCluster& cluster, NodeNumber server, std::string text) {
+  SendMessage send = message_from(kAlice, std::move(text));
+  send.account.password = hash_password(send.account);
+  cluster.deliver(server, rpc::encode(Execute{send}));
+}
 
 Texts called_servers(ScriptedCluster& cluster, int requests) {
   cluster.take_traffic();
@@ -58,6 +66,19 @@ TEST(WriteToAll, ConcurrentMessagesWithOneNumberAreBothKeptInDifferentOrders) {
   cluster.settle();
   EXPECT_EQ(cluster.texts(2), (Texts{"at 2", "at 3"}));
   EXPECT_EQ(cluster.texts(3), (Texts{"at 3", "at 2"}));
+}
+
+TEST(WriteToAll, AfterANumberCollisionOneIdMeansDifferentMessages) {
+  ScriptedCluster cluster("write-to-all");
+  send_at(cluster, 2, "at 2");
+  send_at(cluster, 3, "at 3");
+  cluster.settle();
+  cluster.execute(kBob, MarkRead{credentials_of(kBob), {"1"}});
+  EXPECT_EQ(cluster.chat(2).messages.at(0).message, (ChatMessage{{"1"}, "alice", "bob", "at 2", true}));
+  EXPECT_EQ(cluster.chat(3).messages.at(0).message, (ChatMessage{{"1"}, "alice", "bob", "at 3", true}));
+  cluster.execute(kBob, DeleteMessage{credentials_of(kBob), {"1"}});
+  EXPECT_EQ(cluster.texts(2), Texts{"at 3"});
+  EXPECT_EQ(cluster.texts(3), Texts{"at 2"});
 }
 
 TEST(WriteToAll, AStateTransferReplacesNewerData) {
@@ -125,6 +146,31 @@ TEST(WriteToAll, AWriteThatIsForwardedAndAlsoInTheSnapshotIsStoredOnce) {
   EXPECT_EQ(cluster.texts(4), Texts{"hello"});
 }
 
+TEST(WriteToAll, AForwardIsRecognizedInTheSnapshotUnderANewNumber) {
+  ScriptedCluster cluster("write-to-all");
+  cluster.crash(3);
+  cluster.start(3);
+  send_at(cluster, 1, "A");
+  send_at(cluster, 2, "B");
+  cluster.settle();
+  EXPECT_EQ(std::ranges::count(cluster.take_notes(), "1 already has a message 1, so numbers this one 2"), 1);
+  EXPECT_EQ(cluster.texts(3), (Texts{"A", "B"}));
+}
+
+TEST(WriteToAll, ATextThatIsRepeatedDuringAStateTransferIsKept) {
+  for (Duration offset{0}; offset < 6 * kScriptedDelay; offset += Duration(2)) {
+    ScriptedCluster cluster("write-to-all");
+    cluster.send(kAlice, "ok");
+    cluster.crash(3);
+    cluster.start(3);
+    cluster.run_for(offset);
+    send_at(cluster, 1, "ok");
+    send_at(cluster, 2, "ok");
+    cluster.settle();
+    EXPECT_EQ(cluster.texts(3), (Texts{"ok", "ok", "ok"})) << offset.count();
+  }
+}
+
 TEST(WriteToAll, AServerRejectsAJoinUnderItsOwnId) {
   ScriptedCluster cluster("write-to-all");
   EXPECT_THROW(cluster.deliver(1, rpc::encode(TransferState{{ServerId(1), "elsewhere"}})), MalformedInput);
@@ -142,11 +188,19 @@ TEST(WriteToAll, TheClientGoesRoundRobinAndSkipsAServerThatMissedAHeartbeat) {
   EXPECT_EQ(called_servers(cluster, 3), (Texts{"2", "3", "1"}));
 }
 
-TEST(WriteToAll, ARetryAfterALostReplyStoresTheMessageTwice) {
+TEST(WriteToAll, TheClientDoesNotRepeatAWriteWhoseOutcomeIsUnknown) {
   ScriptedCluster cluster("write-to-all");
   cluster.block(2, kAlice);
+  EXPECT_EQ(cluster.execute(kAlice, message_from(kAlice, "hello")), std::nullopt);
+  EXPECT_EQ(cluster.texts(1), Texts{"hello"});
+}
+
+TEST(WriteToAll, TheClientRepeatsAReadAndAWriteThatWasNotDelivered) {
+  ScriptedCluster cluster("write-to-all");
+  cluster.crash(2);
   EXPECT_TRUE(cluster.send(kAlice, "hello"));
-  EXPECT_EQ(cluster.texts(1), (Texts{"hello", "hello"}));
+  cluster.block(1, kAlice);
+  EXPECT_EQ(called_servers(cluster, 1), (Texts{"1", "3"}));
 }
 
 }  // namespace
