@@ -34,6 +34,8 @@ bool implies_page_command(const std::vector<std::string>& words) {
 ExitCode run_lab(std::vector<std::string> words) {
   if (implies_page_command(words)) {
     words.insert(words.begin(), "page");
+  } else if (words[0].starts_with("--schedules")) {
+    words.insert(words.begin(), "compare");
   }
   const args::Command program = lab_program();
   const args::ParsedCommandLine parsed = args::parse_command_line(program, words);

@@ -124,10 +124,10 @@ test('every example runs beside Raft, and the election storm can be watched', as
   await page.getByRole('link', { name: 'An election storm' }).click();
   await expect(stepper(page)).toContainText('Step 1 of');
   await expect(page.locator('.run-summary').first()).toContainText(
-    /exchange [\d,]+ messages.*Election requests/u,
+    /exchange [\d,]+ network messages.*Election requests/u,
   );
   await expect(page.locator('.diagram-step.current .burst')).toBeInViewport();
-  await expect(page.getByText('Never comes to rest')).toBeVisible();
+  await expect(page.getByText('The traffic never stops', { exact: true })).toBeVisible();
   await button(page, 'Continue in free mode').click();
   await expect(page.getByRole('combobox', { name: 'Protocol' })).toHaveValue('bully-latest-commit');
 });

@@ -34,7 +34,7 @@ function Verdict({ run, step }: { run: Run; step: number }): JSX.Element {
   if (broken > 0)
     return <span class="verdict broken">{`${broken} promise${broken > 1 ? 's' : ''} broken${soFar}`}</span>;
   if (run.steps[step - 1]?.isStopped === true)
-    return <span class="verdict stopped">Never comes to rest</span>;
+    return <span class="verdict stopped">The traffic never stops</span>;
   return <span class="verdict">No promise broken{soFar}</span>;
 }
 

@@ -97,7 +97,7 @@ export const kStory: readonly Chapter[] = [
       {
         quorum: { title: 'Wait for a majority.', size: 2 },
         comment:
-          'Two groups of two cannot fit into three servers without sharing one. Raft also needs a majority to elect a leader, so some voter always has each acknowledged message, and refuses a candidate that lacks it.',
+          'Any two majorities share a server, so Bob always finds the message. Elections work the same way: a new leader needs the votes of a majority. One server in that majority has the message, and it votes only for a server that has the message too.',
       },
     ],
   },

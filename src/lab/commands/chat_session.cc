@@ -147,8 +147,9 @@ ExitCode ChatSession::report_no_answer(const Request& request) const {
   if (client_.has_reported_problem()) {
     return report_failure(ExitCode::usage, fmt::format("{}; correct --protocol or --servers", message));
   }
-  return report_failure(is_write(request) ? ExitCode::outcome_unknown : ExitCode::unavailable,
-                        fmt::format("{}; check that the servers are running", message));
+  return report_failure(
+      is_write(request) ? ExitCode::outcome_unknown : ExitCode::unavailable,
+      fmt::format("{}; check that enough servers are running (Raft needs a majority)", message));
 }
 
 ExitCode ChatSession::report_refusal(const Response& response) const {

@@ -181,7 +181,7 @@ std::string describe_traffic(std::span<const Event> events) {
   if (total < kRemarkableMessageCount || requests_by_type.empty()) return "";
   const auto commonest =
       std::ranges::max_element(requests_by_type, {}, [](const auto& type) { return type.second; });
-  return fmt::format("The servers exchange {}, among them {}.", count_phrase(total, "message"),
+  return fmt::format("The servers exchange {}, among them {}.", count_phrase(total, "network message"),
                      count_phrase(commonest->second, fmt::format("{} request", commonest->first)));
 }
 
