@@ -7,3 +7,4 @@ parley_library(parley_base
     text/closest_name.cc text/format_size.cc text/normalize_text.cc text/percent_encoding.cc
     text/prometheus_text.cc text/terminal_escaping.cc text/trim_and_split.cc
     threads/parker.cc)
+target_link_libraries(parley_base PRIVATE fmt::fmt)
