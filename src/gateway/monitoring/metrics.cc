@@ -134,10 +134,9 @@ void add_peer_and_leader_metrics(MetricSamples& out, const node::NodeStatus& sta
     const auto& last = status.leader_changes.back();
     out.gauge("parley_last_leader_change_timestamp_seconds", "Unix time of the last leader change.",
               static_cast<double>(last.at_unix_ms) / 1000.0);
-    if (last.gap_ms) {
-      out.gauge("parley_last_leader_change_gap_seconds",
-                "Seconds without a leader during the last leader change.", *last.gap_ms / 1000.0);
-    }
+    // The first leader that this process has seen has no predecessor, and so no gap.
+    out.gauge("parley_last_leader_change_gap_seconds",
+              "Seconds without a leader during the last leader change.", last.gap_ms.value_or(0) / 1000.0);
   }
 }
 
