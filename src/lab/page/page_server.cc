@@ -86,7 +86,7 @@ class PageConnection : public std::enable_shared_from_this<PageConnection> {
     stream_.expires_after(kPageConnectionTimeout);
     http::async_write(stream_, response_, [self = shared_from_this()](error_code error, std::size_t) {
       if (error) return;
-      self->stream_.socket().shutdown(asio::socket_base::shutdown_send, error);
+      if (self->stream_.socket().shutdown(asio::socket_base::shutdown_send, error)) return;
       self->discard_input();
     });
   }
