@@ -18,7 +18,7 @@
 namespace parley::bench {
 namespace {
 
-// These ports lie above those that the tests use.
+// No test uses this range of ports, so a benchmark can run beside the tests.
 constexpr launcher::PortRange kPorts{
     .name = "bench", .first_port = 30'000, .ports_per_block = 100, .blocks = 27};
 

@@ -14,6 +14,7 @@
 
 #include "args/program.h"
 #include "args/value_parsers.h"
+#include "base/os/temporary_folder.h"
 #include "base/text/terminal_escaping.h"
 #include "bench/load/account_deletion.h"
 #include "bench/load/local_cluster.h"
@@ -228,18 +229,17 @@ int run(const Flags& flags) {
       }
       continue;
     }
-    std::string folder = (std::filesystem::temp_directory_path() / "parley-load-XXXXXX").string();
-    if (::mkdtemp(folder.data()) == nullptr) {
-      fmt::print(stderr, "cannot create the temporary folder {}\n", folder);
+    const auto folder = base::TemporaryFolder::create("parley-load");
+    if (!folder) {
+      fmt::print(stderr, "{}\n", folder.error());
       return EXIT_FAILURE;
     }
     int code = EXIT_FAILURE;
-    if (auto cluster = LocalCluster::start(flags.program, folder, flags.nodes)) {
+    if (auto cluster = LocalCluster::start(flags.program, folder->path(), flags.nodes)) {
       code = measure(flags, clients, cluster->client_addresses(), &*cluster);
     } else {
       fmt::print(stderr, "{}\n", cluster.error());
     }
-    std::filesystem::remove_all(folder);
     if (code != EXIT_SUCCESS) {
       return code;
     }

@@ -15,6 +15,7 @@
 
 #include "args/program.h"
 #include "args/value_parsers.h"
+#include "base/os/temporary_folder.h"
 #include "base/text/terminal_escaping.h"
 #include "bench/load/local_cluster.h"
 #include "load/leader_poller.h"
@@ -40,26 +41,6 @@ struct Flags {
   int interval_ms = 10;
   bool watch_leader = false;
   bool kill = false;
-};
-
-// A new folder, which the destructor deletes with its contents.
-class TemporaryFolder {
- public:
-  TemporaryFolder() : path_((std::filesystem::temp_directory_path() / "parley-watch-XXXXXX").string()) {
-    created_ = ::mkdtemp(path_.data()) != nullptr;
-  }
-  ~TemporaryFolder() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-  [[nodiscard]] bool was_created() const { return created_; }
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-  bool created_ = false;
 };
 
 int fail(const std::string& reason) {
@@ -207,10 +188,11 @@ int run(const Flags& flags) {
         "{} open files are needed, which exceeds the limit; raise it (ulimit -Hn) or lower --streams",
         flags.streams + load::WatcherPool::kReservedDescriptors));
   }
-  const TemporaryFolder folder;
-  auto cluster = folder.was_created()
-                     ? LocalCluster::start(flags.program, folder.path(), flags.nodes)
-                     : std::unexpected("cannot create the temporary folder " + folder.path());
+  const auto folder = base::TemporaryFolder::create("parley-watch");
+  if (!folder) {
+    return fail(folder.error());
+  }
+  auto cluster = LocalCluster::start(flags.program, folder->path(), flags.nodes);
   return cluster ? measure(flags, *cluster) : fail(cluster.error());
 }
 
