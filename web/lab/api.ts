@@ -29,7 +29,7 @@ export interface RunStep {
   readonly result: string;
   readonly violations: readonly { readonly headline: string; readonly explanation: string }[];
   readonly servers: readonly ServerState[];
-  readonly isStopped: boolean; // Whether the simulator has given up, as in an endless election storm.
+  readonly isStopped: boolean; // Whether the simulator stopped the run, as it does if elections never end.
   readonly svg: string;
 }
 
@@ -41,7 +41,7 @@ export interface Run {
   readonly legendSvg: string;
 }
 
-// The server refuses far smaller files, so there is no need to upload more.
+// The server's size limit is far below this one, so there is no need to upload more of a file.
 const kMaxUpload_bytes = 1 << 20;
 
 // Rejects with an error whose message is meant for the user.

@@ -7,7 +7,8 @@ import type { Catalog } from './api';
 import { TracePlayer } from './trace_player';
 import type { FreeRun } from './use_free_run';
 
-// A short wait lets the next step interrupt this one.
+// The choices for the simulated time after a step. With a short wait, the next step can begin while this
+// step's messages are still in flight.
 const kWaits_ms = [2000, 100, 10, 0];
 
 function FileControls({ run }: { run: FreeRun }): JSX.Element {

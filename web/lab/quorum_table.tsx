@@ -1,5 +1,5 @@
-// Shows every way in which a write and a later read can each choose a number of servers, and whether the read
-// then finds the write.
+// Shows every combination of the servers that store a write and the servers that a later read queries, and
+// whether the read finds the write.
 import type { JSX } from 'preact';
 
 import { kServers } from './trace';

@@ -21,7 +21,8 @@ export function RunDiagram({ run, step, onExport }: Props): JSX.Element {
     const view = scroller.current;
     const current = view?.querySelector('.current');
     if (!view || !current) return;
-    // The end of a step shows its outcome. In a storm, the sketch of the messages matters more.
+    // Scroll to the end of the step, which shows its outcome. If the step has too many messages to draw one
+    // by one, as in an election storm, scroll to their summary (.burst) instead.
     const burst = current.querySelector('.burst');
     const bottom = (burst ?? current).getBoundingClientRect().bottom + (burst ? view.clientHeight / 4 : 0);
     view.scrollTo({ top: view.scrollTop + bottom - view.getBoundingClientRect().bottom });

@@ -1,10 +1,11 @@
-// The guided story. Its comments describe what the simulator does with these traces, and
-// web/e2e/lab.spec.ts checks that they stay true.
+// The guided story. Each scene's `comment` describes what the simulator does in that step, and
+// web/e2e/lab.spec.ts checks that these texts stay true.
 import type { Step, Trace } from './trace';
 
 export interface Scene {
   readonly comment: string;
-  // A scene without a trace has a title of its own, and shows the table for this number of servers.
+  // Set if the chapter has no trace. The scene then has its own title, and shows the quorum table for `size`
+  // servers.
   readonly quorum?: { readonly title: string; readonly size: number };
 }
 

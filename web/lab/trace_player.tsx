@@ -1,4 +1,4 @@
-// Steps through a whole trace, including the final check.
+// Steps through a whole trace, including the final check, a step that the server adds after the trace's last.
 import type { JSX } from 'preact';
 
 import { Comparison } from './comparison';

@@ -23,7 +23,8 @@ export interface FreeRun {
   readonly save: () => void;
 }
 
-// An edit drops the title, the description and the broken promise, because they may no longer be true.
+// Returns the trace with `change` applied. Leaves out the title, the description and the guarantee that a
+// counterexample claims to violate, because they may not be true of the edited trace.
 function edited({ protocol, seed, steps }: Trace, change: Partial<Trace>): Trace {
   return { protocol, ...(seed === undefined ? {} : { seed }), steps, ...change };
 }

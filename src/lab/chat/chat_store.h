@@ -16,7 +16,7 @@
 
 namespace parley::lab {
 
-// What the protocol decides about a new message. Requests other than SendMessage ignore their stamp.
+// A stamp holds the values that the protocol assigns to a new message. Only SendMessage uses its stamp.
 struct MessageStamp {
   MessageId id;
   std::int64_t order = 0;  // Messages are listed by this number, and then by id.

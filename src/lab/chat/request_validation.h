@@ -7,7 +7,7 @@
 
 namespace parley::lab {
 
-inline constexpr std::size_t kMaxUserNameLength = 32;  // Of ASCII letters, digits, '_', '-' and '.'.
+inline constexpr std::size_t kMaxUserNameLength = 32;  // Allowed: ASCII letters, digits, '_', '-' and '.'.
 inline constexpr std::size_t kMaxPassword_bytes = 128;
 inline constexpr std::size_t kMaxText_bytes = 2000;
 inline constexpr std::size_t kMaxGlob_bytes = 64;

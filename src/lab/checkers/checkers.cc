@@ -112,7 +112,7 @@ std::optional<Violation> check_nothing_twice(const std::vector<Listing>& listing
   return std::nullopt;
 }
 
-// A duplicate breaks a promise of its own, so only the first copy of a message has a place in the order.
+// Duplicates are reported under nothing_twice, so the order check uses only the first copy of each message.
 std::vector<std::string_view> first_copies(const std::vector<std::string>& texts) {
   std::vector<std::string_view> firsts;
   for (const std::string& text : texts) {
@@ -144,7 +144,7 @@ std::optional<Violation> check_one_order(const std::vector<Listing>& listings) {
   return std::nullopt;
 }
 
-// Returns an explanation if `read` misses a message that `earlier` has acknowledged or returned.
+// Returns an explanation if `read` misses a message that the operation `earlier` successfully sent or read.
 std::optional<std::string> explain_staleness(const Operation& read, const Operation& earlier) {
   if (!earlier.succeeded || earlier.ended_at > read.began_at) return std::nullopt;
   if (earlier.sent_text && !lists(read.listed, *earlier.sent_text)) {

@@ -1,4 +1,6 @@
-// Checks a history against the lab's five promises. The checkers identify a message by its text.
+// Checks a history against the five correctness properties below, which the lab calls promises. The checkers
+// identify a message by its text. The epilogue is the last part of a run: the simulator repairs all faults,
+// and then the clients make the final reads.
 //
 // nothing_lost    No final read misses an acknowledged message, and at least one final read succeeds.
 // nothing_twice   No read and no final replica lists a message twice.
@@ -7,8 +9,8 @@
 //                 read began. The final reads are exempt, or every loss would count as a stale read too.
 // replicas_equal  After the epilogue, all servers hold the same messages with the same ids in the same order.
 //
-// A send that failed may or may not have taken effect, and neither outcome breaks a promise. A run that was
-// stopped has no epilogue, so it can break neither the first promise nor the last. Thread-safe.
+// A send that failed may or may not have taken effect, and neither outcome breaks a promise. A run that the
+// simulator stopped early has no epilogue, so it cannot break nothing_lost or replicas_equal. Thread-safe.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// The names of the promises that the lab checks. Thread-safe.
+// The names of the promises, which are the correctness properties that the lab checks. Thread-safe.
 #pragma once
 
 #include <array>

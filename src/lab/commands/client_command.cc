@@ -90,7 +90,8 @@ args::Command client_command() {
                          .arity = args::Arity::text,
                          .help = "The command's values, if it has any",
                          .parse = args::words_into(options->words),
-                         // --protocol is required, so the values are always optional.
+                         // VALUE is optional whenever --protocol is given. That flag is required, so VALUE is
+                         // always optional.
                          .optional_with = "--protocol"}},
           .handler = CommandHandler([options] { return run_client(*options); })};
 }

@@ -11,7 +11,7 @@
 
 namespace parley::lab {
 
-// `fallback` tells the user what applies without the option. If it is empty, the option is required.
+// `fallback` describes the default for the help text. If `fallback` is empty, the option is required.
 [[nodiscard]] args::Option protocol_option(const Protocol*& into, std::string_view fallback = {});
 [[nodiscard]] args::Option servers_option(ServerList& into);
 [[nodiscard]] args::Option call_timeout_option(Duration& into);

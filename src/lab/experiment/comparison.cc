@@ -8,7 +8,8 @@
 namespace parley::lab {
 namespace {
 
-// The gains vary little from run to run, so they need far fewer runs than the promises.
+// Availability and write cost (see gains.h) vary little from run to run, so measuring them takes far fewer
+// runs than checking the promises.
 constexpr std::uint64_t kSchedulesPerGainsRound = 200;
 constexpr std::uint64_t kMaxGainsRounds = 50;
 

@@ -1,4 +1,4 @@
-// Presents a comparison to people and to programs. Both results end with a newline. Thread-safe.
+// Formats a comparison as a table or as JSON. Both outputs end with a newline. Thread-safe.
 #pragma once
 
 #include <string>

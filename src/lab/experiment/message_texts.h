@@ -1,4 +1,4 @@
-// Gives the messages of a generated schedule texts that read like a conversation. Thread-safe.
+// Assigns texts to the messages of a generated schedule, so that they read like a conversation. Thread-safe.
 #pragma once
 
 #include "lab/simulation/schedule.h"

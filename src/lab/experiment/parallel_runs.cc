@@ -9,7 +9,7 @@
 namespace parley::lab {
 namespace {
 
-// Limits the memory for verdicts that wait for their turn.
+// Limits the memory for results that are buffered so that `on_verdict` receives them in order.
 constexpr std::uint64_t kRunsPerBatch = 4096;
 
 std::vector<RunVerdict> judge_batch(const Protocol& protocol, const ScheduleSeries& series,

@@ -1,4 +1,5 @@
-// Runs a protocol under a schedule in the simulator, and checks the promises. The result depends only on the
+// Simulates a protocol under a schedule (a list of requests and faults), and checks the promises (the
+// consistency guarantees defined in checkers/checkers.h). The result depends only on the
 // arguments. Any number of threads may run simulations at the same time.
 #pragma once
 

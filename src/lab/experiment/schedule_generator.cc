@@ -85,7 +85,7 @@ class ScheduleGenerator {
       case FaultKind::everything:
         break;
     }
-    // The next step may fall into a request, into a recovery, or after both.
+    // The next step may start during a request, during a recovery, or after both have finished.
     const std::uint64_t choice = random_.below(3);
     if (choice == 0) return wait_below(4 * kMaxLinkDelay);
     return choice == 1 ? wait_below(3 * kCallTimeout) : kSettlingWait;

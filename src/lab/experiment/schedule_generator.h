@@ -26,7 +26,7 @@ inline constexpr std::array kAllFaultKinds{FaultKind::none,          FaultKind::
 // Returns a name such as "clean-crashes".
 [[nodiscard]] std::string_view fault_kind_name(FaultKind kind);
 
-// The schedules of a series take turns through the kinds of fault.
+// Returns the kind of fault in schedule number `index`. Consecutive schedules cycle through the kinds.
 [[nodiscard]] FaultKind fault_kind_of(std::uint64_t index);
 
 // Returns schedule number `index` of the series that `seed` determines.

@@ -199,8 +199,8 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 }
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
-  // The next step of a node in a closed term must begin a new term, so only its lasting state matters. The
-  // exception is TimeoutNow, which a node accepts only from the leader that it follows.
+  // If a node's term is older than open_term(), its next step must begin a new term, so only the state in
+  // NodeKey::lasting matters. The exception is TimeoutNow, which a node accepts only from its current leader.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

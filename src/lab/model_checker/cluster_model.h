@@ -49,7 +49,8 @@ struct FailedStep {
   Problem problem;
 };
 
-// A state in the one form that all equivalent states share.
+// The canonical form of a state. Equivalent states, such as those that differ only in node ids, have the same
+// canonical form.
 struct CanonicalState {
   // Identifies the three nodes and the history. Only states with the same key can subsume each other.
   using Key = std::array<std::uint32_t, kNodeCount + 1>;
@@ -87,7 +88,8 @@ class ClusterModel {
   };
 
   void list_inputs(const ClusterState& state, NodeIndex actor, std::vector<Input>& inputs) const;
-  // Returns the oldest term in which a step may end. With term order, that is the highest term of any node.
+  // Returns the oldest term in which a step may end. With Reductions::term_order, that is the highest term of
+  // any node. Earlier terms are called closed.
   [[nodiscard]] std::uint8_t open_term(const ClusterState& state) const;
   void verify_term_order(NodeStateId before, const Step& step, const Transition& transition);
   [[nodiscard]] std::expected<ClusterState, Problem> take(const ClusterState& before, const Step& step,

@@ -66,7 +66,8 @@ void write_progress(KeyWriter& write, const raft::Progress& peer) {
   const auto& [member, leaving, state, match, next, probe_sent, awaited_round, wants_empty_append, offered,
                offered_point, window, sent_commit, last_heard, acked_round, fetching, fetch_not_before] =
       peer;
-  // The window is left out, because it only delays appends when it is full, and no log is long enough.
+  // The window of appends in flight is left out. It has an effect only when it is full, and no log in the
+  // model is long enough to fill it.
   write(member, leaving, std::to_underlying(state), match, next, probe_sent, awaited_round,
         wants_empty_append, offered, offered_point, sent_commit, acked_round, fetching);
 }
@@ -96,8 +97,8 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
   for (const raft::Progress& peer : peers) write_progress(write, peer);
 }
 
-// Durability hides its queues, so this finishes the batches on a copy and records the effects. Returns false
-// if two equal messages wait for the same batch.
+// The queues of raft::Durability are private, so this function finishes the unsynced batches on a copy and
+// records the effects. Returns false if two equal messages wait for the same batch.
 bool write_durability(NodeKey& key, const raft::Durability& original) {
   if (original.finished_batch() == original.last_batch()) return true;
   raft::Durability durability = original;

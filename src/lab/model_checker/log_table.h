@@ -41,7 +41,7 @@ class LogTable {
   };
 
   Symmetry symmetry_;
-  Interner<LogId, std::pair<LogId, std::string>> ids_;  // By the log without its last entry, and that entry.
+  Interner<LogId, std::pair<LogId, std::string>> ids_;  // Keyed by (log without last entry, last entry).
   IdTable<LogId, StoredLog> logs_;
 };
 

@@ -11,7 +11,7 @@ bool has_body(const raft::Message& message) {
   return (std::holds_alternative<Bodies>(message.body) || ...);
 }
 
-// The message has the receiver's term. A node is a candidate, and then perhaps the leader, only once in a
+// `message` must have the receiver's term. A node is a candidate, and then perhaps the leader, only once in a
 // term, so it never needs the responses for a role that it has left.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
   if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
@@ -40,7 +40,8 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
     return obsolete_if(response->next_term.value() <= lowest_term &&
                        (response->granted || term <= lowest_term));
   }
-  // TimeoutNow causes a step in the term after its own, so it is still needed when its own term is closed.
+  // TimeoutNow starts an election in the next term, so it is still needed if its own term is the one just
+  // before `open_term`.
   if (has_body<raft::TimeoutNow>(message)) return obsolete_if(term < lowest_term || term + 1 < open_term);
   if (term < std::max(lowest_term, open_term)) {
     return has_body<raft::AppendRequest, raft::HeartbeatRequest>(message) ? Relevance::from_past_leader

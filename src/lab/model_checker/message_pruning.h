@@ -1,5 +1,6 @@
-// Decides which messages can never have an effect again. Removing them lets states merge that differ only in
-// their past. These rules are assumptions about the core, which the tests compare with a search without them.
+// Decides which messages can never have an effect again. Once they are removed, states that differ only in
+// such messages become equal. The rules are assumptions about raft::Core, so the tests compare a search that
+// uses them with a search that does not.
 // All functions are pure.
 #pragma once
 

@@ -42,7 +42,7 @@ class MessageTable {
  private:
   struct StoredMessage {
     raft::Message message;
-    std::uint32_t signature = 0;  // One bit.
+    std::uint32_t signature = 0;  // The message's single bit in a set's Bloom filter.
     PerPermutation<std::optional<MessageId>> images{};
   };
   struct StoredSet {

@@ -10,7 +10,8 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// States are numbered with 32 bits, and a search may pass its limit by the successors of one state.
+// State ids have 32 bits. This limit leaves a margin, because a search may exceed its limit by the successors
+// of one state.
 constexpr std::uint64_t kLargestStateLimit = 2'000'000'000;
 
 // Returns the reason why the runs within `bounds` cannot be sorted by term, if there is one.

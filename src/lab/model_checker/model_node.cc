@@ -15,7 +15,7 @@ namespace {
 
 constexpr raft::Index kBootstrapIndex(1);
 constexpr raft::Term kBootstrapTerm(1);
-// Far more ticks than any path has steps.
+// This timeout never expires, because it is far more ticks than any path of the search has steps.
 constexpr std::uint32_t kUnreachableTimeoutTicks = 1'000'000;
 
 Disk bootstrapped_disk(const Bounds& bounds) {
@@ -147,7 +147,8 @@ void ModelNode::time_out() {
   }
 }
 
-// A request for a vote that changes neither the term nor the vote gets the same response within the lease.
+// Returns false for a vote request that changes neither the term nor the vote. Such a request gets the same
+// response before the lease expires, so an ordinary receive event covers it.
 bool ModelNode::receive_after_lease(const raft::Message& message) {
   const raft::HardState before = hard_state_of(core_);
   expire_lease();

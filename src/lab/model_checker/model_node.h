@@ -19,8 +19,9 @@ namespace parley::lab::model_checker {
 
 enum class EventKind : std::uint8_t {
   receive,
-  // The lease expires, and then a request for a vote or pre-vote arrives. An expired lease matters only for
-  // such a request, so the two are one event.
+  // The lease (the time after contact with a leader, in which a node grants no votes) expires, and then a
+  // vote or pre-vote request arrives. An expired lease matters only for such a request, so the two are one
+  // event.
   receive_after_lease,
   election_timeout,  // A leader first loses contact with its quorum and steps down.
   sync,              // The oldest unsynced batch reaches the disk.

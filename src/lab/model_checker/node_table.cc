@@ -31,7 +31,7 @@ std::optional<Problem> broken_core_invariant(const ModelNode& before, const Mode
 
 NodeTable::NodeTable(const Bounds& bounds, Symmetry symmetry, MessageTable& messages, LogTable& logs)
     : symmetry_(std::move(symmetry)), messages_(&messages), logs_(&logs) {
-  problems_.add({});  // Takes the place of ProblemId::none.
+  problems_.add({});  // Reserves the first id for ProblemId::none.
   for (NodeIndex index = 0; index < kNodeCount; ++index) {
     const ModelNode node(bounds, index);
     initial_[index] = intern(node, *key_of(node));
@@ -90,8 +90,9 @@ Transition NodeTable::run_core(NodeStateId state, Input input) {
   if (!key) return {.next = state};
 
   Transition result{.next = state};
-  // A request that only adds a response to those that wait for the disk is treated as not delivered yet. It
-  // gets the same response when the disk is idle, and each order of such responses would be a new state.
+  // If a request's only effect is to queue a response until the next disk sync, it is treated as not
+  // delivered yet. Delivering it after the sync gives the same response, whereas each order of the queued
+  // responses would be a new state.
   if (key->in_term != before.in_term_key || lasting_ids_.intern(key->lasting).first != lasting_state(state)) {
     result.next = intern(step->node, *key);
     if (!step->problem) step->problem = broken_core_invariant(before.node, step->node, input.kind);

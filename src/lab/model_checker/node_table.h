@@ -87,7 +87,7 @@ class NodeTable {
     OutcomeId outcome{};
     std::optional<PerPermutation<NodeStateId>> images;
   };
-  // The first node that was found in a state represents all nodes with the same key.
+  // The first ModelNode that is found with a given NodeKey represents all nodes with that key.
   struct Representative {
     ModelNode node;
     std::string in_term_key;
@@ -100,8 +100,8 @@ class NodeTable {
   [[nodiscard]] NodeFacts facts_of(const ModelNode& node);
   [[nodiscard]] Transition run_core(NodeStateId state, Input input);
   [[nodiscard]] Transition run_under_all_permutations(NodeStateId state, Input input);
-  // Records that states[p] is the image of states[0] under permutation p. Returns false if that contradicts
-  // the states' facts or their known images.
+  // Records that states[p] is the image of states[0] under permutation p, which is the same state with the
+  // node ids permuted. Returns false if that contradicts the states' NodeFacts or their known images.
   [[nodiscard]] bool link_images(const PerPermutation<NodeStateId>& states);
   [[nodiscard]] NodeFacts image_of(const NodeFacts& original, std::size_t permutation);
 

@@ -11,8 +11,8 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// The search omits deliveries that only produce a response. This class takes all of them after each step of a
-// path, and then keeps those on which the path depends.
+// The search omits deliveries that only produce a response. This class performs all such deliveries before
+// each step of a path, and then keeps those on which the path depends.
 class PathCompleter {
  public:
   explicit PathCompleter(ClusterModel& model) : model_(&model), states_(model.nodes().initial_states()) {}

@@ -9,9 +9,9 @@
 
 namespace parley::lab::model_checker {
 
-// Adds the responses that the search took for granted, and replays the path on three new cores, without any
-// reduction or memoized transition. Stops the process if the path receives a message that these cores did not
-// send, because the model checker itself is then wrong.
+// Adds the deliveries that the search omitted because they only produce a response, and replays the path on
+// three new cores, without any reduction or memoized transition. Stops the process if the path delivers a
+// message that these cores did not send, because the model checker itself is then wrong.
 [[nodiscard]] std::vector<TraceStep> trace_of(ClusterModel& model, std::span<const Step> path);
 
 }  // namespace parley::lab::model_checker

@@ -6,8 +6,8 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// Keeps the time for one state constant. A state that leaves its list subsumes no further states, which makes
-// the search larger but not wrong.
+// Limits the states that a new state is compared with, so that adding a state takes constant time. A state
+// that is evicted from its list subsumes no further states, which makes the search larger but not wrong.
 constexpr std::size_t kMaxListLength = 256;
 
 }  // namespace

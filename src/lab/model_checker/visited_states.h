@@ -48,7 +48,7 @@ class VisitedStates {
   };
   // The parts of a state that are not in its key.
   struct Listed {
-    PerNode<std::uint32_t> signatures{};  // Of the inboxes. A copy here saves most cache misses.
+    PerNode<std::uint32_t> signatures{};  // The inboxes' Bloom filters, copied to avoid cache misses.
     PerNode<MessageSetId> inboxes{};
     Budget budget{};
     StateId id{};

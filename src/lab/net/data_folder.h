@@ -25,9 +25,8 @@ class DataFolder {
 
   [[nodiscard]] SQLite::Database& database() const { return *database_; }
 
-  // A server that joins a cluster stores the cluster's addresses, so that it can restart while the server
-  // that
-  // --join names is down. The list is empty if none has been stored.
+  // A server that joins a cluster stores the cluster's addresses, so that it can restart even while the
+  // server named by --join is down. The list is empty if none has been stored.
   [[nodiscard]] std::expected<ServerList, std::string> joined_servers() const;
   [[nodiscard]] std::expected<void, std::string> store_joined_servers(const ServerList& servers) const;
 

@@ -52,7 +52,8 @@ void ServerLink::transmit(OutgoingLine line) {
 void ServerLink::write(const OutgoingLine& line) {
   if (line.call) {
     const auto pending = pending_.find(*line.call);
-    // A call that timed out before the greeting was reported as not delivered, so it must not be sent now.
+    // If a call timed out before the greeting arrived, it has already failed as not_delivered, so its request
+    // must not be sent now.
     if (pending == pending_.end()) {
       return;
     }

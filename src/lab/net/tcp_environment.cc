@@ -54,7 +54,8 @@ void TcpEnvironment::learn_address(ServerId server, std::string_view address) {
   if (links_.contains(server)) {
     return;
   }
-  // The extended list must be valid as a whole, because the greeting carries it.
+  // The extended list must be valid as a whole, because this server sends it in its greeting (see
+  // wire_format.h).
   const auto extended = parse_server_list(
       fmt::format("{},{}={}", format_server_list(settings_.servers), server.value(), address));
   if (!extended) {

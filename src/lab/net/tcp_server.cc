@@ -33,7 +33,7 @@ std::expected<ServerList, std::string> servers_after_joining(const Protocol& pro
     return std::unexpected(fmt::format("the cluster already has a server {} at {}; choose another --id",
                                        settings.self.value(), base::to_string(listed)));
   }
-  // Parsing rejects an address that another server of the cluster has.
+  // Formatting and parsing the list validates it: the parser rejects two servers with the same address.
   return parse_server_list(format_server_list(*servers));
 }
 

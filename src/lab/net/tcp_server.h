@@ -17,7 +17,7 @@ namespace parley::lab {
 struct ServerSettings {
   ServerId self;
   ServerList servers;                 // Includes `self`.
-  std::optional<base::Address> join;  // A running server, whose cluster's servers are added to `servers`.
+  std::optional<base::Address> join;  // A running server. Its cluster's members are added to `servers`.
   base::Address listen;               // The host must be numeric.
   std::filesystem::path data_folder;
   Duration call_timeout = kCallTimeout;

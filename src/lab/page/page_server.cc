@@ -29,13 +29,13 @@ using boost::system::error_code;
 
 constexpr std::chrono::seconds kPageConnectionTimeout{30};
 constexpr std::chrono::milliseconds kPageAcceptRetryDelay{100};
-// Browsers send the cookies of every other program on this host, whatever its port.
+// The limit is large because browsers also send the cookies that programs on this host's other ports set.
 constexpr std::uint32_t kMaxPageHeaderBytes = 64 * 1024;
 constexpr std::string_view kPageSecurityPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-// Serves one request and then closes, which costs nothing on the loopback interface.
+// Serves one request and then closes the connection. New connections are cheap on the loopback interface.
 class PageConnection : public std::enable_shared_from_this<PageConnection> {
  public:
   explicit PageConnection(asio::ip::tcp::socket socket) : stream_(std::move(socket)) {}

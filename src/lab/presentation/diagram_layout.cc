@@ -31,7 +31,8 @@ constexpr int kMinArrowDrop = 11;
 constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;
 
-// Raft does not use calls. It sends each response as a message of its own.
+// Raft sends each response as a separate message, not as the reply to a call, so the type name is checked
+// too.
 bool is_drawn_as_reply(const Transmission& message) {
   return message.is_reply || message.type.ends_with("Response");
 }
@@ -204,7 +205,8 @@ class LayoutBuilder {
     if (count_sides(sides_) > 1) layout_.partitions.back().bottom = y;
     sides_ = sides;
     if (count_sides(sides_) > 1) layout_.partitions.push_back({sides_, y, kLastsToTheEnd});
-    // If a side's lanes are not adjacent, its messages cross the other side, and colors alone would confuse.
+    // If the lanes on one side of the partition are not adjacent, their arrows cross the other side's lanes.
+    // Colors alone would then be confusing, so each lane gets a label that names its side.
     if (!std::ranges::is_sorted(sides_)) {
       for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
         add_label(lane, LabelKind::note, fmt::format("side {}", static_cast<char>('A' + sides_[lane])));
@@ -246,7 +248,7 @@ class LayoutBuilder {
     return events;
   }
 
-  // Sketches the step's summarized messages, if many of them arrive.
+  // Draws a sample of the step's summarized messages, if at least kMinBurstMessages of them are delivered.
   void add_burst() {
     std::vector<const Transmission*> messages;
     for (const std::size_t event : summarized_) {
@@ -281,7 +283,7 @@ class LayoutBuilder {
     previous_send_ = nullptr;
   }
 
-  // Stacks the server's messages on its lane, and returns the y below them.
+  // Draws the server's stored messages one below another on its lane, and returns the y below the last one.
   int add_final_store(const ServerState& server, int y) {
     const int x = lane_x(lane_of(server.id));
     const auto stack = [&](LabelKind kind, const std::string& text) {

@@ -76,14 +76,14 @@ struct Downtime {
   int bottom = 0;
 };
 
-// The time during which the network is partitioned in one way.
+// A period during which the network is partitioned and the sides stay the same.
 struct PartitionSpan {
   LaneSides sides{};
   int top = 0;
   int bottom = 0;
 };
 
-// A sketch of the summarized messages of one step.
+// A sample of one step's repeated messages, which are not drawn individually (see event_selection.h).
 struct Burst {
   Box box;
   std::vector<std::pair<std::size_t, std::size_t>> lanes;  // The senders and receivers of a sample.

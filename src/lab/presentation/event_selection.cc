@@ -10,13 +10,15 @@
 namespace parley::lab {
 namespace {
 
-// The indexes of the events in one step that repeat each other.
+// The indexes in RunRecord::events of a group of similar events within one step: either notes with the same
+// node and text, or messages with the same sender, receiver, type and outcome (delivered or lost).
 using Repetitions = std::vector<std::size_t>;
 
-// Notes that differ only in their term count as repetitions.
+// Removes the election term from a note, so that notes that differ only in their term are grouped together.
 std::string without_term(const std::string& phrase) { return phrase.substr(0, phrase.find(" term ")); }
 
-// The final reads are not part of the schedule, so only their distinct results are drawn.
+// The simulator adds final reads after the schedule's last step. Omits their requests and messages, and any
+// result that equals the same user's previous result.
 void omit_final_reads(const RunRecord& record, std::vector<Visibility>& visibility) {
   bool have_begun = false;
   const Completion* previous = nullptr;
@@ -54,7 +56,8 @@ std::vector<Visibility> select_events(const RunRecord& record) {
           .push_back(index);
     }
   }
-  // The first event shows how a repetition begins, and the last one is usually the attempt that succeeds.
+  // The first event of each group stays visible. So does the last, which is usually the attempt that
+  // succeeds, unless the group consists of lost messages.
   for (const auto& [key, events] : notes) {
     for (std::size_t i = 1; i + 1 < events.size(); ++i) visibility[events[i]] = Visibility::omitted;
   }

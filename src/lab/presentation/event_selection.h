@@ -15,7 +15,8 @@ enum class Visibility : std::uint8_t {
   omitted      // Periodic traffic, a repeated note, or a message of a final read.
 };
 
-// Returns the visibility of each of the record's events.
+// Decides whether the diagram draws, summarizes or omits each event. Element i of the result applies to
+// `record.events[i]`.
 [[nodiscard]] std::vector<Visibility> select_events(const RunRecord& record);
 
 }  // namespace parley::lab

@@ -10,7 +10,7 @@
 
 namespace parley::lab {
 
-// Each method returns a position that is not above any position that was returned before.
+// Each method returns a position at or below all positions that were returned earlier.
 class LabelPlacer {
  public:
   // Centers a label on a lane, as far as the diagram's edges allow.
@@ -29,7 +29,7 @@ class LabelPlacer {
   // Reserves the diagram's full width, below everything else.
   [[nodiscard]] Box place_row(int height);
 
-  // Moves all later positions below everything that is placed, and returns that y.
+  // Makes later items start below everything placed so far, and returns the y at which they may start.
   int skip_to_bottom(int gap);
 
  private:

@@ -1,4 +1,5 @@
-// The lanes of a space-time diagram. Each node has one: Alice on the left, then the servers, then Bob.
+// A lane is the vertical line of one node in a space-time diagram. Alice's lane is on the left, followed by
+// the servers' lanes and then Bob's.
 #pragma once
 
 #include <array>

@@ -128,8 +128,9 @@ std::string describe_completion(const Completion& completion) {
                      completion.listed.empty() ? "no messages" : quotes_phrase(completion.listed));
 }
 
-// Describes the changes to the stores and the responses to the users, in the order in which they first occur.
-// Servers that make the same change share a sentence.
+// Returns sentences that say which messages the servers store or discard, and which responses the users
+// receive. The sentences are in the order of the events.
+// If several servers make the same change, one sentence names them all, at the position of the first change.
 Sentences describe_effects(std::span<const Event> events) {
   Sentences sentences;
   struct SharedSentence {
@@ -167,7 +168,7 @@ std::string describe_leaders(const StepOutcome& before, const StepOutcome& after
   return fmt::format("{} each act as the leader.", nodes_phrase(leaders));
 }
 
-// Returns an empty string unless the servers exchange remarkably many messages.
+// Returns an empty string if the servers exchange fewer than kRemarkableMessageCount messages.
 std::string describe_traffic(std::span<const Event> events) {
   std::size_t total = 0;
   std::map<std::string_view, std::size_t> requests_by_type;

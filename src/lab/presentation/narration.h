@@ -18,7 +18,8 @@ struct StepNarration {
   std::string violations;  // The promises that are broken during this step.
 };
 
-// Returns one narration for each step of the schedule, followed by one for the epilogue.
+// Returns one narration for each step of the schedule, followed by one for the epilogue, in which the
+// simulator repairs all faults and makes the final reads.
 [[nodiscard]] std::vector<StepNarration> narrate(const Schedule& schedule, const RunRecord& record);
 
 // Returns what went wrong, such as "An acknowledged message is lost", without a full stop.

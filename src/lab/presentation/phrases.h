@@ -22,7 +22,7 @@ namespace parley::lab {
 // Returns a user's text in quotation marks, shortened if it is long.
 [[nodiscard]] std::string quote_phrase(std::string_view text);
 
-// Returns a list of quoted texts. Of a long list, it names only the last texts and counts the others.
+// Returns a list of quoted texts. If there are many, it quotes only the last ones and counts the others.
 [[nodiscard]] std::string quotes_phrase(const std::vector<std::string>& texts);
 
 // Returns a count such as "1 message" or "1,200 messages".

@@ -75,7 +75,7 @@ bool can_break_at(std::span<const Grapheme> graphemes, std::size_t index) {
   return graphemes[index].bytes == " " && (!is_digit(index + 1) || is_digit(index + 2));
 }
 
-// Returns how many of the first graphemes fit into the width. That is at least one, so that wrapping ends.
+// Returns how many leading graphemes fit into the width, but at least one, so that wrapping always advances.
 std::size_t count_fitting(std::span<const Grapheme> graphemes, int width_percent) {
   std::size_t count = 0;
   while (count < graphemes.size() && graphemes[count].width_percent <= width_percent) {

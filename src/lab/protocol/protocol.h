@@ -70,10 +70,11 @@ class Environment {
   // Reports an event for diagrams and logs, as a phrase that follows the node's name: "becomes the leader".
   virtual void note(std::string_view phrase) = 0;
 
-  // Makes a server reachable that has joined at run time. `address` is that server's ReplicaContext::address,
-  // which the protocol has carried and stored without interpreting it. The replica calls this method again
-  // after each restart. An environment keeps an address that it was configured with, and does not throw if
-  // `address` is unusable: calls to a server without a usable address fail.
+  // Records the address of a server that joined at run time, so that this node can call that server.
+  // `address` is the new server's ReplicaContext::address, which the protocol passes on and stores without
+  // interpreting it. The replica calls this method again after each restart. If the environment already has
+  // an address for the server, it keeps that address. An unusable `address` causes no exception, but calls to
+  // a server without a usable address fail.
   virtual void learn_address(ServerId /*server*/, std::string_view /*address*/) {}
 };
 

@@ -82,8 +82,10 @@ class BullyReplica final : public Replica {
     for (const ServerId server : context.servers) {
       if (server == self_) continue;
       others_.push_back(server);
-      // This line causes the variant's storm. Ids are known in advance, so an Election travels only upwards
-      // and the chain of elections ends. Latest commits are not, so an Election must go to every server.
+      // This line causes the endless elections (the election storm) under Ranking::latest_commit. Ids are
+      // known in advance, so under Ranking::highest_id an Election goes only to higher ids, and the chain of
+      // elections ends. The other servers' latest commits are unknown, so under Ranking::latest_commit an
+      // Election must go to every server.
       if (server > self_ || ranking == Ranking::latest_commit) rivals_.push_back(server);
     }
   }

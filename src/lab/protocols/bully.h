@@ -17,7 +17,7 @@ namespace parley::lab::bully {
 
 enum class Ranking : std::uint8_t {
   highest_id,
-  latest_commit,  // The dropped variant, which causes an election storm. The id breaks ties.
+  latest_commit,  // A rejected design, which causes endless elections. The id breaks ties.
 };
 
 // The server with the greatest rank should lead.

@@ -12,7 +12,7 @@ namespace parley::lab::raft_adapter {
 namespace {
 
 constexpr Duration kRetryPause{100};
-// Allows for two elections. The client begins no call after this time.
+// The client starts no further call for a request after this time, which is long enough for two elections.
 constexpr Duration kRequestDeadline{1500};
 
 class RaftClient final : public Client {
@@ -42,7 +42,8 @@ class RaftClient final : public Client {
       if (reply && std::holds_alternative<rpc::Result>(*reply)) {
         return std::exchange(on_response_, nullptr)(std::get<rpc::Result>(*reply).response);
       }
-      // Outdated hints can form a cycle, so the client does not follow two of them in a row.
+      // A hint is the leader that a NotLeader reply names. Outdated hints can form a cycle, so the client
+      // does not follow two hints in a row.
       const auto hint = reply && !follows_hint ? std::get<NotLeader>(*reply).leader : std::nullopt;
       retry(hint);
     });

@@ -40,8 +40,8 @@ class RaftReplica final : public Replica {
         environment_(context.environment),
         storage_(context.database),
         core_(make_core_config(context), storage_.recover(), storage_.applied()) {
-    // As in the Raft paper, followers learn the commit index from the next append or heartbeat. parleyd
-    // allows this delay only while it expects more proposals.
+    // As in the Raft paper, followers learn the commit index from the next append or heartbeat. Parley's
+    // production server, parleyd, allows this delay only while it expects more proposals.
     core_.commit_news_may_wait(true);
   }
 

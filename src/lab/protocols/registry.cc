@@ -23,7 +23,8 @@ std::unique_ptr<Client> validating(const ClientContext& context) {
   return std::make_unique<ValidatingClient>(MakeClient(context), context.environment);
 }
 
-// The variants come last.
+// The number of variants at the end of kProtocols. A variant is a modified protocol that runs only on
+// request.
 constexpr std::size_t kVariantCount = 1;
 constexpr std::array kProtocols{
     Protocol{"bully", "Bully", make_bully_replica<bully::Ranking::highest_id>,

@@ -15,7 +15,8 @@ namespace {
 
 // A server waits this long for the other replicas before it replies. Its caller gives up after kCallTimeout.
 constexpr Duration kReplicaWait = kCallTimeout / 2;
-// A caller that gets the reply Starting calls again after this time. A client does so until kStartingWait.
+// A caller that receives the reply Starting retries after this delay. A client stops retrying once
+// kStartingWait has passed.
 constexpr Duration kRetryDelay{50};
 constexpr Duration kStartingWait{1000};
 constexpr Duration kHeartbeatInterval{200};
@@ -183,7 +184,7 @@ class WriteToAllReplica final : public Replica {
       chat_.replace_with(snapshot.chat);
       set_max_message_id(snapshot.max_message_id);
     });
-    // A forward of one of these messages may be waiting here, or may still be on its way.
+    // A Forward for one of the snapshot's messages may already be queued here, or may still be in transit.
     unmatched_messages_ = snapshot.chat.messages;
     environment_.after(kCallTimeout, [this] { unmatched_messages_ = {}; });
     become_live();

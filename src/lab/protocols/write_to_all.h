@@ -59,7 +59,8 @@ struct Starting {
 };
 PARLEY_LAB_JSON(Starting, max_message_id)
 
-// Passes on the sender of a TransferState. The reply is the receiver's own ReplicaInfo.
+// Announces the server that sent a TransferState to another replica, which adds that server to its replica
+// list. The reply is the receiver's own ReplicaInfo.
 struct AddReplica {
   ReplicaInfo replica;
 };

@@ -19,7 +19,9 @@ namespace {
 constexpr std::size_t kEnumerationBatch = 4096;  // Limits the memory that a long enumeration takes.
 constexpr std::size_t kMinimizationsPerPromise = 20;
 
-// A schedule is easier to explain if it has fewer steps, then fewer races, then fewer partitions.
+// Returns a sort key that puts the schedules that are easiest to explain first. It compares the number of
+// steps, then the number of steps whose wait is not kSettlingWait (the next step may then start before the
+// cluster is idle), and then the number of network partitions.
 auto difficulty_of(const Schedule& schedule) {
   const auto is_race = [](const Step& step) { return step.wait != kSettlingWait; };
   const auto is_cut = [](const Step& step) { return std::holds_alternative<CutStep>(step.action); };
@@ -68,7 +70,7 @@ class CounterexampleSearch {
                       });
   }
 
-  // Random schedules reach beyond the enumeration: they are longer, and have other waits and seeds.
+  // Random schedules cover cases that the enumeration does not: more steps, other waits and other seeds.
   void try_random_schedules() {
     const ScheduleSeries series{.count = options_.random_schedules, .at = [&](std::uint64_t index) {
                                   return generate_schedule(options_.seed, index);

@@ -16,12 +16,12 @@ Schedule without_step(Schedule schedule, std::size_t index) {
   return schedule;
 }
 
-// Returns the schedules that are one change simpler, with the most useful changes first.
+// Returns the schedules that result from one simplification of `schedule`, with the most useful first.
 std::vector<Schedule> simplifications_of(const Schedule& schedule) {
   const std::size_t length = schedule.steps.size();
   std::vector<Schedule> simpler;
   for (std::size_t index = 0; index < length; ++index) simpler.push_back(without_step(schedule, index));
-  // Some steps can go only in pairs, such as a crash and its restart.
+  // Some steps can be removed only in pairs, such as a crash and its restart.
   for (std::size_t second = 1; second < length; ++second) {
     for (std::size_t first = 0; first < second; ++first) {
       simpler.push_back(without_step(without_step(schedule, second), first));

@@ -17,7 +17,7 @@ std::vector<Action> all_actions() {
     actions.emplace_back(CrashStep{.server = ServerId(id)});
     actions.emplace_back(RestartStep{.server = ServerId(id)});
   }
-  // The smaller side of any cut has one or two nodes.
+  // A cut partitions the five nodes into two sides, so the smaller side has one or two nodes.
   static_assert(kSimulatedNodes == 5);
   for (std::size_t a = 0; a < kSimulatedNodes; ++a) actions.emplace_back(CutStep{.side = {node_at(a)}});
   for (std::size_t a = 0; a < kSimulatedNodes; ++a) {

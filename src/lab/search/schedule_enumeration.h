@@ -1,4 +1,4 @@
-// Lists every schedule of a given length over a small alphabet. Thread-safe.
+// Lists every schedule of a given length that can be built from a small set of steps. Thread-safe.
 //
 // A step is a send or a read by either user, a crash or a restart of any server, any of the 15 ways to cut
 // the three servers and two clients into two sides, or a heal. Each step is followed by one of

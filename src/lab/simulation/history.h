@@ -1,5 +1,5 @@
-// A history is what the users and an inspector of the databases observe in one run. The checkers see nothing
-// else, so they cannot favour a protocol.
+// A history holds the users' sends and reads in one run, and the final contents of the servers' databases.
+// The checkers base their verdicts on nothing else, so they cannot favour a protocol.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +32,7 @@ struct Operation {
 
 struct History {
   std::vector<Operation> operations;  // In the order in which they began.
-  // The servers after the epilogue. Empty if the run was stopped before.
+  // The state of the servers at the end of the run. Empty if the simulator stopped the run early.
   std::vector<ServerState> final_servers;
 };
 

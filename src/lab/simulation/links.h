@@ -29,7 +29,7 @@ class Links {
  public:
   explicit Links(std::uint64_t seed) : seed_(seed) {}
 
-  // Both return true if they have changed a link.
+  // cut() and heal() return true if they changed at least one link.
   bool cut(const std::vector<Node>& side);
   bool heal();
 

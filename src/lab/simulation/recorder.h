@@ -23,8 +23,8 @@ class Recorder {
   [[nodiscard]] bool is_recording() const { return is_recording_; }
   void begin_step(std::size_t step) { step_ = step; }
 
-  // Returns the index of the new event, if the recorder has started. A transmission's `arrives_at` is given
-  // in the time of the queue.
+  // Records an event and returns its index, or returns nullopt before start(). Pass a transmission's
+  // `arrives_at` as a time on the EventQueue's clock, not relative to the start of the recording.
   std::optional<std::size_t> add(decltype(Event::what) what);
   void mark_lost(std::optional<std::size_t> transmission);
   // Adds a StoreChange for each server whose messages have changed. add() does this first, so that a server's

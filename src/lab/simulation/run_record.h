@@ -81,8 +81,8 @@ struct Violation {
   std::size_t event = 0;
 };
 
-// The simulator stops a run after this many messages in which no step begins and no request finishes.
-// Periodic messages do not count.
+// The simulator stops a run if the nodes send this many messages while no step begins and no request
+// finishes. Periodic messages do not count.
 inline constexpr std::size_t kStormMessages = 1000;
 
 struct RunRecord {

@@ -31,7 +31,7 @@ void SimulatedUsers::create_account(User user) {
   state.is_busy = true;
   state.client->submit(
       CreateAccount{.account = account_of(user)}, [this, &state](const std::optional<Response>& response) {
-        // A client that has retried may be told that its own account exists.
+        // A retry may be refused with account_exists, because the first attempt created the account.
         state.has_account =
             response && response->refusal.value_or(Refusal::account_exists) == Refusal::account_exists;
         state.is_busy = false;

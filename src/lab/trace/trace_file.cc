@@ -22,7 +22,8 @@ namespace {
 
 constexpr std::uint64_t kDefaultTraceSeed = 1;
 
-// Carries a message for the user to parse_trace(), which returns it. No such exception leaves this file.
+// An error message for the user. parse_trace() catches this exception and returns the message, so callers
+// never see the exception.
 class TraceError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
