@@ -134,7 +134,10 @@ TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
   // Run again on the same folder. Node 6 is a member from the start, and one more node can be added.
   const Tmux terminal(interactive_command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  ASSERT_TRUE(terminal.wait_for("6    running  follower")) << terminal.screen();
+  // Any voter can win the election, so node 6 may have either role.
+  ASSERT_TRUE(terminal.wait_until([](const std::string& screen) {
+    return screen.contains("6    running  follower") || screen.contains("6    running  LEADER");
+  })) << terminal.screen();
   terminal.press("a");
   ASSERT_TRUE(terminal.wait_for("added node 7")) << terminal.screen();
   terminal.press("a");
