@@ -27,6 +27,7 @@ export interface Link {
   readonly createdBy: string; // Empty if the operator created the link.
   readonly expiresAt: Date | undefined;
   readonly usesLeft: number;
+  readonly rooms?: readonly string[]; // The names of the rooms that an invited account joins.
 }
 
 export interface NewLink extends Link {
@@ -49,9 +50,18 @@ export interface AuditLine {
   readonly address: string;
 }
 
+// What the login screen needs to know about the chat.
+export interface ChatInfo {
+  readonly registration: Registration;
+  readonly hasNoAccounts: boolean; // The next account to be created becomes the admin.
+  readonly name: string; // Empty if the chat has no name.
+}
+
 // Registration, invitation and reset links, and sessions.
 export interface Access {
   registration(): Promise<Registration>; // For the login screen. Returns 'open' if the call fails.
+  chatInfo(): Promise<ChatInfo>; // Reports open registration if the call fails. Also updates `chatName`.
+  readonly chatName: ReadonlySignal<string>; // Loaded at the start and at each login. May be empty.
   link(code: string): Promise<Outcome<Link>>;
   resetPassword(code: string, newPassword: string): Promise<Outcome>;
   // Lists the user's own sessions if `of` is absent.
@@ -65,7 +75,9 @@ export interface Access {
 export interface Admin {
   registration(): Promise<Outcome<Registration>>;
   setRegistration(registration: Registration): Promise<Outcome>;
-  invite(uses: number, days: number): Promise<Outcome<NewLink>>;
+  setChatName(name: string): Promise<Outcome>;
+  setDefaultRoom(roomId: bigint, isDefault: boolean): Promise<Outcome>;
+  invite(uses: number, days: number, roomIds?: readonly bigint[]): Promise<Outcome<NewLink>>;
   resetLink(person: Person): Promise<Outcome<NewLink>>;
   links(): Promise<Outcome<ListPage<Link>>>;
   revoke(linkId: bigint): Promise<Outcome>;

@@ -2,11 +2,21 @@
 // creates the implementation, once per tab.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { PeopleSearch, Session, Access } from './accounts';
+import type { NotificationLevel } from './activity';
 import type { ClusterView } from './cluster';
 import type { Outcome } from './common';
-import type { Timeline } from './messages';
+import type { OpenOptions, ThreadTimeline, Timeline } from './messages';
 import type { Room, Team } from './team';
 
+// Identifies a conversation. `name` is an account name, or # followed by a room name. A room needs
+// `conversationId`.
+export interface Peer {
+  readonly name: string;
+  readonly id?: bigint; // The other account.
+  readonly conversationId?: bigint;
+}
+
+// An unchanged row is always the same object, so a view can skip rendering it.
 export interface ConversationRow {
   readonly key: string;
   readonly id?: bigint; // Absent until the first message is committed.
@@ -18,7 +28,15 @@ export interface ConversationRow {
   readonly lastAt?: Date;
   readonly lastMine: boolean;
   readonly lastSender?: string; // Only for rooms.
-  readonly unread: number; // Zero for a muted room.
+  readonly unread: number; // Zero for a room that is muted or has the level 'nothing'.
+  // How much is meant for the user: the unread messages of a direct conversation or a group, or the unread
+  // activity items of a room.
+  readonly forMe: number;
+  readonly hasDraft: boolean;
+  readonly favorite: boolean;
+  readonly level: NotificationLevel; // The level that applies, which may be the default.
+  // For a group, the ids of the other members. Show their names instead of `peer`, which is generated.
+  readonly group?: readonly bigint[];
   readonly queued: number; // The number of messages in the outbox.
 }
 
@@ -55,6 +73,7 @@ export interface App {
   readonly conversationsLoaded: ReadonlySignal<boolean>;
   readonly hasMoreConversations: ReadonlySignal<boolean>;
   loadMoreConversations(): Promise<void>;
+  // The sum of `forMe` over the conversations whose level is not 'nothing'.
   readonly totalUnread: ReadonlySignal<number>;
   readonly queuedCount: ReadonlySignal<number>;
   // Whether a submitted message exists only in memory, and would be lost if the tab closed.
@@ -75,6 +94,7 @@ export interface App {
   deleteAccount(password: string): Promise<Outcome>;
   // Takes part of a name, or a glob. An empty string finds all users.
   searchPeople(typed: string): PeopleSearch;
-  open(peer: { readonly name: string; readonly id?: bigint; readonly conversationId?: bigint }): Timeline;
+  open(peer: Peer, options?: OpenOptions): Timeline;
+  openThread(peer: Peer, threadId: bigint, options?: OpenOptions): ThreadTimeline;
   cluster(): { readonly view: ReadonlySignal<ClusterView | null>; readonly stop: () => void };
 }

@@ -27,6 +27,20 @@ export interface Reaction {
   readonly mine: boolean;
 }
 
+// A room, as # followed by its name, or the other account of a direct conversation.
+export interface ConversationRef {
+  readonly name: string;
+  readonly conversationId: bigint;
+}
+
+export interface ThreadSummary {
+  readonly replyCount: number;
+  readonly participantIds: readonly bigint[]; // The first five accounts that replied.
+  readonly lastReply?: QuotedMessage | undefined;
+  readonly lastReplyAt?: Date | undefined;
+}
+
+// An unchanged message is always the same object, so a view can skip rendering it.
 export interface ShownMessage {
   // Stays the same from the outbox to the committed message, so that the list keeps the same DOM element.
   readonly key: string;
@@ -48,8 +62,62 @@ export interface ShownMessage {
   readonly retracted?: boolean;
   readonly pinned?: boolean;
   readonly reactions?: readonly Reaction[];
-  readonly mentions?: { readonly ids: readonly bigint[]; readonly all: boolean; readonly me: boolean };
+  readonly mentions?: {
+    readonly ids: readonly bigint[];
+    readonly all: boolean;
+    readonly here?: boolean;
+    readonly me: boolean;
+  };
+  readonly unreadActivity?: boolean; // The message has an unread activity item, even if `unread` is false.
+  // For a reply in a thread, the id of the thread's first message. In the thread's own timeline, `replyTo` is
+  // absent unless the reply quotes another message.
+  readonly threadId?: bigint;
+  readonly threadOnly?: boolean; // The reply is not shown in the conversation, so a jump must open its thread.
+  readonly thread?: ThreadSummary; // Present if the message starts a thread that has replies.
 }
+
+// A notice that accounts joined a room. It belongs after the messages whose id is below `position`.
+export interface JoinNotice {
+  readonly position: bigint;
+  readonly at: Date | undefined;
+  readonly accountIds: readonly bigint[]; // The first five.
+  readonly count: number;
+}
+
+// A message that has an unread activity item. If `threadId` is present, the message is only in that thread.
+export interface UnreadMention {
+  readonly messageId: bigint;
+  readonly threadId?: bigint;
+}
+
+// A scroll position: the top of a message is `offset_px` below the top of the list.
+export interface ScrollAnchor {
+  readonly messageId: bigint;
+  readonly offset_px: number;
+}
+
+export interface EditInProgress {
+  readonly messageId: bigint;
+  readonly text: string;
+}
+
+export interface JumpOptions {
+  // True if the user chose the message as an activity item or as the next mention. That item then becomes
+  // read once the message is on screen.
+  readonly isActivity?: boolean;
+}
+
+export interface OpenOptions extends JumpOptions {
+  readonly at?: bigint; // Opens the timeline at this message, with the same effects as `jumpTo`.
+  readonly isPreview?: boolean; // For an open room that the user has not joined. The timeline is read-only.
+}
+
+// Where the view scrolls to after the first load. With 'default', that is `firstUnreadKey` if there is one,
+// and otherwise the newest message. `problem` explains why the message in `OpenOptions.at` is not shown.
+export type StartPosition =
+  | { readonly kind: 'message'; readonly messageId: bigint }
+  | { readonly kind: 'anchor'; readonly anchor: ScrollAnchor }
+  | { readonly kind: 'default'; readonly problem?: string };
 
 // The unread messages that the user has not yet had on screen. `above` and `below` count the loaded ones
 // before and after the message window.
@@ -69,6 +137,10 @@ export interface Timeline {
   readonly peerId: ReadonlySignal<bigint | undefined>;
   readonly peerGone: ReadonlySignal<boolean>;
   readonly messages: ReadonlySignal<readonly ShownMessage[]>; // When one end grows, the other end is trimmed.
+  readonly threadId: bigint | undefined; // Defined if this is a ThreadTimeline.
+  readonly isPreview: boolean;
+  readonly start: ReadonlySignal<StartPosition | undefined>; // Set once, together with the first loaded messages.
+  readonly joins: ReadonlySignal<readonly JoinNotice[]>; // Those among `messages`, oldest first.
   readonly hasOlder: ReadonlySignal<boolean>;
   readonly hasNewer: ReadonlySignal<boolean>; // True if the window ends before the newest message.
   readonly unseen: ReadonlySignal<UnseenMessages>;
@@ -83,23 +155,56 @@ export interface Timeline {
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;
   jumpToFirstUnread(): Promise<void>; // Moves the window and the "New messages" divider to the first unseen message.
-  // Moves the window to a message of any age. Call it only after the first load.
-  jumpTo(id: bigint): Promise<Outcome>;
-  // Sends `body`, untrimmed, with the tray's files, and clears the draft and the tray. Does nothing if both
-  // are empty.
+  // Moves the window to a message of any age, and pauses reading. Call it only after the first load.
+  jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;
+  // Like `jumpTo`, for the first message at or after `time`, or else the last message. Returns its id.
+  jumpToDate(time: Date): Promise<Outcome<bigint>>;
+  // The conversation's unread mentions and replies, oldest first. A thread lists only its own.
+  readonly unreadMentions: ReadonlySignal<readonly UnreadMention[]>;
+  // While reading is paused, `markSeen` marks nothing as read. A jump pauses it until `resumeReading`.
+  // `markUnread` pauses it until the timeline closes or `markAllSeen` is called.
+  readonly isReadingPaused: ReadonlySignal<boolean>;
+  // Ends the pause after a jump. Call it when the user scrolls by their own act, and then report the visible
+  // messages again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause too.
+  resumeReading(): void;
+  markUnread(id: bigint): Promise<Outcome>; // Also moves the "New messages" divider to that message.
+  // Sends `body`, untrimmed, with the tray's files, and clears the draft, the reply target and the tray. Does
+  // nothing if there is neither text nor a file.
   send(body: string, replyTo?: QuotedMessage): void;
   retry(key: string): void; // Queues a failed message again, with the same request id.
   discard(key: string): void; // Removes a failed or queued message from the outbox.
   remove(keys: readonly string[]): Promise<Outcome>; // Deletes messages for this account only.
-  // Reports messages that are visible in a focused window. They are marked as read in batches, unless that
-  // setting is off.
+  // Reports messages that are visible in a focused window. Report those with `unread` or `unreadActivity`.
+  // They are marked as read in batches, unless that setting is off or reading is paused.
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation. It survives reloads and is shared between tabs.
+  // The next two are saved per conversation or thread, and survive reloads.
+  readonly replyTarget: Signal<QuotedMessage | null>;
+  readonly editing: Signal<EditInProgress | null>;
+  // Stores the scroll position, at which the conversation opens next time in this tab. Pass undefined while
+  // the list is at its end. It is cheap, and may be called after `close`.
+  saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
+  readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
+  reportTyping(): void; // Call it at every keystroke. The model throttles the reports.
   readonly tray: Tray;
   // A warning if the browser cannot save or update the outbox, for any conversation.
   readonly storageProblem: ReadonlySignal<string | null>;
   close(): void;
+}
+
+// One open thread, with its own draft and tray. `messages` holds the replies, preceded by the first message
+// once `hasOlder` is false.
+export interface ThreadTimeline extends Timeline {
+  readonly threadId: bigint;
+  // Undefined while it loads, and if the user cannot see it. `error` then has the reason.
+  readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
+  // False in a direct conversation, whose threads cannot be followed and whose replies always appear in the
+  // conversation too.
+  readonly isInRoom: boolean;
+  readonly isFollowing: ReadonlySignal<boolean>;
+  setFollowing(isFollowing: boolean): Promise<Outcome>;
+  readonly alsoToRoom: Signal<boolean>; // Applies to the next `send`, which resets it.
 }
 
 export const kMaxBodyBytes = 16_384;

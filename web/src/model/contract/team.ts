@@ -2,9 +2,10 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
+import type { Activity, ListedMessage, Preferences, SavedMessages } from './activity';
 import type { ListPage, Outcome, Person } from './common';
 import type { Files } from './files';
-import type { QuotedMessage, ShownMessage } from './messages';
+import type { ConversationRef, QuotedMessage } from './messages';
 
 export interface Profile extends Person {
   readonly displayName: string; // May be empty, and need not be unique.
@@ -19,6 +20,7 @@ export interface People {
   // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
   show(ids: readonly bigint[]): () => void;
   refresh(): void; // Refetches the profiles on screen. No event reports who is online.
+  find(name: string): Promise<Outcome<Profile>>; // Takes an exact account name.
   // Changes the user's own profile.
   updateProfile(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
 }
@@ -36,8 +38,11 @@ export interface Room extends RoomSettings {
   readonly memberCount: number;
   readonly owner: boolean; // Whether the user is an owner.
   readonly muted: boolean;
-  readonly mentions: number;
+  readonly mentions: number; // The number of the user's unread activity items in the room.
   readonly pictureId: bigint;
+  readonly isDefault?: boolean; // Every new account joins the room.
+  readonly group?: boolean;
+  readonly groupAccountIds?: readonly bigint[]; // For a group, all of its accounts, including the user.
 }
 
 export interface RoomMember extends Profile {
@@ -54,7 +59,10 @@ export interface Rooms {
   // Reloads the user's rooms. No event reports that the user has inherited a room's ownership.
   refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
+  // Finds a room by id if there is one, and otherwise by its current or a former name.
   find(name: string, id?: bigint): Promise<Outcome<Room>>;
+  // Returns the group of the user and 2 to 8 other accounts, which is then in App.conversations.
+  openGroup(people: readonly bigint[]): Promise<Outcome<Room>>;
   members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
   create(room: RoomSettings & { readonly hidesPast: boolean }): Promise<Outcome<bigint>>;
   update(id: bigint, change: Partial<RoomSettings & { readonly archived: boolean }>): Promise<Outcome>;
@@ -71,14 +79,20 @@ export interface MessageHistory {
 }
 
 // A message that is shown outside its conversation, as a search result or a pin.
-export interface SearchHit {
-  readonly message: ShownMessage;
-  readonly peer: { readonly name: string; readonly conversationId: bigint };
+export interface SearchHit extends ListedMessage {
   readonly before?: QuotedMessage | undefined;
   readonly after?: QuotedMessage | undefined;
 }
 
+// Where a message is shown.
+export interface MessageLocation {
+  readonly peer: ConversationRef;
+  readonly threadId?: bigint; // Present if the message is only in this thread.
+  readonly isPreview: boolean; // The message is in an open room that the user has not joined.
+}
+
 export interface Messages {
+  locate(id: bigint): Promise<Outcome<MessageLocation>>; // For a permanent link.
   edit(id: bigint, body: string): Promise<Outcome>;
   retract(id: bigint): Promise<Outcome>;
   react(id: bigint, emoji: string, isOn: boolean): Promise<Outcome>;
@@ -94,6 +108,9 @@ export interface Team {
   readonly rooms: Rooms;
   readonly messages: Messages;
   readonly files: Files;
+  readonly activity: Activity;
+  readonly saved: SavedMessages;
+  readonly preferences: Preferences;
 }
 
 export const kEditWindow_ms = 86_400_000;

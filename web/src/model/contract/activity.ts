@@ -1,0 +1,72 @@
+// The interface through which the views use what is meant for the user: activity, saved messages and
+// notification preferences.
+import type { ReadonlySignal } from '@preact/signals';
+
+import type { ListPage, Outcome } from './common';
+import type { ConversationRef, ShownMessage } from './messages';
+
+// Why an item exists: a mention by name or with @here, a reply that quotes the user, @all, or new replies in
+// a followed thread.
+export type ActivityKind = 'mention' | 'reply' | 'all' | 'thread';
+
+// A message that is shown outside its conversation.
+export interface ListedMessage {
+  readonly message: ShownMessage;
+  readonly peer: ConversationRef;
+}
+
+// For a thread, `message` is the first message, and `message.thread` has the summary.
+export interface ActivityItem extends ListedMessage {
+  readonly key: string;
+  readonly kind: ActivityKind;
+  readonly unread: boolean;
+  readonly unreadReplies: number; // Only for a thread. Counting stops at 100.
+}
+
+// The user's activity items, newest first. The list stays current until it is closed.
+export interface ActivityList {
+  readonly items: ReadonlySignal<readonly ActivityItem[]>;
+  readonly isLoaded: ReadonlySignal<boolean>;
+  readonly hasMore: ReadonlySignal<boolean>;
+  readonly error: ReadonlySignal<string | null>; // Why the last load failed. It is retried automatically.
+  loadMore(): Promise<void>;
+  close(): void;
+}
+
+export interface Activity {
+  // False while the cluster's upgrade is unfinished. The cluster then has no activity, threads, groups, saved
+  // messages or preferences, so the views should not offer them.
+  readonly isAvailable: ReadonlySignal<boolean>;
+  readonly unreadCount: ReadonlySignal<number>;
+  list(unreadOnly: boolean): ActivityList;
+  // For a "Mark as read" button. A timeline marks an item by itself once its message has been on screen.
+  markRead(item: ActivityItem): Promise<Outcome>;
+  markUnread(item: ActivityItem): Promise<Outcome>;
+  markAllRead(): Promise<Outcome>;
+  // Whether a followed thread has unread replies, and how many. Reactive: reads a signal.
+  unreadReplies(threadId: bigint): number;
+}
+
+export interface SavedMessages {
+  readonly ids: ReadonlySignal<ReadonlySet<bigint>>; // Reload a shown list when this set changes.
+  set(messageId: bigint, isSaved: boolean): Promise<Outcome>;
+  list(page: string): Promise<Outcome<ListPage<ListedMessage>>>; // Most recently saved first.
+}
+
+// Which messages of a conversation cause a notification. 'mentions' includes replies and followed threads.
+export type NotificationLevel = 'all' | 'mentions' | 'nothing';
+
+// A daily period without notifications, in minutes from midnight. It may include midnight.
+export interface QuietHours {
+  readonly startMinute: number;
+  readonly endMinute: number;
+  readonly timeZone: string; // An IANA name. If it is empty, the browser's local time applies.
+}
+
+// A conversation's current level and favorite mark are in its ConversationRow.
+export interface Preferences {
+  readonly quietHours: ReadonlySignal<QuietHours | undefined>;
+  setQuietHours(hours: QuietHours | undefined): Promise<Outcome>;
+  setLevel(conversationId: bigint, level: NotificationLevel): Promise<Outcome>;
+  setFavorite(conversationId: bigint, isFavorite: boolean): Promise<Outcome>;
+}
