@@ -55,6 +55,8 @@ Measurements
   watchers [ARGUMENT…]      measure memory and delivery time of 5,000 watches on one node, then kill that node
   rooms [PART]              town: 300 users chat in 40 rooms while leaders are killed; large: a room with 5,000 members;
                             search: a million messages (default: all three parts)
+  activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
+                            cost of Activity and the room list; replies: the cost of a thread reply (default: all)
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
 END
 }
@@ -209,4 +211,5 @@ soak_watchers() {
   build/release/watch_load --kill "$@"
 }
 soak_rooms() { run_python_soak rooms "$@"; }
+soak_activity() { run_python_soak activity "$@"; }
 soak_files() { run_python_soak files "$@"; }

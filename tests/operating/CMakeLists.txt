@@ -1,5 +1,5 @@
 # Python suites that use the programs of this build as an operator would.
-set(suites backup_suite file_membership_suite files_suite membership_suite monitoring_suite people_suite rooms_suite starvation_suite tls_suite)
+set(suites activity_suite backup_suite file_membership_suite files_suite membership_suite monitoring_suite people_suite rooms_suite starvation_suite tls_suite)
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()

@@ -68,10 +68,13 @@ PARLEY_MAIN_CASE(UnreadCounts)
 PARLEY_MAIN_CASE(MarkRead)
 PARLEY_MAIN_CASE(Delete)
 PARLEY_MAIN_CASE(Team)
+PARLEY_MAIN_CASE(Activity)
+PARLEY_MAIN_CASE(Threads)
+PARLEY_MAIN_CASE(PreferencesAndGroups)
 #undef PARLEY_MAIN_CASE
 
 // Fails if a case is added without being listed above.
-TEST(MainCases, ListsAllThirteenCases) { EXPECT_EQ(all_cases(CaseContext{}, "x").size(), 13U); }
+TEST(MainCases, ListsAllCases) { EXPECT_EQ(all_cases(CaseContext{}, "x").size(), 16U); }
 
 std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& dialect) {
   return std::get<0>(dialect.param).name +

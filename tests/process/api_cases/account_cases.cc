@@ -252,6 +252,7 @@ std::vector<Case> all_cases(const CaseContext& context, const std::string& prefi
   std::vector<Case> cases = account_cases(context, prefix);
   std::ranges::move(message_cases(context, prefix), std::back_inserter(cases));
   cases.push_back(team_case(context, prefix));
+  std::ranges::move(activity_cases(context, prefix), std::back_inserter(cases));
   return cases;
 }
 

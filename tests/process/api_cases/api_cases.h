@@ -24,6 +24,7 @@ struct Case {
 [[nodiscard]] std::vector<Case> account_cases(const CaseContext& context, const std::string& prefix);
 [[nodiscard]] std::vector<Case> message_cases(const CaseContext& context, const std::string& prefix);
 [[nodiscard]] Case team_case(const CaseContext& context, const std::string& prefix);
+[[nodiscard]] std::vector<Case> activity_cases(const CaseContext& context, const std::string& prefix);
 [[nodiscard]] std::vector<Case> all_cases(const CaseContext& context, const std::string& prefix);
 
 }  // namespace parley::testing
