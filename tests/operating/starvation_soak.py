@@ -112,6 +112,7 @@ class Starvation(ProgramTest):
         received = self.call("MessageService/SendMessages", self.admin, messages=[{"recipient": name, "body": "unread"}] * 1_000)["results"]
         return token, {
             "page_size": 500, "room_id": self.room, "conversation_id": self.room, "body": LONGEST_BODY, "message_id": message_id,
+            "thread_id": message_id, "include_joins": True,
             "account_ids": range(1, 201), "messages": [{"recipient": name, "body": "word " * 170}] * 1_000,
             "message_ids": [int(result["position"]) for result in received],
             "file_id": file_id, "data": CHUNK, "size_bytes": 1, "name": name, "pattern": "*a*", "query": "word", "emoji": "👍",
@@ -143,6 +144,15 @@ class Starvation(ProgramTest):
                     request = make_request(method, codec, message, compressed, caller)
                     self.compare(f"{method.name}, {codec}, {'gzip' if compressed else 'plain'}, {kind} (HTTP {self.send_once(request)})",
                                  self.beside_loop(request), ordinary)
+
+    @unittest.skipUnless(re.search(PATTERN, "mentions"), "not selected")
+    def test_texts_that_are_expensive_to_parse_for_mentions(self) -> None:
+        write(self.nodes, "RoomService/JoinRoom", self.competitor, roomId=self.room)
+        ordinary = self.beside_loop(ordinary_request("SendMessage", self.competitor, roomId=self.room, body="x" * 200))
+        for piece in ("[", "[a](", "*a _", "> ", "- ", "`a``", "@a ", "|a"):
+            body = ("@admin `code` " + piece * len(LONGEST_BODY))[:len(LONGEST_BODY)]
+            self.compare(f"mentions in a text that repeats {piece!r}",
+                         self.beside_loop(ordinary_request("SendMessage", self.competitor, roomId=self.room, body=body)), ordinary)
 
     @contextlib.contextmanager
     def flood(self, path: str, body: bytes = b"", content_type: str = "application/json") -> Iterator[None]:
