@@ -10,10 +10,12 @@ import { serverTime_ms, toAttemptError } from '../../src/api/errors';
 import { RequestIds } from '../../src/api/request_ids';
 import {
   AccountService,
+  ActivityService,
   ClusterService,
   MemberChange,
   MessageService,
   RoomService,
+  type ActivityItem,
   type GetStatusResponse,
   type Message,
   type Room,
@@ -125,6 +127,44 @@ export class Api {
 
   async post(roomId: bigint, body: string, replyTo = 0n): Promise<bigint> {
     return (await this.client(MessageService).sendMessage({ roomId, body, replyTo })).position;
+  }
+
+  async replyInThread(roomId: bigint, threadId: bigint, body: string, alsoToRoom = false): Promise<bigint> {
+    return (await this.client(MessageService).sendMessage({ roomId, body, threadId, alsoToRoom })).position;
+  }
+
+  // The replies in a thread, oldest first.
+  async replies(threadId: bigint): Promise<Message[]> {
+    return (await this.client(MessageService).listMessages({ threadId, pageSize: kPageSize })).messages;
+  }
+
+  async follows(threadId: bigint): Promise<boolean> {
+    return (await this.client(ActivityService).getThread({ threadId })).following;
+  }
+
+  async edit(messageId: bigint, body: string): Promise<void> {
+    await this.client(MessageService).editMessage({ messageId, body });
+  }
+
+  async retract(messageId: bigint): Promise<void> {
+    await this.client(MessageService).retractMessage({ messageId });
+  }
+
+  // The unread activity items, newest first.
+  async unreadActivity(): Promise<ActivityItem[]> {
+    return (await this.client(ActivityService).listActivity({ unreadOnly: true, pageSize: kPageSize })).items;
+  }
+
+  preferences() {
+    return this.client(ActivityService).getPreferences({});
+  }
+
+  async openGroup(others: readonly Api[]): Promise<bigint> {
+    return (await this.client(RoomService).openGroup({ accountIds: others.map(({ id }) => id) })).roomId;
+  }
+
+  async sendTyping(conversationId: bigint, threadId = 0n): Promise<void> {
+    await this.client(MessageService).sendTyping({ conversationId, threadId });
   }
 
   client<S extends DescService>(service: S): Client<S> {

@@ -83,6 +83,8 @@ export interface App {
     readonly theme: Signal<Theme>;
     readonly notify: Signal<boolean>;
     readonly sound: Signal<boolean>;
+    readonly recentEmojis: Signal<readonly string[]>;
+    readonly skinTone: Signal<number>; // From 1 to 5, or 0 for none.
   };
   readonly notifications: Notifications;
   readonly access: Access;
