@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The release series. cmake/version.py appends the commit's time and hash (docs/releases.md).
-project(parley VERSION 0.2 LANGUAGES CXX)
+project(parley VERSION 0.3 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -9,6 +9,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 
 option(BUILD_TESTING "Also build the tests and benchmarks" ON)
+option(PARLEY_PRECOMPILE_HEADERS "Use precompiled headers (needs Clang and Ninja)" OFF)
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -31,6 +32,8 @@ pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET GLOBAL libutf8proc)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET GLOBAL libsystemd)
 pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
+# Readline's feature macros add nothing to _GNU_SOURCE, which C++ always defines, and conflict with precompiled headers.
+set_property(TARGET PkgConfig::readline PROPERTY INTERFACE_COMPILE_OPTIONS "")
 find_library(zxcvbn_library zxcvbn REQUIRED)
 
 include(cmake/Parley.cmake)
@@ -50,16 +53,23 @@ parley_add_folders(proto/CMakeLists.txt src/*/CMakeLists.txt)
 if(PARLEY_SANITIZER STREQUAL "")
   parley_add_folders(packaging/CMakeLists.txt)
 endif()
-if(NOT BUILD_TESTING)
-  return()
+if(BUILD_TESTING)
+  find_package(GTest REQUIRED)
+  find_package(rapidcheck REQUIRED)
+  find_package(benchmark REQUIRED)
+  parley_add_folders(bench/CMakeLists.txt)
+  # Tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
+  add_compile_options(-O0)
+  # Without a sanitizer, nothing prints a test's stack, so its line tables would only slow down compiling and linking.
+  if(CMAKE_CXX_FLAGS_PARLEY MATCHES "-O2")
+    add_compile_options(-g0)
+  endif()
+  # Every assertion contains __FILE__. Removing the checkout's path from it lets all clones share the compiler cache.
+  add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
+  parley_add_folders(tests/*/CMakeLists.txt)
+  set_property(DIRECTORY PROPERTY COMPILE_OPTIONS "") # The options above must not apply to the precompiled headers.
 endif()
 
-find_package(GTest REQUIRED)
-find_package(rapidcheck REQUIRED)
-find_package(benchmark REQUIRED)
-parley_add_folders(bench/CMakeLists.txt)
-# Tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
-add_compile_options(-O0)
-# Every assertion contains __FILE__. Removing the checkout's path from it lets all clones share the compiler cache.
-add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
-parley_add_folders(tests/*/CMakeLists.txt)
+if(PARLEY_PRECOMPILE_HEADERS)
+  include(cmake/PrecompiledHeaders.cmake)
+endif()

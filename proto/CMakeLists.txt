@@ -28,6 +28,10 @@ foreach(proto IN LISTS protos)
       DEPENDS ${file} COMMENT "protoc --grpc ${proto}" VERBATIM)
     list(APPEND grpc_headers ${grpc_dir}/${stem}.grpc.pb.h)
     list(APPEND grpc_sources ${grpc_dir}/${stem}.grpc.pb.cc)
+    # Only tests use the stubs of the internal services.
+    if(proto MATCHES "/internal/")
+      set_source_files_properties(${grpc_dir}/${stem}.grpc.pb.cc PROPERTIES COMPILE_OPTIONS -O0)
+    endif()
   endif()
 endforeach()
 

@@ -66,9 +66,9 @@ class Messages final : public v1::MessageService::Service {
   const Script& script_;
 };
 
-class Cluster final : public v1::ClusterService::Service {
+class ScriptedCluster final : public v1::ClusterService::Service {
  public:
-  explicit Cluster(const Script& script) : script_(script) {}
+  explicit ScriptedCluster(const Script& script) : script_(script) {}
   PARLEY_SCRIPTED(GetStatus, get_status)
 
  private:
@@ -92,7 +92,7 @@ class ScriptedServer::Services {
   const Script script_;
   Accounts accounts_{script_};
   Messages messages_{script_};
-  Cluster cluster_{script_};
+  ScriptedCluster cluster_{script_};
 };
 
 ScriptedServer::ScriptedServer(Script script, std::uint16_t port)

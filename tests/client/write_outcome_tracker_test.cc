@@ -28,7 +28,7 @@ AttemptError lost_reply() {
   return {.error = base::outcome_unknown(Code::unavailable, "", "connection reset"),
           .delivery = Delivery::uncertain};
 }
-AttemptError no_connection() {
+AttemptError unsent_attempt() {
   return {.error = base::refused(Code::unavailable, "NO_CONNECTION", "nobody there"),
           .delivery = Delivery::not_sent};
 }
@@ -63,7 +63,7 @@ TEST(WriteOutcomeTracker, ReusedRequestIdResolvesUnknownOutcome) {
 
 TEST(WriteOutcomeTracker, RetriesUnsentOrRefusedAttemptWithoutBecomingUnknown) {
   WriteOutcomeTracker write(false, kIdTime_ms);
-  EXPECT_EQ(write.on_error(no_connection()), RetryDecision::retry);
+  EXPECT_EQ(write.on_error(unsent_attempt()), RetryDecision::retry);
   EXPECT_EQ(write.on_error(refused(Code::unavailable)), RetryDecision::retry);
   EXPECT_FALSE(write.is_unknown());
 }
@@ -101,7 +101,7 @@ TEST(WriteOutcomeTracker, J22_LaterRefusalWithoutPositionNeverTurnsUnknownIntoRe
     EXPECT_TRUE(write.is_unknown());
     EXPECT_EQ(write.error().outcome, base::Outcome::unknown);
   }
-  EXPECT_EQ(write.on_error(no_connection()), RetryDecision::retry);
+  EXPECT_EQ(write.on_error(unsent_attempt()), RetryDecision::retry);
   EXPECT_TRUE(write.is_unknown());
 }
 
@@ -144,7 +144,7 @@ TEST(WriteOutcomeTracker, ReplacesRequestIdThatWasTooOldWhenGenerated) {
   EXPECT_TRUE(write.is_unknown());
 
   WriteOutcomeTracker after_refusals(false, kIdTime_ms);
-  EXPECT_EQ(after_refusals.on_error(no_connection()), RetryDecision::retry);
+  EXPECT_EQ(after_refusals.on_error(unsent_attempt()), RetryDecision::retry);
   EXPECT_EQ(after_refusals.on_error(refused(Code::unavailable)), RetryDecision::retry);
   EXPECT_EQ(after_refusals.on_error(forgotten(kDayAfter_ms + 1)), RetryDecision::retry_with_new_id);
   EXPECT_EQ(after_refusals.on_error(lost_reply()), RetryDecision::retry)

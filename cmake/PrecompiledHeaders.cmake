@@ -1,0 +1,122 @@
+# Precompiles the headers in cmake/precompiled, and assigns one of them to each target. Include this file after all
+# targets are defined.
+#
+# CMake's target_precompile_headers is not used, because it would stop clones from sharing the compiler cache: a
+# precompiled header contains absolute paths, and ccache hashes the whole file. Here ccache never stores or reads a
+# precompiled header. It passes the options of the form -Xclang=… on without interpreting them, and Clang's preprocessor
+# replaces a precompiled header with its source. The cache key therefore covers the same text as without precompiling.
+# Clang rejects a precompiled header whose source has changed, so a stale one cannot put a wrong result into the cache.
+
+# The libraries whose macros and include folders each header needs.
+set(parley_standard_libraries fmt::fmt)
+set(parley_chat_libraries fmt::fmt SQLiteCpp)
+set(parley_node_libraries fmt::fmt spdlog::spdlog)
+set(parley_server_libraries fmt::fmt spdlog::spdlog parley_proto)
+set(parley_client_libraries fmt::fmt parley_proto_grpc)
+set(parley_lab_libraries fmt::fmt)
+set(parley_test_libraries fmt::fmt GTest::gmock)
+set(parley_node_test_libraries ${parley_node_libraries} GTest::gmock)
+set(parley_server_test_libraries ${parley_server_libraries} GTest::gmock)
+set(parley_client_test_libraries ${parley_client_libraries} GTest::gmock)
+
+# Each rule is PATTERN=HEADER. The first pattern that matches a target's FOLDER:NAME chooses its header.
+set(parley_header_rules
+  # These targets are generated, tiny or compiled with other options, or lack a library that their folder's header needs.
+  "^proto:|:(peers_etcd_proto|parley_version|parley_.*_preload)$=none"
+  ":(parley_launcher|parley_sim_disk|parley_lab_model_checker|wal_bench|raft_bench)$=standard"
+  ":(parley_cli_runner|parley_http_connection|parley_test_mutator|raft_example_test|lab_plant_.*|lab_unpatched_.*)$=test"
+  ":parley_cli_cluster_test$=server_test"
+  "^src/chat:|:chat_bench$=chat"
+  "^src/(service|gateway):|:parleyd$=server"
+  "^src/(node|sim|parleyd):=node"
+  "^(src/(client|cli|load)|bench.*):=client"
+  "^src/lab:=lab"
+  "^src/=standard"
+  "^tests/(chat|node|sim|blobs):=node_test"
+  "^tests/(service|gateway|fuzz):=server_test"
+  "^tests/(client|cli|load|process|soak):=client_test"
+  "^tests/=test")
+
+set(parley_header_checks -fpch-validate-input-files-content -Xclang=-fmodules-validate-system-headers)
+
+set(parley_system_headers_checksum ${PROJECT_BINARY_DIR}/system_headers.checksum)
+add_custom_target(parley_checksum_system_headers
+  COMMAND bash ${CMAKE_CURRENT_LIST_DIR}/checksum_system_headers.sh ${parley_system_headers_checksum}
+    ${CMAKE_CXX_COMPILER} ${CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES}
+  BYPRODUCTS ${parley_system_headers_checksum}
+  COMMENT "Checking for changed system headers"
+  VERBATIM)
+
+# Defines the target `name`, which precompiles cmake/precompiled/`header`.h with `options` into the file `output`.
+function(parley_precompile_header name header options output)
+  set(source ${PROJECT_SOURCE_DIR}/cmake/precompiled/${header}.h)
+  set_source_files_properties(${source} PROPERTIES LANGUAGE CXX OBJECT_DEPENDS ${parley_system_headers_checksum})
+  add_library(${name}_object OBJECT EXCLUDE_FROM_ALL ${source})
+  target_link_libraries(${name}_object PRIVATE parley_options ${parley_${header}_libraries})
+  target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options}
+    ${parley_header_checks} -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
+  if(header MATCHES "^server")
+    target_compile_definitions(${name}_object PRIVATE BOOST_ASIO_NO_DEPRECATED)
+  endif()
+  set_target_properties(${name}_object PROPERTIES
+    UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "bash;${PROJECT_SOURCE_DIR}/cmake/compile_header.sh;${output}")
+  # Ninja starts to compile a target before the libraries that it depends on, but not before such a custom target.
+  add_custom_target(${name})
+  add_dependencies(${name} ${name}_object)
+endfunction()
+
+function(parley_use_header target header)
+  # Clang needs one precompiled header for optimized code, and another for unoptimized code.
+  get_target_property(target_options ${target} COMPILE_OPTIONS)
+  set(name precompiled_${header})
+  set(options "")
+  if("-O0" IN_LIST target_options)
+    string(APPEND name _unoptimized)
+    set(options -O0)
+  endif()
+  # The path is relative to the build folder, so that it is the same in every clone.
+  set(output CMakeFiles/${name}_object.dir/cmake/precompiled/${header}.h.o)
+  if(NOT TARGET ${name})
+    parley_precompile_header(${name} ${header} "${options}" ${output})
+  endif()
+
+  add_dependencies(${target} ${name})
+  target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread ${parley_header_checks})
+  target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${name}_object,COMPILE_DEFINITIONS>)
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
+  foreach(library IN LISTS parley_${header}_libraries)
+    target_include_directories(${target} SYSTEM PRIVATE $<TARGET_PROPERTY:${library},INTERFACE_INCLUDE_DIRECTORIES>)
+  endforeach()
+endfunction()
+
+function(parley_choose_header result folder target)
+  set(${result} none PARENT_SCOPE)
+  foreach(rule IN LISTS parley_header_rules)
+    string(REPLACE "=" ";" rule "${rule}")
+    list(POP_FRONT rule pattern header)
+    if("${folder}:${target}" MATCHES "${pattern}")
+      set(${result} ${header} PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+endfunction()
+
+# Assigns headers to the targets of all folders below `parent`.
+function(parley_use_headers_below parent)
+  get_property(paths DIRECTORY ${parent} PROPERTY SUBDIRECTORIES)
+  foreach(path IN LISTS paths)
+    cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
+    get_property(targets DIRECTORY ${path} PROPERTY BUILDSYSTEM_TARGETS)
+    foreach(target IN LISTS targets)
+      get_target_property(type ${target} TYPE)
+      parley_choose_header(header ${folder} ${target})
+      if(NOT type MATCHES "UTILITY|INTERFACE_LIBRARY" AND NOT header STREQUAL "none")
+        parley_use_header(${target} ${header})
+      endif()
+    endforeach()
+    parley_use_headers_below(${path})
+  endforeach()
+endfunction()
+
+parley_use_headers_below(${PROJECT_SOURCE_DIR})

@@ -1,0 +1,7 @@
+// For the code that calls the API through gRPC.
+#pragma once
+
+#include "standard.h"
+
+#include "client/client.h"
+#include "parley/v1/api.grpc.pb.h"

@@ -1,0 +1,10 @@
+// For the lab.
+#pragma once
+
+#include "standard.h"
+
+#include <nlohmann/json.hpp>
+
+#include "lab/protocol/protocol.h"
+#include "lab/simulation/run_record.h"
+#include "lab/simulation/schedule.h"

@@ -1,0 +1,25 @@
+// For the node and for the code that runs whole nodes.
+#pragma once
+
+#include "logging.h"
+#include "standard.h"
+
+#include "node/core/core_loop.h"
+#include "node/replica.h"
+
+namespace parley_precompiled {
+
+template <typename Variant>
+void instantiate_move(Variant& value) {
+  Variant moved = std::move(value);
+  value = std::move(moved);
+}
+
+inline void instantiate_node(parley::node::CoreEvent& event, parley::node::PeerMessage& message,
+                             parley::chat::Command& command) {
+  instantiate_move(event);
+  instantiate_move(message);
+  instantiate_move(command);
+}
+
+}  // namespace parley_precompiled
