@@ -4,7 +4,8 @@ import { render } from 'preact';
 import { createApp } from './model/app';
 import { registerServiceWorker } from './model/browser/service_worker_registration';
 import { AppRoot } from './ui/app_root';
+import { loadPlainText } from './ui/text/plain_text';
 
 const root = document.getElementById('app');
-if (root) render(<AppRoot app={createApp()} />, root);
+if (root) render(<AppRoot app={createApp(undefined, loadPlainText)} />, root);
 registerServiceWorker();

@@ -87,8 +87,8 @@ self.addEventListener('fetch', (event) => {
     event.respondWith(serveAsset(request));
 });
 
-// Opens the conversation in the most recently focused tab, or in a new tab if there is none.
-async function openConversation(address: string): Promise<void> {
+// Opens the address in the most recently focused tab, or in a new tab if there is none.
+async function openInTab(address: string): Promise<void> {
   const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
   const tab = tabs.find(({ url }) => new URL(url).pathname === kRoot);
   tab?.postMessage(new URL(address).hash);
@@ -97,5 +97,7 @@ async function openConversation(address: string): Promise<void> {
 
 self.addEventListener('notificationclick', (event) => {
   event.notification.close();
-  event.waitUntil(openConversation(event.notification.tag));
+  // A notification from an older release has its URL only in the tag.
+  const { url = event.notification.tag } = (event.notification.data ?? {}) as { url?: string };
+  event.waitUntil(openInTab(url));
 });

@@ -39,7 +39,7 @@ test('a jump loads only the surrounding messages, and scrolling from there reach
   const timeline = await tab.open('bob');
   expect(await timeline.jumpTo(1n)).toMatchObject({ reason: 'MESSAGE_NOT_FOUND' });
   await timeline.jumpTo(ids[600]!);
-  expect([bodies(timeline)[0], bodies(timeline).at(-1)]).toEqual(['551', '650']);
+  expect([bodies(timeline)[0], bodies(timeline).at(-1)]).toEqual(['580', '620']);
   cluster.sendFrom('bob', 'alice', '1500');
   await until(() => timeline.newBelow.value === 1);
   await timeline.loadOlder();

@@ -556,6 +556,7 @@ test('the feed reports how far back its buffered events reach', () => {
   const handler = {
     onEvent: () => undefined,
     onSent: () => undefined,
+    onTyping: () => undefined,
     reload: (position: bigint) => {
       resyncs.push(position);
     },

@@ -36,6 +36,7 @@ export class FakeBrowser {
   hasDatabase = true;
   foregroundTab: Tab | undefined;
   notifications: MessageNotification[] = []; // The notifications that are currently shown.
+  readonly convertedTexts: string[] = []; // The texts that were prepared for a notification.
   soundCount = 0;
 
   constructor(
@@ -90,10 +91,18 @@ export class FakeBrowser {
         playSound: () => ++this.soundCount > 0,
         isInForeground: () => this.foregroundTab === tab,
         show: (notice) => {
-          this.notifications.push(notice);
+          const others = this.notifications.filter((shown) => shown.conversationId !== notice.conversationId);
+          this.notifications = [...others, notice];
+        },
+        updateBody: (messageId, convert) => {
+          void convert().then((body) => {
+            this.notifications = this.notifications.map((shown) =>
+              shown.messageId === messageId ? { ...shown, body } : shown,
+            );
+          });
         },
         close: (isOver) => {
-          this.notifications = this.notifications.filter(({ conversationId }) => !isOver(conversationId));
+          this.notifications = this.notifications.filter((shown) => !isOver(shown));
         },
       },
       channel: (name) =>
@@ -102,6 +111,7 @@ export class FakeBrowser {
         Object.assign(tab, { suspend: asleep, wake: awake });
         return () => undefined;
       },
+      onLeave: () => undefined,
       isOnline: () => this.online,
       onOnlineChange: (changed) => {
         this.onlineChanges.add(changed);
@@ -141,7 +151,10 @@ export class Tab {
   wake: () => void = () => undefined;
 
   constructor(browser: FakeBrowser, origin: string) {
-    this.app = createApp(browser.platform(this, origin));
+    this.app = createApp(browser.platform(this, origin), (body) => {
+      browser.convertedTexts.push(body);
+      return body.replaceAll('**', '');
+    });
   }
 
   async signIn(name: string): Promise<void> {

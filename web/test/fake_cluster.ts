@@ -2,18 +2,26 @@
 // killed, frozen or cut off from the majority, or made to lose responses. It follows the API's rules as far
 // as the web app can observe them: results are stored by request id, every write has a position, and events
 // arrive in position order.
-import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import {
+  create,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
   Code,
   ConnectError,
   createRouterTransport,
+  type ConnectRouter,
   type HandlerContext,
   type Transport,
 } from '@connectrpc/connect';
 
 import {
   AccountService,
+  ActivityService,
   ClusterService,
   ErrorInfoSchema,
   MessageSchema,
@@ -23,14 +31,17 @@ import {
   RoomService,
   SendMessageResponseSchema,
   Suffrage,
+  TypingSchema,
   WatchResponseSchema,
   type Account,
   type AsOf,
   type Message,
+  type Typing,
   type SendMessageRequest,
   type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
 import { FakeFiles } from './fake_files';
+import { FakeTeam } from './fake_team';
 
 interface Person {
   readonly name: string;
@@ -71,6 +82,16 @@ export class FakeCluster {
   readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
   readonly sends: string[] = []; // The request id of every send that reached a node.
   readonly logOuts: string[] = []; // The names of the accounts that logged out.
+  readonly team = new FakeTeam({
+    people: this.people,
+    position: () => this.position,
+    emit: (to, author, event, requestId = '') => {
+      this.emit(new Set(to), author, requestId, event);
+      return this.position;
+    },
+  });
+  // If false, the cluster behaves like a release without rooms, with which direct messages must still work.
+  hasRooms = false;
   clusterId = 'cluster-1';
   horizon = 0n; // A watch cannot resume from before this position.
   clockAhead_ms = 0;
@@ -81,6 +102,7 @@ export class FakeCluster {
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;
   position = 100n;
   private readonly log: Logged[] = [];
+  private readonly typing: Typing[] = [];
   private readonly results = new Map<string, bigint>();
   // The position at which each message was hidden, by account id and message id.
   private readonly hiddenFor = new Map<bigint, Map<bigint, bigint>>();
@@ -132,6 +154,11 @@ export class FakeCluster {
       body,
       `elsewhere-${(this.position + 1n).toString()}`,
     );
+  }
+
+  typeBy(name: string, conversationId: bigint, threadId = 0n): void {
+    const accountId = this.personOf(name).id;
+    this.change(() => this.typing.push(create(TypingSchema, { conversationId, threadId, accountId })));
   }
 
   markReadBy(name: string, ids: readonly bigint[]): bigint[] {
@@ -297,13 +324,22 @@ export class FakeCluster {
     const server_ms = Date.now() + this.clockAhead_ms;
     if (time_ms > server_ms + 60_000)
       throw refusal(Code.FailedPrecondition, 'REQUEST_ID_AHEAD', { serverTime: timestampFromMs(server_ms) });
-    const before = this.messages.find((message) => message.id === this.results.get(request.requestId));
+    const before = [...this.messages, ...this.team.messages].find(
+      (message) => message.id === this.results.get(request.requestId),
+    );
     const recipient = this.people.find((each) => each.name === request.recipient && !each.gone);
-    if (!before && (!recipient || (request.recipientId !== 0n && request.recipientId !== recipient.id))) {
+    if (
+      !before &&
+      !request.roomId &&
+      (!recipient || (request.recipientId !== 0n && request.recipientId !== recipient.id))
+    ) {
       throw refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND', { position: ++this.position, field: 'recipient' });
     }
     const message =
-      before ?? this.append(sender, recipient!, request.body, request.requestId, request.fileIds);
+      before ??
+      (request.roomId
+        ? this.team.find(this.team.post(sender.name, request.roomId, request.body, request))!
+        : this.append(sender, recipient!, request.body, request.requestId, request.fileIds));
     this.results.set(request.requestId, message.id);
     if (node.responsesToLose > 0) {
       node.responsesToLose -= 1;
@@ -337,6 +373,31 @@ export class FakeCluster {
     };
   }
 
+  private serveTeam(rpc: ConnectRouter['rpc'], node: FakeNode): void {
+    const { team } = this;
+    const serve = <I extends DescMessage, O extends DescMessage>(
+      method: DescMethodUnary<I, O>,
+      handle: (me: Person, request: MessageShape<I>) => object,
+    ): void => {
+      const handler = async (request: MessageShape<I> & { stale?: boolean }, context: HandlerContext) => {
+        await this.arrive(node, method.localName, context);
+        if (!this.hasRooms) throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
+        if (!request.stale) this.needMajority(node);
+        return { ...handle(this.caller(context), request), asOf: this.asOf(node) };
+      };
+      rpc(method, handler as never);
+    };
+    serve(RoomService.method.listRooms, team.listRooms.bind(team));
+    serve(RoomService.method.markRoomRead, team.markRoomRead.bind(team));
+    serve(RoomService.method.muteRoom, team.muteRoom.bind(team));
+    serve(MessageService.method.getMessage, team.getMessage.bind(team));
+    serve(MessageService.method.sendTyping, () => ({}));
+    for (const [name, method] of Object.entries(ActivityService.method))
+      serve(method as DescMethodUnary, (me, request) =>
+        team[name as keyof typeof ActivityService.method](me, request as never),
+      );
+  }
+
   private makeTransport(node: FakeNode): Transport {
     const account = (
       person: Person,
@@ -344,14 +405,14 @@ export class FakeCluster {
       ({ name: person.name, id: person.id }) satisfies Partial<Account>;
     return createRouterTransport(({ rpc }) => {
       this.files.serve(rpc, (name, context) => this.arrive(node, name, context));
-      // Behaves like a release without rooms, with which direct messages must still work.
+      this.serveTeam(rpc, node);
       const unknown =
         (name: string) =>
         async (_request: unknown, context: HandlerContext): Promise<never> => {
           await this.arrive(node, name, context);
           throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
         };
-      rpc(RoomService.method.listRooms, unknown('listRooms'));
+      rpc(AccountService.method.getRegistration, unknown('getRegistration'));
       rpc(AccountService.method.findPeople, unknown('findPeople'));
       rpc(AccountService.method.createAccount, async (request, context) => {
         await this.arrive(node, 'createAccount', context);
@@ -403,9 +464,10 @@ export class FakeCluster {
         const id =
           request.conversationId === 0n ? this.conversationOf(me.id, peer?.id ?? 0n) : request.conversationId;
         const beyond = request.pageToken === '' ? request.beyondId : BigInt(request.pageToken);
-        const its = this.visible(me.id, this.appliedBy(node)).filter(
-          (message) => message.conversationId === id,
-        );
+        const its = [
+          ...this.visible(me.id, this.appliedBy(node)).filter((message) => message.conversationId === id),
+          ...this.team.messagesFor(request),
+        ].filter(({ sentAt }) => !request.startAt || sentAt!.seconds >= request.startAt.seconds);
         const all = request.newestFirst
           ? its.filter((message) => beyond === 0n || message.id < beyond).reverse()
           : its.filter((message) => message.id > beyond);
@@ -511,6 +573,7 @@ export class FakeCluster {
     }
     this.streams.set(node.origin, (this.streams.get(node.origin) ?? 0) + 1);
     let at = after ?? this.position;
+    let typed = this.typing.length;
     const heartbeat = () =>
       create(WatchResponseSchema, {
         position: at,
@@ -521,11 +584,10 @@ export class FakeCluster {
       while (!context.signal.aborted) {
         if (node.state === 'down') throw new TypeError('network error');
         if (node.state === 'up') {
+          const applied = this.appliedBy(node); // The log can grow while the events are being sent.
           // A node that is cut off from the majority delivers no new events.
           for (const { to, author, response } of node.writable
-            ? this.log.filter(
-                (each) => each.response.position > at && each.response.position <= this.appliedBy(node),
-              )
+            ? this.log.filter((each) => each.response.position > at && each.response.position <= applied)
             : []) {
             at = response.position;
             if (!to.has(me.id)) continue;
@@ -539,7 +601,12 @@ export class FakeCluster {
               requestId: author === me.id ? response.requestId : '',
             });
           }
-          if (node.writable && at < this.appliedBy(node)) at = this.appliedBy(node);
+          while (typed < this.typing.length)
+            yield create(WatchResponseSchema, {
+              position: at,
+              event: { case: 'typing', value: this.typing[typed++]! },
+            });
+          if (node.writable && at < applied) at = applied;
           yield heartbeat();
         }
         await this.woken(100, context.signal);

@@ -16,6 +16,7 @@ import {
 import type { ClusterReader } from '../src/model/common/cluster_reader';
 import { Conversations } from '../src/model/conversations/conversation_list';
 import { UnreadCounts } from '../src/model/conversations/unread_counts';
+import { Drafts } from '../src/model/messages/drafts';
 import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
 import { openStore } from '../src/model/storage/store';
 import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
@@ -152,6 +153,11 @@ const manyConversations = (): string[] => {
     cluster.addPerson(name);
     for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
   }
+  // Unread conversations would all be loaded at once.
+  cluster.markReadBy(
+    'alice',
+    cluster.messages.map(({ id }) => id),
+  );
   return names;
 };
 const secondOf = (name: string): bigint =>
@@ -194,20 +200,20 @@ test('older messages from a lagging node are corrected when the cluster recovers
   cluster.deleteBy('alice', [all[80]!.id]);
   await signIn();
   const timeline = await tab.open('bob');
-  expect(bodies(timeline)[0]).toBe('230');
+  expect(bodies(timeline)[0]).toBe('240');
   cluster.deleteBy('alice', [all[90]!.id]); // The tab receives an event for this deletion.
   cluster.sendFrom('alice', 'bob', 'newest');
   await until(() => bodies(timeline).at(-1) === 'newest');
-  const newest = valuesOf(() => bodies(timeline).slice(-51).join(), timeline.messages);
+  const newest = valuesOf(() => bodies(timeline).slice(-41).join(), timeline.messages);
   failOverToLaggingNode();
   await until(() => tab.app.connection.value.kind === 'read_only');
   await timeline.loadOlder();
-  expect(bodies(timeline).slice(-52, -50)).toEqual(['100', '230']);
+  expect(bodies(timeline).slice(-42, -40)).toEqual(['100', '240']);
   expect([bodies(timeline).includes('80'), bodies(timeline).includes('90')]).toEqual([true, false]);
   const stale = cluster.node(1).staleReads;
   await until(() => cluster.node(1).staleReads > stale); // The tab retries, but the node still lags.
   heal();
-  await until(() => bodies(timeline).includes('229') && !bodies(timeline).includes('80'));
+  await until(() => bodies(timeline).includes('239') && !bodies(timeline).includes('80'));
   while (timeline.hasOlder.value) await timeline.loadOlder();
   expect(bodies(timeline)).toEqual([
     ...all.map((_, at) => at.toString()).filter((body) => body !== '80' && body !== '90'),
@@ -263,12 +269,15 @@ const openAlone = async () => {
   const rest = {
     account: 1n,
     store: await openStore(undefined),
-    outbox: { entries: signal([]), keys: new Map() },
+    outbox: { entries: signal([]), keys: new Map(), files: new Map() },
     conversations: { rows: signal([]), find: () => undefined },
     unread: () => new Map(),
     rooms: { membership: () => undefined },
-    readMarks: { isEnabled: signal(true), add: () => undefined },
-    draft: signal(''),
+    readState: { isEnabled: signal(true), flush: () => undefined },
+    activity: { unreadMessages: signal(new Map()) },
+    drafts: new Drafts({ get: () => null, set: () => undefined, onChange: () => () => undefined }, '1'),
+    trayOf: () => undefined,
+    typing: { in: () => signal([]) },
     onClose: () => undefined,
   };
   const timeline = new ConversationTimeline({ ...fakes, ...rest } as unknown as TimelineContext, {
@@ -276,7 +285,7 @@ const openAlone = async () => {
     id: 2n,
     conversationId: 7n,
   });
-  await until(() => timeline.loading.value === null);
+  await timeline.refresh();
   const read = async (position: bigint, ids: readonly bigint[]) => {
     respondWith(position, ids);
     await timeline.refresh();
@@ -316,7 +325,7 @@ test('the unread counts ignore a response that lacks a known event, but accept o
       asOf: { position },
     });
     const { isComplete } = await unread.load();
-    return [unread.total.value, isComplete];
+    return [[...unread.counts.value.values()].reduce((sum, count) => sum + count, 0), isComplete];
   };
   const receive = (id: bigint): void => {
     unread.apply(event(id, { case: 'message', value: messageOf(id) }));

@@ -26,11 +26,12 @@ test('a window starts at the newest message and shows at most 300', () => {
   ]);
 });
 
-test('the shown range moves in steps of 100 messages', () => {
+test('the shown range moves in steps of 40 messages', () => {
   const long = MessageWindow.of(messages(1, 1_000), false);
-  expect(look(long.older())).toBe('601–900 of 1–1000');
-  expect(look(long.older().older().newer())).toBe('601–900 of 1–1000');
-  expect(look(long.older().older().newest())).toBe('701–1000 of 1–1000');
+  expect(look(long.older())).toBe('661–960 of 1–1000');
+  expect(look(long.older().older().newer())).toBe('661–960 of 1–1000');
+  expect(look(long.older().older().newest())).toBe('961–1000 of 1–1000');
+  expect(look(long.older().newest())).toBe('701–1000 of 1–1000');
   let top = long;
   for (let step = 0; step < 20; ++step) top = top.older();
   expect([look(top), top.hasOlder, top.hasNewer]).toEqual(['1–300 of 1–1000', false, true]);
@@ -43,21 +44,21 @@ test('prepending an older page does not move the shown range', () => {
   expect([window.needsOlderPage, window.hasOlder]).toEqual([true, true]);
   const more = window.withOlderPage(messages(1, 101), false); // Message 101 is already loaded.
   expect([look(more), more.all.length]).toEqual(['101–150 of 1–150', 150]);
-  expect(look(more.older())).toBe('1–150 of 1–150');
+  expect(look(more.older())).toBe('61–150 of 1–150');
 });
 
 test('a jump shows some messages before its target, and moves nothing if the target is shown', () => {
   const long = MessageWindow.of(messages(1, 1_000), false);
-  expect(look(long.around(500n))).toBe('450–749 of 1–1000');
-  expect(look(long.around(3n))).toBe('1–300 of 1–1000');
-  expect(look(long.around(3n).around(990n))).toBe('940–1000 of 1–1000');
+  expect(look(long.around(500n))).toBe('480–559 of 1–1000');
+  expect(look(long.around(3n))).toBe('1–62 of 1–1000');
+  expect(look(long.around(3n).around(990n))).toBe('961–1000 of 1–1000');
   expect(long.around(800n)).toBe(long);
 });
 
 test('the range follows new messages only if it is at the end', () => {
   const long = MessageWindow.of(messages(1, 400), false);
   expect(look(long.with(one(401)))).toBe('102–401 of 1–401');
-  expect(look(long.older().with(one(401)))).toBe('1–300 of 1–401');
+  expect(look(long.older().with(one(401)))).toBe('61–360 of 1–401');
   expect(long.with(one(400))).toBe(long);
   // A late message belongs in the middle of the shown range.
   const gap = MessageWindow.of([...messages(1, 5), ...messages(7, 9)], false);
@@ -70,9 +71,9 @@ test('the range follows new messages only if it is at the end', () => {
 
 test('deleting messages leaves the others in place', () => {
   const window = MessageWindow.of(messages(1, 600), false).older();
-  expect(look(window)).toBe('201–500 of 1–600');
+  expect(look(window)).toBe('261–560 of 1–600');
   const less = window.without(ids(1, 2, 300, 600, 999));
-  expect([look(less), less.shown.length]).toEqual(['201–500 of 3–599', 299]);
+  expect([look(less), less.shown.length]).toEqual(['261–560 of 3–599', 299]);
   expect(window.without(ids(999))).toBe(window);
   expect(look(MessageWindow.of(messages(1, 1), false).without(ids(1)))).toBe('nothing of nothing');
 });
@@ -89,6 +90,6 @@ test('after a reload the range shows the same messages, or still follows the end
   const end = MessageWindow.of(messages(1, 50), false);
   expect(look(end.replacedBy(messages(1, 60), false))).toBe('1–60 of 1–60');
   const middle = MessageWindow.of(messages(1, 600), false).older();
-  expect(look(middle.replacedBy(messages(1, 700), false))).toBe('201–500 of 1–700');
+  expect(look(middle.replacedBy(messages(1, 700), false))).toBe('261–560 of 1–700');
   expect(look(MessageWindow.empty.replacedBy(messages(1, 400), true))).toBe('101–400 of 1–400');
 });

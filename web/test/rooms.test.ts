@@ -1,5 +1,5 @@
-// Tests of rooms in the model: unread counts while responses and events race, read positions, notifications
-// and profiles.
+// Tests of rooms in the model: unread counts while responses and events race, read positions and
+// profiles.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -8,16 +8,13 @@ import type { FailoverCaller } from '../src/api/failover_caller';
 import {
   ListRoomsResponseSchema,
   MemberChange,
-  MessageSchema,
   WatchResponseSchema,
   type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
 import { Profiles } from '../src/model/accounts/profiles_and_presence';
-import type { MessageNotification } from '../src/model/browser/browser_notifications';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
-import { Notifier, type NotifierContext } from '../src/model/notifier';
+import { ReadPositions } from '../src/model/rooms/read_positions';
 import { RoomList } from '../src/model/rooms/room_list';
-import { RoomReadMarks } from '../src/model/rooms/room_read_marks';
 import { openStore } from '../src/model/storage/store';
 
 const kMe = 1n;
@@ -146,13 +143,8 @@ test('reading a busy room causes one write every few seconds, and the last waits
   vi.useFakeTimers();
   const sent: bigint[] = [];
   const mayWrite = signal(true);
-  const write = (_method: unknown, request: () => { upTo: bigint }) =>
-    Promise.resolve(sent.push(request().upTo));
-  const marks = new RoomReadMarks(
-    { write } as unknown as FailoverCaller,
-    mayWrite,
-    new AbortController().signal,
-  );
+  const write = (_id: bigint, upTo: bigint) => Promise.resolve(sent.push(upTo));
+  const marks = new ReadPositions(write, mayWrite, new AbortController().signal);
   for (let id = 1n; id <= 100n; ++id) {
     marks.add(7n, id);
     await vi.advanceTimersByTimeAsync(100);
@@ -165,45 +157,17 @@ test('reading a busy room causes one write every few seconds, and the last waits
   expect(sent.slice(4)).toEqual([100n]);
 });
 
-test('only mentions notify in a room, and only mentions by name in a muted room', () => {
+test('leaving sends the newest read position at once, even while an older one is in flight', async () => {
   vi.useFakeTimers();
-  const shown: string[] = [];
-  const notifier = new Notifier({
-    account: kMe,
-    feed: {},
-    unread: signal(new Map()),
-    tabs: { listen: vi.fn(), isLeader: signal(true) },
-    people: { profile: vi.fn() },
-    settings: { sound: signal(false), notify: signal(true) },
-    rooms: { membership: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
-    notifications: {
-      isInForeground: () => false,
-      show: ({ title, body }: MessageNotification) => shown.push(`${title}: ${body}`),
-    },
-  } as unknown as NotifierContext);
-  for (const [roomId, room] of [
-    [7n, 'loud'],
-    [8n, 'muted'],
-  ] as const) {
-    for (const [body, details] of Object.entries({
-      other: { mentionedIds: [3n] },
-      all: { mentionsAll: true },
-      me: { mentionedIds: [kMe] },
-    })) {
-      notifier.onMessage(
-        create(MessageSchema, {
-          roomId,
-          conversationId: roomId,
-          sender: 'bob',
-          senderId: 2n,
-          body,
-          details: { room, ...details },
-        }),
-      );
-      vi.runAllTimers();
-    }
-  }
-  expect(shown).toEqual(['bob in #loud: all', 'bob in #loud: me', 'bob in #muted: me']);
+  const sent: bigint[] = [];
+  const write = (_id: bigint, upTo: bigint) => new Promise(() => sent.push(upTo));
+  const marks = new ReadPositions(write, signal(true), new AbortController().signal);
+  marks.add(7n, 1n);
+  await vi.advanceTimersByTimeAsync(1_000);
+  marks.add(7n, 2n);
+  void marks.flush();
+  void marks.flush();
+  expect(sent).toEqual([1n, 2n]);
 });
 
 test('profiles on screen are fetched, and an event changes the name but not the online status', async () => {

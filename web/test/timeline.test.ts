@@ -3,7 +3,6 @@
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { FailoverCaller } from '../src/api/failover_caller';
 import type { Timeline } from '../src/model/contract/messages';
 import { ReadMarks } from '../src/model/conversations/read_marks';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
@@ -54,18 +53,18 @@ test('a window of at most 300 messages scrolls through 10,000 without missing an
   await until(() => timeline.newBelow.value === 1);
   expect(bodies(timeline)).toEqual(before);
   await timeline.loadNewer();
-  expect(bodies(timeline)[0]).toBe('100');
+  expect(bodies(timeline)[0]).toBe('40');
   expect(timeline.messages.value.length).toBe(300);
   await timeline.jumpToNewest();
   expect(bodies(timeline).at(-1)).toBe('new');
   expect([timeline.newBelow.value, timeline.hasNewer.value, timeline.messages.value.length]).toEqual([
     0,
     false,
-    300,
+    40,
   ]);
   cluster.sendFrom('bob', 'alice', 'newer');
   await until(() => bodies(timeline).at(-1) === 'newer');
-  expect(timeline.messages.value.length).toBe(300);
+  expect(timeline.messages.value.length).toBe(41);
 });
 
 test('the "New messages" divider stays where it was when the conversation was opened', async () => {
@@ -99,18 +98,18 @@ test('a conversation opens at its first unread message, and can jump to the newe
   sayManyTo('alice', 120);
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  expect([bodies(timeline)[0], bodyAtLine(timeline), timeline.hasNewer.value]).toEqual(['111', '121', true]);
+  expect([bodies(timeline)[0], bodyAtLine(timeline), timeline.hasNewer.value]).toEqual(['101', '121', true]);
   expect([
     timeline.unseen.value.above,
     timeline.unseen.value.shown.size,
     timeline.unseen.value.below,
-  ]).toEqual([0, 290, 190]);
-  timeline.markSeen(timeline.messages.value.slice(10, 20).map((message) => message.id!));
-  expect(timeline.unseen.value.shown.size).toBe(280);
+  ]).toEqual([0, 60, 420]);
+  timeline.markSeen(timeline.messages.value.slice(20, 30).map((message) => message.id!));
+  expect(timeline.unseen.value.shown.size).toBe(50);
   await timeline.jumpToNewest();
   expect([bodies(timeline).at(-1), timeline.unseen.value.above, timeline.unseen.value.below]).toEqual([
     '600',
-    170,
+    430,
     0,
   ]);
   await timeline.jumpToFirstUnread();
@@ -288,18 +287,12 @@ test('a wrong password or a taken name is reported and logs no one in', async ()
 
 test('a message that is deleted before its read mark is sent is left out of the batch', async () => {
   const marked: (readonly bigint[])[] = [];
-  const caller = {
-    write: (_method: unknown, request: (id: string) => { messageIds: readonly bigint[] }) => {
-      marked.push(request('').messageIds);
-      return Promise.resolve();
-    },
-  };
-  const readMarks = new ReadMarks(
-    caller as unknown as FailoverCaller,
-    signal(true),
-    signal(true),
-    () => undefined,
-  );
+  const readMarks = new ReadMarks({
+    write: (ids) => Promise.resolve(marked.push(ids)),
+    maxIds: 10,
+    isEnabled: signal(true),
+    mayWrite: signal(true),
+  });
   readMarks.add([1n, 2n, 3n]);
   readMarks.forget([1n, 3n]);
   await until(() => marked.length > 0);

@@ -18,12 +18,19 @@ export interface WatchStart {
   clusterId: string;
 }
 
+export interface TypingNotice {
+  readonly conversationId: bigint;
+  readonly threadId: bigint; // Zero outside a thread.
+  readonly accountId: bigint;
+}
+
 export interface WatchHandler {
   // Called when a stream has started at `node`. Its first heartbeat follows through onResponse.
   onConnected(node: string): void;
   // Receives heartbeats, and each event once, in position order. `after` is the position reached before this
   // response.
   onResponse(response: WatchResponse, after: bigint): void;
+  onTyping?(notice: TypingNotice): void; // Typing is not in the log, so it has no position.
   // Called when the missed events can no longer be replayed, or the cluster is a different one. The handler
   // must reload all its data. The new stream has already started at `position`, so there is no gap between
   // that data and the stream.
@@ -131,6 +138,7 @@ export class Watch {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
       allEvents: true,
+      typing: true,
     });
     async function* requests() {
       yield await Promise.resolve(request);
@@ -155,6 +163,10 @@ export class Watch {
           this.resyncIsDue = true;
           stream.abort();
           return 'resync';
+        }
+        if (response.event.case === 'typing') {
+          this.handler.onTyping?.(response.event.value);
+          continue;
         }
         if (isFirst) this.#onFirstResponse(node, response);
         isFirst = false;

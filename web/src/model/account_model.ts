@@ -1,30 +1,37 @@
 // Creates and connects all parts of the model that belong to the logged-in account. It is created at login
 // and closed at logout.
-import { batch, computed } from '@preact/signals';
+import { batch, computed, effect } from '@preact/signals';
 
 import { pause, type FailoverCaller } from '../api/failover_caller';
 import { CallError } from '../api/errors';
+import type { TypingNotice } from '../api/watch';
 import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
 import { Profiles } from './accounts/profiles_and_presence';
+import { ActivityModel } from './activity/activity_model';
+import { StoredPreferences } from './activity/preferences';
+import { ReadState } from './activity/read_state';
+import { changesText } from './activity/activity_events';
 import { disconnectedChannel, type Platform } from './browser/platform';
 import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
-import { isRoom } from './common/names';
 import { EventFeed, type FeedHandler } from './connection/event_feed';
 import { TabGroup } from './connection/leader_tab_election';
-import type { App } from './contract/app';
+import type { App, Peer } from './contract/app';
+import type { OpenOptions } from './contract/messages';
 import type { Team } from './contract/team';
+import { ConversationRows } from './conversation_rows';
 import { Conversations } from './conversations/conversation_list';
-import { ReadMarks } from './conversations/read_marks';
 import { UnreadCounts } from './conversations/unread_counts';
 import { ClusterFiles } from './files/cluster_files';
 import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
-import { ConversationTimeline, type Peer } from './messages/timeline';
-import { Notifier } from './notifier';
+import { messageLister } from './messages/shown_messages';
+import { OpenThread } from './messages/thread_timeline';
+import { ConversationTimeline, type TimelineContext } from './messages/timeline';
+import { TypingIndicators } from './messages/typing';
+import { Notifier, type PlainText } from './notifier';
 import { Outbox } from './outbox/outbox';
 import { createRooms } from './rooms/room_actions';
 import { RoomList } from './rooms/room_list';
-import { RoomReadMarks } from './rooms/room_read_marks';
 import type { Store } from './storage/store';
 
 const kFirstPause_ms = 200;
@@ -39,6 +46,7 @@ export interface AccountContext {
   readonly store: Store;
   readonly account: bigint;
   readonly settings: App['settings'];
+  readonly plainText: PlainText;
   readonly onStatus: (status: GetStatusResponse) => void;
   readonly onSessionEnd: () => void;
 }
@@ -50,15 +58,16 @@ export class AccountModel implements FeedHandler {
   readonly unread: UnreadCounts;
   readonly drafts: Drafts;
   readonly team: Team;
-  readonly rows = computed(() => [...this.rooms.rows.value, ...this.conversations.rows.value]);
-  readonly totalUnread = computed(() => this.unread.total.value + this.rooms.total.value);
+  readonly list: ConversationRows;
+  readonly readState: ReadState;
   private readonly rooms: RoomList;
-  private readonly roomReadMarks: RoomReadMarks;
+  private readonly activity: ActivityModel;
+  private readonly preferences: StoredPreferences;
+  private readonly typing: TypingIndicators;
   private readonly profiles: Profiles;
   private readonly files: ClusterFiles;
   private readonly tabs: TabGroup;
   private readonly reader: ClusterReader;
-  private readonly readMarks: ReadMarks;
   private readonly notifier: Notifier;
   private readonly timelines = new Set<ConversationTimeline>();
   private readonly lifetime = new AbortController();
@@ -67,7 +76,7 @@ export class AccountModel implements FeedHandler {
   private reloads = 0;
 
   constructor(private readonly context: AccountContext) {
-    const { platform, caller, store, account, settings } = context;
+    const { platform, caller, store, account } = context;
     // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
     // leader.
     this.tabs = new TabGroup(
@@ -84,56 +93,139 @@ export class AccountModel implements FeedHandler {
     this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
     this.unread = new UnreadCounts(this.reader, account, this.feed, store);
     this.outbox = this.#createOutbox();
-    this.conversations = new Conversations({
-      reader: this.reader,
+    this.conversations = this.#createConversations();
+    this.readState = this.#createReadState();
+    const { reader, feed, readState } = this;
+    const lifetime = this.lifetime.signal;
+    const shared = { caller, reader, store, account, feed, lifetime, listed: messageLister(account) };
+    this.rooms = new RoomList({
+      ...shared,
+      entries: () => this.outbox.entries.value,
+      localReadPositions: () => readState.rooms.seen.value,
+    });
+    this.activity = new ActivityModel({ ...shared, readState });
+    this.preferences = new StoredPreferences({
+      ...shared,
+      isMuted: (id) => this.rooms.membership(id)?.muted ?? false,
+    });
+    this.typing = new TypingIndicators(
+      caller,
+      () => feed.mayWrite.peek() && this.activity.isAvailable.peek(),
+    );
+    this.profiles = new Profiles(caller, reader, store, account);
+    this.files = new ClusterFiles(
+      caller,
+      reader,
       store,
+      (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0,
+    );
+    this.drafts = new Drafts(platform.keyValue, account.toString());
+    const { rooms, conversations, activity, preferences, drafts } = this;
+    const unread = this.unread.counts;
+    this.list = new ConversationRows({
       account,
+      rooms,
+      conversations,
+      unread,
+      activity,
+      preferences,
+      drafts,
+    });
+    this.team = this.#createTeam();
+    this.notifier = this.#createNotifier();
+    platform.onLeave(() => void readState.flush(), lifetime);
+    this.#keepImportantConversationsLoaded();
+    void this.outbox.start();
+    void this.conversations.loadCached().catch(() => undefined);
+    void this.unread.loadCached().catch(() => undefined);
+    this.reload(0n);
+  }
+
+  #createConversations(): Conversations {
+    return new Conversations({
+      reader: this.reader,
+      store: this.context.store,
+      account: this.context.account,
       feed: this.feed,
       onIncomplete: () => this.#refreshLater('conversations'),
       unread: () => this.unread.counts.value,
       entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
-    this.readMarks = new ReadMarks(caller, settings.markRead, this.feed.mayWrite, (ids) => {
-      for (const timeline of this.timelines) timeline.markRead(ids);
+  }
+
+  #createReadState(): ReadState {
+    return new ReadState({
+      caller: this.context.caller,
+      isEnabled: this.context.settings.markRead,
+      mayWrite: this.feed.mayWrite,
+      lifetime: this.lifetime.signal,
+      onDirectRead: (ids) => {
+        for (const timeline of this.timelines) timeline.markRead(ids);
+      },
     });
-    this.roomReadMarks = new RoomReadMarks(caller, this.feed.mayWrite, this.lifetime.signal);
-    this.rooms = new RoomList({
-      reader: this.reader,
-      store,
-      account,
-      feed: this.feed,
-      entries: () => this.outbox.entries.value,
-      localReadPositions: () => this.roomReadMarks.seen.value,
-    });
-    this.profiles = new Profiles(caller, this.reader, store, account);
-    this.files = new ClusterFiles(
-      caller,
-      this.reader,
-      store,
-      (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0,
-    );
-    this.team = {
+  }
+
+  #createTeam(): Team {
+    const { caller, account } = this.context;
+    const loadRooms = () => this.#loadList('rooms');
+    // A link can be opened before the room list has loaded, or before the event of a join has arrived.
+    const isMember = async (roomId: bigint): Promise<boolean> => {
+      if (!this.rooms.membership(roomId)) await loadRooms();
+      return this.rooms.membership(roomId) !== undefined;
+    };
+    return {
       me: account,
       files: this.files,
       people: this.profiles,
-      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, () => this.#loadList('rooms')),
-      messages: createMessages(caller, this.reader, account),
+      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, loadRooms),
+      messages: createMessages(caller, this.reader, account, isMember),
+      activity: this.activity,
+      preferences: this.preferences,
+      saved: this.preferences.saved,
     };
-    this.notifier = new Notifier({
+  }
+
+  #createNotifier(): Notifier {
+    const { platform, account, settings, plainText } = this.context;
+    return new Notifier({
       notifications: platform.notifications,
       tabs: this.tabs,
       feed: this.feed,
       account,
       settings,
+      plainText,
       unread: this.unread.counts,
-      rooms: this.rooms,
+      rows: this.list.rows,
+      isLoaded: () => this.unread.isLoaded.value && this.rooms.isLoaded.value,
+      activity: this.activity,
+      preferences: this.preferences,
       people: this.profiles,
     });
-    this.drafts = new Drafts(platform.keyValue, account.toString());
-    void this.outbox.start();
-    void this.conversations.loadCached().catch(() => undefined);
-    void this.unread.loadCached().catch(() => undefined);
-    this.reload(0n);
+  }
+
+  // Loads more pages of direct conversations until the list has all unread and favorite ones.
+  #keepImportantConversationsLoaded(): void {
+    const { signal } = this.lifetime;
+    const isIncomplete = computed(
+      () =>
+        this.rooms.isLoaded.value &&
+        [...this.unread.counts.value.keys(), ...this.preferences.favorites.value].some(
+          (id) => this.conversations.mayLoadLater(id) && !this.rooms.membership(id),
+        ),
+    );
+    let isLoading = false;
+    const loadRest = async (): Promise<void> => {
+      isLoading = true;
+      while (isIncomplete.peek() && !signal.aborted) {
+        await pause(kBatchDelay_ms, signal);
+        await this.conversations.loadMore().catch(() => pause(kMaxPause_ms, signal));
+      }
+      isLoading = false;
+    };
+    const stop = effect(() => {
+      if (isIncomplete.value && !isLoading) void loadRest();
+    });
+    signal.addEventListener('abort', stop);
   }
 
   #createOutbox(): Outbox {
@@ -160,7 +252,8 @@ export class AccountModel implements FeedHandler {
     this.files.close();
     this.feed.close();
     this.outbox.close();
-    this.readMarks.close();
+    this.readState.close();
+    this.typing.close();
     this.notifier.close();
     this.drafts.close();
     this.tabs.close();
@@ -168,32 +261,40 @@ export class AccountModel implements FeedHandler {
     this.context.caller.onNoResponse = () => undefined;
   }
 
-  open(peer: Peer): ConversationTimeline {
-    // A room's draft is keyed by id, because a room can be renamed.
-    const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name;
-    const timeline = new ConversationTimeline(
-      {
-        account: this.context.account,
-        caller: this.context.caller,
-        reader: this.reader,
-        store: this.context.store,
-        outbox: this.outbox,
-        conversations: this.conversations,
-        readMarks: this.readMarks,
-        rooms: this.rooms,
-        roomReadMarks: this.roomReadMarks,
-        unread: () => this.unread.counts.peek(),
-        feed: this.feed,
-        draft: this.drafts.of(draftName),
-        tray: this.files.trayOf(draftName),
-        onClose: (closed) => {
-          this.timelines.delete(closed);
-        },
-      },
-      peer,
-    );
+  open(peer: Peer, options?: OpenOptions): ConversationTimeline {
+    return this.#start(new ConversationTimeline(this.#timelineContext, peer, options));
+  }
+
+  openThread(peer: Peer, threadId: bigint, options?: OpenOptions): OpenThread {
+    return this.#start(new OpenThread(this.#timelineContext, peer, threadId, options));
+  }
+
+  #start<T extends ConversationTimeline>(timeline: T): T {
     this.timelines.add(timeline);
+    void timeline.refresh();
     return timeline;
+  }
+
+  get #timelineContext(): TimelineContext {
+    const { account, caller, store } = this.context;
+    const { reader, feed, outbox, conversations, rooms, readState, activity, drafts, typing } = this;
+    return {
+      account,
+      caller,
+      store,
+      reader,
+      feed,
+      outbox,
+      conversations,
+      rooms,
+      readState,
+      activity,
+      drafts,
+      typing,
+      unread: () => this.unread.counts.peek(),
+      trayOf: (draftName) => this.files.trayOf(draftName),
+      onClose: (closed) => this.timelines.delete(closed),
+    };
   }
 
   // ---- FeedHandler ----
@@ -204,9 +305,16 @@ export class AccountModel implements FeedHandler {
       if (this.unread.apply(event)) this.#refresh('unread');
       if (this.rooms.apply(event)) this.#refresh('rooms');
       this.profiles.apply(event);
+      this.readState.apply(event);
+      this.activity.apply(event);
+      this.preferences.apply(event);
       for (const timeline of this.timelines) timeline.apply(event);
+      const { case: kind, value } = event.event;
+      if (kind === 'message') this.typing.onMessage(value);
+      if (kind === 'messageChanged' && value.message && changesText(value))
+        this.drafts.onTextChanged(value.message);
     });
-    if (event.event.case === 'message') this.notifier.onMessage(event.event.value);
+    this.notifier.apply(event);
     const { requestId } = event;
     if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek())
       void this.outbox.settle(requestId);
@@ -217,6 +325,10 @@ export class AccountModel implements FeedHandler {
       this.conversations.addMessage(message);
       for (const timeline of this.timelines) timeline.addMessage(message);
     });
+  }
+
+  onTyping(notice: TypingNotice): void {
+    if (notice.accountId !== this.context.account) this.typing.onTyping(notice);
   }
 
   onSessionEnd(): void {
@@ -239,6 +351,9 @@ export class AccountModel implements FeedHandler {
           if (reload !== this.reloads || this.lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
+            this.readState.forgetConfirmed();
+            this.activity.restart(asOf);
+            this.preferences.restart(asOf);
             for (const timeline of this.timelines) void timeline.refresh();
             if (!unread.isComplete) this.#refreshLater('unread');
             if (!conversations.isComplete) this.#refreshLater('conversations');

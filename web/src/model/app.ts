@@ -15,23 +15,25 @@ import { browserPlatform, type KeyValueStore, type Platform } from './browser/pl
 import { ClusterReader } from './common/cluster_reader';
 import { ClusterStatusPoller } from './connection/cluster_status_poller';
 import type { PeopleSearch } from './contract/accounts';
-import type { App, Connection, Theme } from './contract/app';
+import type { App, Connection, Peer, Theme } from './contract/app';
 import type { Outcome } from './contract/common';
-import type { Timeline } from './contract/messages';
+import type { OpenOptions, ThreadTimeline, Timeline } from './contract/messages';
 import { forgetDrafts } from './messages/drafts';
-import type { Peer } from './messages/timeline';
+import type { PlainText } from './notifier';
 import { ignoreDatabaseError } from './storage/database';
 import { openStore, type Store } from './storage/store';
 
 const kNodesKey = 'parley.nodes';
 const kNodeDiscoveryInterval_ms = 1_000;
+const kFlushTimeout_ms = 1_000;
 
 export interface RunningApp extends App {
   close(): void;
 }
 
-export function createApp(platform: Platform = browserPlatform()): RunningApp {
-  return new ParleyApp(isolateByPath(platform));
+// `plainText` comes from the views, because only they parse Markdown.
+export function createApp(platform: Platform = browserPlatform(), plainText: PlainText = String): RunningApp {
+  return new ParleyApp(isolateByPath(platform), plainText);
 }
 
 class ParleyApp implements RunningApp {
@@ -49,14 +51,17 @@ class ParleyApp implements RunningApp {
   readonly connection = computed(
     (): Connection => this.account.value?.feed.connection.value ?? { kind: 'connecting' },
   );
-  readonly conversations = computed(() => this.account.value?.rows.value ?? []);
+  readonly conversations = computed(() => this.account.value?.list.rows.value ?? []);
   readonly conversationsLoaded = computed(() => this.account.value?.conversations.isLoaded.value ?? false);
   readonly hasMoreConversations = computed(() => this.account.value?.conversations.hasMore.value ?? false);
-  readonly totalUnread = computed(() => this.account.value?.totalUnread.value ?? 0);
+  readonly totalUnread = computed(() => this.account.value?.list.totalUnread.value ?? 0);
   readonly team = computed(() => this.account.value?.team);
   readonly queuedCount = computed(() => this.account.value?.outbox.waiting.value ?? 0);
 
-  constructor(private readonly platform: Platform) {
+  constructor(
+    private readonly platform: Platform,
+    private readonly plainText: PlainText,
+  ) {
     this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
     this.caller = new FailoverCaller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
     this.caller.isOnline = () => platform.isOnline();
@@ -66,12 +71,20 @@ class ParleyApp implements RunningApp {
       theme: setting<Theme>(platform.keyValue, 'parley.theme', 'system', this.stops),
       notify: setting(platform.keyValue, 'parley.notify', true, this.stops),
       sound: setting(platform.keyValue, 'parley.sound', true, this.stops),
+      collapsedSections: setting<readonly string[]>(
+        platform.keyValue,
+        'parley.collapsedSections',
+        [],
+        this.stops,
+      ),
+      recentEmojis: setting<readonly string[]>(platform.keyValue, 'parley.recentEmojis', [], this.stops),
+      skinTone: setting(platform.keyValue, 'parley.skinTone', 0, this.stops),
     };
     this.notifications = platform.notifications;
     this.sessionManager = new SessionManager(platform.keyValue, this.caller, async (account, scope) => {
       const store = await this.store;
       await store.clearCache(account).catch(ignoreDatabaseError);
-      if (scope === 'everything') forgetDrafts(platform.keyValue, account);
+      forgetDrafts(platform.keyValue, account, scope === 'everything');
       for (const entry of await store.list(account)) {
         if (scope === 'everything' || entry.files)
           await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
@@ -108,7 +121,9 @@ class ParleyApp implements RunningApp {
   logIn(name: string, password: string): Promise<Outcome> {
     return this.sessionManager.logIn(name, password);
   }
-  logOut(): Promise<Outcome> {
+  async logOut(): Promise<Outcome> {
+    const readState = this.account.peek()?.readState;
+    if (readState?.isPending) await Promise.race([readState.flush(), pause(kFlushTimeout_ms)]);
     return this.sessionManager.logOut();
   }
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome> {
@@ -125,10 +140,18 @@ class ParleyApp implements RunningApp {
     );
   }
 
-  open(peer: Peer): Timeline {
+  open(peer: Peer, options?: OpenOptions): Timeline {
+    return untracked(() => this.#loggedIn.open(peer, options));
+  }
+
+  openThread(peer: Peer, threadId: bigint, options?: OpenOptions): ThreadTimeline {
+    return untracked(() => this.#loggedIn.openThread(peer, threadId, options));
+  }
+
+  get #loggedIn(): AccountModel {
     const account = this.account.peek();
     if (!account) throw new Error('no user is logged in');
-    return untracked(() => account.open(peer));
+    return account;
   }
 
   cluster() {
@@ -156,12 +179,14 @@ class ParleyApp implements RunningApp {
 
   #signIn(store: Store, account: bigint): AccountModel {
     void this.#discoverNodes();
+    void this.access.chatInfo();
     return new AccountModel({
       platform: this.platform,
       caller: this.caller,
       store,
       account,
       settings: this.settings,
+      plainText: this.plainText,
       onStatus: (status) => this.#saveNodes(status),
       onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
     });

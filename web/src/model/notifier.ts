@@ -2,20 +2,26 @@
 // in the foreground reports that to the others, and the leader tab notifies if no such report arrives.
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
-import type { Message } from '../gen/parley/v1/api_pb';
+import { ActivityKind, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
+import { changesText, repliesTo } from './activity/activity_events';
+import type { ActivityModel } from './activity/activity_model';
+import { isQuietAt, type StoredPreferences } from './activity/preferences';
 import type { NotificationCenter } from './browser/browser_notifications';
 import { dateOf } from './common/cluster_reader';
+import { threadIdOf } from './common/message_versions';
 import type { EventFeed } from './connection/event_feed';
 import type { TabGroup } from './connection/leader_tab_election';
-import type { App } from './contract/app';
+import type { App, ConversationRow } from './contract/app';
 import type { People } from './contract/team';
 import { lastLine, peerOf } from './conversations/conversation_list';
-import type { RoomList } from './rooms/room_list';
 import { mentions } from './rooms/room_unread_counts';
 
 const kBatchDelay_ms = 400;
 const kReplayAge_ms = 120_000;
 const kMinSoundInterval_ms = 3_000; // The minimum time between two sounds.
+
+// Returns a message's words without the signs of its formatting.
+export type PlainText = (body: string) => string | Promise<string>;
 
 export interface NotifierContext {
   readonly notifications: NotificationCenter;
@@ -23,84 +29,167 @@ export interface NotifierContext {
   readonly feed: Pick<EventFeed, 'mayReplay'>;
   readonly account: bigint;
   readonly settings: App['settings'];
-  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>;
-  readonly rooms: Pick<RoomList, 'membership' | 'isLoaded' | 'rows'>;
+  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>; // The counts of direct conversations.
+  readonly rows: ReadonlySignal<readonly ConversationRow[]>;
+  readonly isLoaded: () => boolean; // Whether the counts in `unread` and `rows` are known. Reactive.
+  readonly activity: Pick<ActivityModel, 'isAvailable' | 'settled' | 'unreadMessages' | 'unreadReplies'>;
+  readonly preferences: Pick<StoredPreferences, 'levelOf' | 'quietHours'>;
   readonly people: People;
+  readonly plainText: PlainText;
 }
 
-// Muting a room silences @all, but not a mention of the user's name.
-function shouldNotify(message: Message, { account, rooms }: NotifierContext): boolean {
-  if (message.roomId !== 0n) return mentions(message, account, !rooms.membership(message.roomId)?.muted);
-  return message.senderId !== account && !message.read;
+// A message that may deserve a notification. That is decided later, when the activity has been reloaded.
+interface Candidate {
+  message: Message;
+  readonly editedAt?: bigint; // The position of the edit that may have added a mention.
 }
 
 export class Notifier {
-  private readonly waiting = new Map<bigint, Message>(); // The newest message of each conversation.
+  private readonly waiting = new Map<bigint, Candidate>(); // By message id, in order of arrival.
   private readonly stopWatching: () => void;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private sounded_ms = 0;
 
   constructor(private readonly context: NotifierContext) {
-    const { tabs, unread, notifications, rooms } = context;
-    const roomsWithMentions = computed(() =>
-      rooms.isLoaded.value ? rooms.rows.value.filter(({ room }) => room?.mentions).length : undefined,
-    );
+    const { tabs, notifications } = context;
     tabs.listen((message) => {
       if (message.kind === 'in_front') this.waiting.clear();
     });
-    const notLoaded = unread.peek();
+    // A string changes only when its content does, so a busy room causes no calls to the browser.
+    const unreadKey = computed(() => (context.isLoaded() ? this.#unreadIds().join() : undefined));
     this.stopWatching = effect(() => {
-      if (tabs.isLeader.value && unread.value !== notLoaded && roomsWithMentions.value !== undefined)
-        notifications.close((id) => this.#isRead(id));
+      if (tabs.isLeader.value && unreadKey.value !== undefined)
+        notifications.close(({ conversationId }) => !this.#unreadIds().includes(conversationId));
     });
   }
 
   close(): void {
     clearTimeout(this.timer);
+    this.waiting.clear();
     this.stopWatching();
     this.context.notifications.close(() => true);
   }
 
-  onMessage(message: Message): void {
+  apply({ event, position }: WatchResponse): void {
+    if (event.case === 'message' && this.#mayNotify(event.value)) this.#add({ message: event.value });
+    if (event.case === 'deleted') this.#withdraw(event.value.messageIds);
+    const message = event.case === 'messageChanged' && changesText(event.value) && event.value.message;
+    if (!message) return;
+    if (message.details?.retracted) this.#withdraw([message.id]);
+    else this.#onEdited(message, position);
+  }
+
+  #onEdited(message: Message, position: bigint): void {
+    const { account, tabs, notifications, plainText } = this.context;
+    const candidate = this.waiting.get(message.id);
+    if (candidate) candidate.message = message;
+    else if (mentions(message, account)) this.#add({ message, editedAt: position });
+    if (tabs.isLeader.peek())
+      notifications.updateBody(message.id, async () => lastLine(await plainText(message.body)));
+  }
+
+  // Removes the text of deleted messages from the screen.
+  #withdraw(ids: readonly bigint[]): void {
+    for (const id of ids) this.waiting.delete(id);
+    if (this.context.tabs.isLeader.peek())
+      this.context.notifications.close(({ messageId }) => ids.includes(messageId));
+  }
+
+  #rowOf({ roomId }: Message): ConversationRow | undefined {
+    return this.context.rows.peek().find(({ room }) => room?.id === roomId);
+  }
+
+  #mayNotify(message: Message): boolean {
+    const { account } = this.context;
+    if (message.senderId === account) return false;
+    if (message.roomId === 0n) return !message.read;
+    const isForMe = mentions(message, account) || repliesTo(message, account) || threadIdOf(message) !== 0n;
+    return isForMe || this.#rowOf(message)?.level === 'all';
+  }
+
+  #add(candidate: Candidate): void {
     const { tabs, notifications } = this.context;
-    if (!shouldNotify(message, this.context)) return;
     if (notifications.isInForeground()) {
       tabs.post({ kind: 'in_front' });
-    } else if (tabs.isLeader.peek() && !this.#isReplayed(message)) {
-      this.waiting.set(message.conversationId, message);
-      this.timer ??= setTimeout(() => this.#flush(), kBatchDelay_ms);
+    } else if (tabs.isLeader.peek() && !this.#isReplayed(candidate)) {
+      this.waiting.set(candidate.message.id, candidate);
+      this.timer ??= setTimeout(() => void this.#flush(), kBatchDelay_ms);
     }
   }
 
   // Whether the message is an old one that a resumed stream is replaying. Its age alone is not enough,
   // because this machine's clock may be wrong.
-  #isReplayed(message: Message): boolean {
-    return this.context.feed.mayReplay && Date.now() - Number(dateOf(message.sentAt)) > kReplayAge_ms;
+  #isReplayed({ message, editedAt }: Candidate): boolean {
+    const at = dateOf(editedAt === undefined ? message.sentAt : message.details?.editedAt);
+    return this.context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
   }
 
-  #isRead(conversationId: bigint): boolean {
-    return (
-      !this.context.unread.peek().get(conversationId) &&
-      !this.context.rooms.membership(conversationId)?.mentionCount
+  // The conversations that still have something unread for which the user wants notifications.
+  #unreadIds(): bigint[] {
+    const rooms = this.context.rows.value.flatMap(({ room, level, unread, forMe }) =>
+      room && (forMe > 0 || (level === 'all' && unread > 0)) ? room.id : [],
     );
+    return [...rooms, ...[...this.context.unread.value].flatMap(([id, count]) => (count > 0 ? id : []))];
   }
 
-  #flush(): void {
-    const { notifications, settings, people, account } = this.context;
-    for (const [conversationId, message] of this.waiting) {
-      if (this.#isRead(conversationId) || notifications.isInForeground()) continue;
-      const playsSound = settings.sound.peek() && Date.now() - this.sounded_ms > kMinSoundInterval_ms;
-      if (playsSound) this.sounded_ms = Date.now();
-      // If this tab may not play the sound, let the system play its notification sound.
-      const silent = !playsSound || notifications.playSound();
-      const peer = peerOf(message, account).name;
-      const displayName = people.profile(message.senderId)?.displayName;
-      const sender = displayName ? `${displayName} (${message.sender})` : message.sender;
-      const title = message.roomId === 0n ? sender : `${sender} in ${peer}`;
-      if (settings.notify.peek())
-        notifications.show({ conversationId, peer, title, body: lastLine(message.body), silent });
-    }
-    this.waiting.clear();
+  // Returns why a message deserves a notification: as an activity item, or as one of the messages of its
+  // conversation. Returns undefined if it deserves none, or has been read meanwhile.
+  #reasonFor({ message, editedAt }: Candidate): 'activity' | 'conversation' | undefined {
+    const { account, activity, preferences, unread } = this.context;
+    const id = message.conversationId;
+    if (message.roomId === 0n)
+      return preferences.levelOf(id) !== 'nothing' && unread.peek().get(id) ? 'conversation' : undefined;
+    const row = this.#rowOf(message);
+    if (!row?.room || row.level === 'nothing') return undefined;
+    const item = activity.unreadMessages.peek().get(message.id);
+    // Muting a room silences @all, but not a mention of the user's name.
+    const isItem = item !== undefined && !(row.room.muted && item.kind === ActivityKind.ALL);
+    if (editedAt !== undefined) return isItem && item.orderId >= editedAt ? 'activity' : undefined;
+    if (isItem || activity.unreadReplies(threadIdOf(message)) > 0) return 'activity';
+    if (message.details?.threadOnly) return undefined;
+    // A mention has no item before the upgrade, and @all in a large room gets its items later.
+    const mayLackItem = !activity.isAvailable.peek() || message.details?.mentionsAll;
+    const isMention =
+      mayLackItem && mentions(message, account, !row.room.muted) && row.unread + row.forMe > 0;
+    return isMention || (row.level === 'all' && row.unread > 0) ? 'conversation' : undefined;
+  }
+
+  async #flush(): Promise<void> {
     this.timer = undefined;
+    const due = [...this.waiting.values()];
+    await this.context.activity.settled();
+    // Each conversation shows its newest message, but other messages do not hide an activity item.
+    const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
+    for (const candidate of due) {
+      const reason = this.waiting.has(candidate.message.id) ? this.#reasonFor(candidate) : undefined;
+      const id = candidate.message.conversationId;
+      if (reason === 'activity' || (reason && !chosen.get(id)?.isActivity))
+        chosen.set(id, { candidate, isActivity: reason === 'activity' });
+    }
+    for (const { candidate, isActivity } of chosen.values()) await this.#notify(candidate, isActivity);
+    for (const { message } of due) this.waiting.delete(message.id);
+  }
+
+  async #notify(candidate: Candidate, isActivity: boolean): Promise<void> {
+    const { notifications, settings, preferences, people, account, plainText } = this.context;
+    const { message } = candidate;
+    const body = lastLine(await plainText(message.body));
+    // The message may have been edited or deleted while its text was being converted.
+    if (candidate.message !== message) return this.#notify(candidate, isActivity);
+    if (!this.waiting.delete(message.id) || notifications.isInForeground()) return;
+    if (!this.#reasonFor(candidate) || isQuietAt(new Date(), preferences.quietHours.peek())) return;
+    const playsSound = settings.sound.peek() && Date.now() - this.sounded_ms > kMinSoundInterval_ms;
+    if (playsSound) this.sounded_ms = Date.now();
+    // If this tab may not play the sound, let the system play its notification sound.
+    const silent = !playsSound || notifications.playSound();
+    const peer = peerOf(message, account).name;
+    const displayName = people.profile(message.senderId)?.displayName;
+    const sender = displayName ? `${displayName} (${message.sender})` : message.sender;
+    const place = this.#rowOf(message)?.group ? 'a group' : peer;
+    const thread = threadIdOf(message) === 0n ? '' : 'a thread in ';
+    const title = message.roomId === 0n ? sender : `${sender} in ${thread}${place}`;
+    const { conversationId, id: messageId } = message;
+    if (settings.notify.peek())
+      notifications.show({ conversationId, messageId, isActivity, peer, title, body, silent });
   }
 }

@@ -3,10 +3,20 @@
 import { computed, signal, type Signal } from '@preact/signals';
 import { lettersOf } from '../../src/model/common/names';
 import type { Access, PeopleSearch, Session } from '../../src/model/contract/accounts';
-import type { App, Connection, ConversationRow, Theme } from '../../src/model/contract/app';
+import type { App, Connection, ConversationRow, Peer, Theme } from '../../src/model/contract/app';
 import type { ClusterNode, ClusterView } from '../../src/model/contract/cluster';
 import type { Outcome, Person } from '../../src/model/contract/common';
-import type { DeliveryStatus, ShownMessage, Timeline } from '../../src/model/contract/messages';
+import type {
+  DeliveryStatus,
+  EditInProgress,
+  JoinNotice,
+  QuotedMessage,
+  ShownMessage,
+  StartPosition,
+  ThreadTimeline,
+  Timeline,
+  UnreadMention,
+} from '../../src/model/contract/messages';
 import { kMaxShownMessages } from '../../src/model/contract/messages';
 import type { Team } from '../../src/model/contract/team';
 import { DraftTray } from '../../src/model/files/draft_tray';
@@ -53,6 +63,19 @@ export class ScriptedTimeline implements Timeline {
   readonly error = signal<string | null>(null);
   readonly firstUnreadKey = signal<string | null>(null);
   readonly draft = signal('');
+  readonly replyTarget = signal<QuotedMessage | null>(null);
+  readonly editing = signal<EditInProgress | null>(null);
+  readonly threadId: bigint | undefined = undefined;
+  readonly isPreview = false;
+  readonly start = signal<StartPosition | undefined>({ kind: 'default' });
+  readonly joins = signal<readonly JoinNotice[]>([]);
+  readonly unreadMentions = signal<readonly UnreadMention[]>([]);
+  readonly isReadingPaused = signal(false);
+  readonly typing = signal<readonly bigint[]>([]);
+  readonly jumpToDate = refuse;
+  readonly markUnread = refuse;
+  readonly saveScrollAnchor = (): void => undefined;
+  readonly reportTyping = (): void => undefined;
   readonly storageProblem = signal<string | null>(null);
   readonly tray = new DraftTray(refuse);
   readonly seenIds: bigint[] = [];
@@ -116,9 +139,13 @@ export class ScriptedTimeline implements Timeline {
   jumpTo(): Promise<Outcome> {
     return Promise.resolve(ok);
   }
+  resumeReading(): void {
+    this.isReadingPaused.value = false;
+  }
   send(body: string): void {
     this.typed_ += 1;
     this.draft.value = '';
+    this.replyTarget.value = null;
     const key = `typed-${this.typed_}`;
     this.add({ key, mine: true, senderId: 1n, body, status: 'sending', unread: false });
     setTimeout(() => {
@@ -152,6 +179,25 @@ export class ScriptedTimeline implements Timeline {
   }
   close(): void {
     /* Nothing to release. */
+  }
+}
+
+export class ScriptedThread extends ScriptedTimeline implements ThreadTimeline {
+  readonly firstMessage = computed(() => this.messages.value[0]);
+  readonly isInRoom = true;
+  readonly isFollowing = signal(false);
+  readonly alsoToRoom = signal(false);
+
+  constructor(
+    peer: Peer,
+    override readonly threadId: bigint,
+  ) {
+    super(peer.name, peer.conversationId, false);
+  }
+
+  setFollowing(isFollowing: boolean): Promise<Outcome> {
+    this.isFollowing.value = isFollowing;
+    return Promise.resolve(ok);
   }
 }
 
@@ -227,6 +273,7 @@ const team: Team = {
     profile: () => undefined,
     show: () => () => undefined,
     refresh: () => undefined,
+    find: refuse,
     updateProfile: refuse,
   },
   rooms: {
@@ -235,6 +282,7 @@ const team: Team = {
     refresh: () => Promise.resolve(),
     browse: refuse,
     find: refuse,
+    openGroup: refuse,
     members: refuse,
     create: refuse,
     update: refuse,
@@ -251,6 +299,30 @@ const team: Team = {
     history: refuse,
     pinned: refuse,
     search: refuse,
+    locate: refuse,
+  },
+  activity: {
+    isAvailable: signal(false),
+    unreadCount: signal(0),
+    list: () => ({
+      items: signal([]),
+      isLoaded: signal(true),
+      hasMore: signal(false),
+      error: signal(null),
+      loadMore: () => Promise.resolve(),
+      close: () => undefined,
+    }),
+    markRead: refuse,
+    markUnread: refuse,
+    markAllRead: refuse,
+    unreadReplies: () => 0,
+  },
+  saved: { ids: signal(new Set()), set: refuse, list: refuse },
+  preferences: {
+    quietHours: signal(undefined),
+    setQuietHours: refuse,
+    setLevel: refuse,
+    setFavorite: refuse,
   },
 };
 
@@ -269,6 +341,9 @@ export class ScriptedApp implements App {
     theme: signal<Theme>('system'),
     notify: signal(true),
     sound: signal(true),
+    collapsedSections: signal<readonly string[]>([]),
+    recentEmojis: signal<readonly string[]>([]),
+    skinTone: signal(0),
   };
   readonly notifications = {
     permission: signal('granted' as const),
@@ -277,6 +352,8 @@ export class ScriptedApp implements App {
   };
   readonly access: Access = {
     registration: () => Promise.resolve('open'),
+    chatInfo: () => Promise.resolve({ registration: 'open', hasNoAccounts: false, name: '' }),
+    chatName: signal(''),
     link: () =>
       Promise.resolve({
         ok: false,
@@ -384,6 +461,9 @@ export class ScriptedApp implements App {
       );
     this.timelines.set(peer.name, made);
     return made;
+  }
+  openThread(peer: Peer, threadId: bigint): ScriptedThread {
+    return new ScriptedThread(peer, threadId);
   }
   cluster(): { readonly view: Signal<ClusterView | null>; stop(): void } {
     return {

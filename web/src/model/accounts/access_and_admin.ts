@@ -1,14 +1,14 @@
 // Implements registration policy, links, sessions and admin actions. Nothing is cached: each view loads its
 // data when it opens.
 import { create } from '@bufbuild/protobuf';
-import { computed, signal, type ReadonlySignal } from '@preact/signals';
+import { computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { dateOf } from '../common/cluster_reader';
 import { inLatinLetters, isGlob } from '../common/names';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { Access, Admin, Link, NewLink, Session } from '../contract/accounts';
+import type { Access, Admin, ChatInfo, Link, NewLink, Session } from '../contract/accounts';
 import type { Person } from '../contract/common';
 import { describeAuditEntry } from './audit_log_text';
 
@@ -27,7 +27,7 @@ const kAccountStatuses = {
 const accounts = api.AccountService.method;
 const admins = api.AdminService.method;
 
-const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined =>
+const keyOf = <K extends string, V>(table: Record<K, V>, value: V | undefined): K | undefined =>
   (Object.keys(table) as K[]).find((key) => table[key] === value);
 
 // Sends the id too, because another account may have taken the name since the list was loaded.
@@ -49,16 +49,26 @@ function patternOf(typed: string): string {
   ).slice(0, kMaxGlobChars);
 }
 
-function readRegistration(caller: FailoverCaller, stale: boolean) {
+function readRegistration(caller: FailoverCaller) {
   return toOutcome(
-    caller.read(accounts.getRegistration, { stale }),
+    caller.read(accounts.getRegistration, {}),
     ({ registration }) => keyOf(kRegistrations, registration) ?? 'open',
   );
 }
 
-function createAdmin(caller: FailoverCaller): Admin {
+function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
   return {
-    registration: () => readRegistration(caller, false),
+    setChatName: (name) =>
+      toEmptyOutcome(
+        caller
+          .write(admins.setChatName, (requestId) => ({ name, requestId }))
+          .then(() => (chatName.value = name.trim())),
+      ),
+    setDefaultRoom: (roomId, isDefault) =>
+      toEmptyOutcome(
+        caller.write(admins.setDefaultRoom, (requestId) => ({ roomId, remove: !isDefault, requestId })),
+      ),
+    registration: () => readRegistration(caller),
     setRegistration: (to) =>
       toEmptyOutcome(
         caller.write(admins.setRegistration, (requestId) => ({
@@ -68,7 +78,8 @@ function createAdmin(caller: FailoverCaller): Admin {
       ),
     // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
     // behind, which is harmless because its code was never shown.
-    invite: (uses, days) => toOutcome(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
+    invite: (uses, days, roomIds = []) =>
+      toOutcome(caller.read(admins.createInvitation, { uses, days, roomIds: [...roomIds] }), newLinkOf),
     resetLink: (person) =>
       toOutcome(caller.read(admins.createResetLink, { ...accountRef(person) }), newLinkOf),
     links: () => toOutcome(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
@@ -111,12 +122,23 @@ function createAdmin(caller: FailoverCaller): Admin {
 }
 
 export function createAccess(caller: FailoverCaller, session: ReadonlySignal<Session>): Access {
-  const admin = createAdmin(caller);
+  const chatName = signal('');
+  const admin = createAdmin(caller, chatName);
+  // Nodes of older releases lack this method, and let anyone register.
+  const chatInfo = async (): Promise<ChatInfo> => {
+    const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
+    if (response) chatName.value = response.chatName;
+    return {
+      registration: keyOf(kRegistrations, response?.registration) ?? 'open',
+      hasNoAccounts: response?.noAccounts ?? false,
+      name: chatName.peek(),
+    };
+  };
   const adminSession = signal<Session | undefined>(undefined);
   return {
-    // Nodes of older releases lack this method, and let anyone register.
-    registration: () =>
-      readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
+    chatInfo,
+    chatName,
+    registration: () => chatInfo().then(({ registration }) => registration),
     link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
     resetPassword: (code, newPassword) =>
       toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),

@@ -1,10 +1,12 @@
 // Users' profiles and online status. The profiles that are on screen are fetched together in one call.
+import { create } from '@bufbuild/protobuf';
 import { batch, signal, type Signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
-import { toEmptyOutcome } from '../common/outcomes';
+import { toEmptyOutcome, toOutcome } from '../common/outcomes';
+import { isSameData } from '../common/stable_list';
 import type { Outcome } from '../contract/common';
 import type { People, Profile } from '../contract/team';
 import { CachedList } from '../storage/cached_list';
@@ -75,6 +77,20 @@ export class Profiles implements People {
     }, kBatchDelay_ms);
   }
 
+  find(name: string): Promise<Outcome<Profile>> {
+    const finding = async (): Promise<Profile> => {
+      const { getAccount, getProfiles } = api.AccountService.method;
+      const { account } = await this.reader.read(getAccount, (stale) => ({ name, stale }));
+      const accountId = account?.id ?? 0n;
+      const response = await this.reader
+        .read(getProfiles, (stale) => ({ accountIds: [accountId], stale }))
+        .catch(() => undefined);
+      if (response) this.recordAll(response.profiles, response.asOf);
+      return this.profile(accountId) ?? profileOf(create(api.ProfileSchema, { accountId, name }));
+    };
+    return toOutcome(finding(), (profile) => profile);
+  }
+
   updateProfile(change: Parameters<People['updateProfile']>[0]): Promise<Outcome> {
     return toEmptyOutcome(
       this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })),
@@ -101,11 +117,14 @@ export class Profiles implements People {
   #record(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.#entry(profile.accountId);
     const current = entry.profile.peek();
-    entry.profile.value = {
+    const next = {
       ...(current && asOf < entry.asOf ? current : profile),
       online: online ?? current?.online ?? false,
     };
     if (asOf > entry.asOf) entry.asOf = asOf;
+    // Setting the signal would render every avatar of this account again.
+    if (isSameData(current, next)) return;
+    entry.profile.value = next;
     this.cached.changed();
   }
 

@@ -5,8 +5,13 @@ import { signal } from '@preact/signals';
 import { pathOf } from '../common/names';
 import type { Notifications, Permission } from '../contract/app';
 
-export interface MessageNotification {
+export interface NotifiedMessage {
   readonly conversationId: bigint;
+  readonly messageId: bigint;
+}
+
+export interface MessageNotification extends NotifiedMessage {
+  readonly isActivity: boolean; // If true, a click opens the message itself instead of its conversation.
   readonly peer: string;
   readonly title: string;
   readonly body: string;
@@ -16,7 +21,8 @@ export interface MessageNotification {
 export interface NotificationCenter extends Notifications {
   isInForeground(): boolean; // Whether this tab is visible and focused.
   show(notice: MessageNotification): void; // Replaces the conversation's previous notification.
-  close(shouldClose: (conversationId: bigint) => boolean): void;
+  updateBody(messageId: bigint, body: () => Promise<string>): void; // Only if that message is still shown.
+  close(shouldClose: (shown: NotifiedMessage) => boolean): void;
 }
 
 function currentPermission(): Permission {
@@ -24,8 +30,27 @@ function currentPermission(): Permission {
   return 'Notification' in window && 'serviceWorker' in navigator ? Notification.permission : 'unsupported';
 }
 
-function withWorker(act: (worker: ServiceWorkerRegistration) => Promise<void>): void {
-  if (currentPermission() === 'granted') navigator.serviceWorker.ready.then(act).catch(() => undefined);
+// Returns a function that runs actions one after another, so that closing cannot overtake showing.
+function workerQueue(): (act: (worker: ServiceWorkerRegistration) => Promise<void>) => void {
+  let queue = Promise.resolve();
+  return (act) => {
+    if (currentPermission() !== 'granted') return;
+    queue = queue.then(async () => act(await navigator.serviceWorker.ready)).catch(() => undefined);
+  };
+}
+
+// The `data` of a notification. Older releases stored only the conversation's id, as a string.
+interface NotificationData {
+  readonly conversationId: string;
+  readonly messageId: string;
+  readonly url: string; // sw.ts opens this URL when the notification is clicked.
+}
+
+function messageOf(shown: Notification): NotifiedMessage {
+  const data = shown.data as NotificationData | string;
+  return typeof data === 'string'
+    ? { conversationId: BigInt(data), messageId: 0n }
+    : { conversationId: BigInt(data.conversationId), messageId: BigInt(data.messageId) };
 }
 
 // Plays two soft notes. Browsers allow no sound until the user has clicked or typed in the tab.
@@ -50,6 +75,7 @@ function playSound(): boolean {
 
 export function browserNotifications(): NotificationCenter {
   const permission = signal(currentPermission());
+  const withWorker = workerQueue();
   const refreshPermission = (): void => {
     permission.value = currentPermission();
   };
@@ -60,25 +86,30 @@ export function browserNotifications(): NotificationCenter {
     playSound,
     requestPermission: () => Notification.requestPermission().then(refreshPermission),
     isInForeground: () => document.visibilityState === 'visible' && document.hasFocus(),
-    show({ conversationId, peer, title, body, silent }) {
+    show({ conversationId, messageId, isActivity, peer, title, body, silent }) {
       withWorker((worker) => {
-        // The tag is the conversation's URL, which sw.ts opens when the notification is clicked.
-        const data = conversationId.toString();
-        const options = {
-          tag: `${worker.scope}#/${pathOf(peer)}/${data}`,
-          data,
-          body,
-          silent,
-          renotify: true,
-          icon: 'icon.svg',
-        };
+        const ids = { conversationId: conversationId.toString(), messageId: messageId.toString() };
+        const tag = `${worker.scope}#/${pathOf(peer)}/${ids.conversationId}`;
+        const url = isActivity ? `${worker.scope}#/message/${ids.messageId}/activity` : tag;
+        const data: NotificationData = { ...ids, url };
+        const options = { tag, data, body, silent, renotify: true, icon: 'icon.svg' };
         return worker.showNotification(title, options);
+      });
+    },
+    updateBody(messageId, body) {
+      withWorker(async (worker) => {
+        const shown = (await worker.getNotifications()).find(
+          (each) => messageOf(each).messageId === messageId,
+        );
+        if (!shown) return;
+        const { title, tag, icon } = shown;
+        const data: unknown = shown.data;
+        await worker.showNotification(title, { tag, icon, data, body: await body(), silent: true });
       });
     },
     close(shouldClose) {
       withWorker(async (worker) => {
-        for (const shown of await worker.getNotifications())
-          if (shouldClose(BigInt(shown.data as string))) shown.close();
+        for (const shown of await worker.getNotifications()) if (shouldClose(messageOf(shown))) shown.close();
       });
     },
   };

@@ -27,6 +27,8 @@ export interface Platform {
   channel(name: string): Channel; // Opens a channel to the other tabs of this origin.
   // Calls `asleep` when the browser suspends this tab or navigates away, and `awake` when the tab resumes.
   onSleep(asleep: () => void, awake: () => void): () => void;
+  // Calls `leaving` when the tab is hidden or closed, which may be the last chance to send a request.
+  onLeave(leaving: () => void, lifetime: AbortSignal): void;
   isOnline(): boolean;
   onOnlineChange(changed: () => void): () => void;
   transport(origin: string): Transport;
@@ -40,6 +42,10 @@ export function browserPlatform(): Platform {
     notifications: browserNotifications(),
     channel: openChannel,
     onSleep,
+    onLeave(leaving, signal) {
+      addEventListener('pagehide', leaving, { signal });
+      document.addEventListener('visibilitychange', leaving, { signal });
+    },
     isOnline: () => navigator.onLine,
     onOnlineChange(changed) {
       addEventListener('online', changed);
@@ -123,10 +129,16 @@ function openChannel(name: string): Channel {
   return channel;
 }
 
+// A read mark may be sent while the page unloads, so its request must outlive the page.
+const fetchKeepingReadMarks: typeof fetch = (url, init) =>
+  fetch(url, { ...init, keepalive: typeof url === 'string' && /\/Mark\w*Read$/u.test(url) });
+
 function transports(): (origin: string) => Transport {
   const cache = new Map<string, Transport>();
   return (origin) => {
-    const transport = cache.get(origin) ?? createConnectTransport({ baseUrl: origin, useBinaryFormat: true });
+    const transport =
+      cache.get(origin) ??
+      createConnectTransport({ baseUrl: origin, useBinaryFormat: true, fetch: fetchKeepingReadMarks });
     cache.set(origin, transport);
     return transport;
   };

@@ -4,7 +4,7 @@
 export function registerServiceWorker(): void {
   if (!import.meta.env.PROD || !('serviceWorker' in navigator)) return;
   navigator.serviceWorker.register('sw.js').catch(() => undefined);
-  // The service worker sends the conversation's URL fragment when the user clicks a notification.
+  // The service worker sends a URL fragment when the user clicks a notification.
   navigator.serviceWorker.onmessage = (event: MessageEvent<string>) => {
     location.hash = event.data;
   };

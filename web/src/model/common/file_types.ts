@@ -13,8 +13,10 @@ export const isRaster = (mediaType: string): boolean =>
 export const showsInline = (file: FileMetadata): boolean =>
   file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMaxInline_bytes);
 
+// Tables of values are saved instead, because a spreadsheet program shows them better and knows their encoding.
 export const opensInTab = ({ mediaType }: FileMetadata): boolean =>
-  isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/(ogg|pdf)$)/u.test(mediaType);
+  isRaster(mediaType) ||
+  /^(audio\/|video\/|text\/(?!html|xml|csv|tab-separated)|application\/(ogg|pdf)$)/u.test(mediaType);
 
 // Returns the text that stands in for a message that has only files.
 export const namesOf = (files: readonly FileMetadata[] = []): string =>

@@ -1,18 +1,48 @@
 // Copies of one message arrive in responses and in events, in any order. These functions pick the newest
-// copy, and update the replies that quote it.
+// copy, and update the quotes and thread summaries that depend on a message.
 import { create } from '@bufbuild/protobuf';
 
-import { QuoteSchema, type Message, type Quote } from '../../gen/parley/v1/api_pb';
+import {
+  MessageDetailsSchema,
+  QuoteSchema,
+  ThreadSchema,
+  type Message,
+  type MessageDetails,
+  type Quote,
+} from '../../gen/parley/v1/api_pb';
 
 const kQuoteChars = 200;
+const kMaxParticipants = 5; // Nodes list the same number.
 
-// The response to a send has no details, so any copy with details counts as newer.
-const versionOf = (message: Message): bigint => message.details?.version ?? -1n;
+export const threadIdOf = (message: Message): bigint => message.details?.threadId ?? 0n;
+
+// The response to a send has no details. This adds those that decide in which timelines a reply belongs.
+export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean): Message => ({
+  ...sent,
+  details: sent.details ?? create(MessageDetailsSchema, { threadId, threadOnly }),
+});
+
+// Returns the details unless they come from `withThread`. A node's copy of a reply always has `replyTo`.
+export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
+  details?.threadId && !details.replyTo ? undefined : details;
+
+// Any copy with details is newer than the response to a send.
+const versionOf = (message: Message): bigint => fullDetailsOf(message)?.version ?? -1n;
+const lastReplyIdOf = (message: Message): bigint => message.details?.thread?.lastReplyId ?? 0n;
+
+function withDetails(message: Message, change: Partial<MessageDetails>): Message {
+  return { ...message, details: { ...(message.details ?? create(MessageDetailsSchema)), ...change } };
+}
 
 export function newerCopy(current: Message, copy: Message): Message {
-  return current.id === copy.id && versionOf(copy) > versionOf(current)
-    ? { ...copy, read: current.read || copy.read, requestId: current.requestId }
-    : current;
+  if (current.id !== copy.id) return current;
+  const newer =
+    versionOf(copy) > versionOf(current)
+      ? { ...copy, read: current.read || copy.read, requestId: current.requestId }
+      : current;
+  // A reply does not change the version, so the newer summary may be in the older copy.
+  const thread = (lastReplyIdOf(copy) > lastReplyIdOf(current) ? copy : current).details?.thread;
+  return thread && thread.lastReplyId > lastReplyIdOf(newer) ? withDetails(newer, { thread }) : newer;
 }
 
 export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote {
@@ -22,8 +52,24 @@ export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote 
   return create(QuoteSchema, { messageId: id, sender, senderId, text, ...(sentAt && { sentAt }) });
 }
 
-export function withQuoteUpdated(reply: Message, changed: Message): Message {
-  return reply.details?.replyTo?.messageId === changed.id
-    ? { ...reply, details: { ...reply.details, replyTo: quoteOf(changed) } }
-    : reply;
+// Updates `message` if it quotes `changed`, or if `changed` is the last reply in its thread.
+export function withQuoteUpdated(message: Message, changed: Message): Message {
+  const { replyTo, thread } = message.details ?? {};
+  if (replyTo?.messageId === changed.id) return withDetails(message, { replyTo: quoteOf(changed) });
+  if (thread?.lastReplyId !== changed.id) return message;
+  return withDetails(message, { thread: { ...thread, lastReply: quoteOf(changed) } });
+}
+
+// Counts `reply` in the summary of the thread that `first` starts. Replies must be passed in log order. A
+// reply that the summary already includes changes nothing.
+export function withReplyCounted(first: Message, reply: Message): Message {
+  if (threadIdOf(reply) !== first.id || reply.id <= lastReplyIdOf(first)) return first;
+  const { replyCount = 0, participantIds = [] } = first.details?.thread ?? {};
+  const thread = create(ThreadSchema, {
+    replyCount: replyCount + 1,
+    participantIds: [...new Set([...participantIds, reply.senderId])].slice(0, kMaxParticipants),
+    lastReplyId: reply.id,
+    lastReply: quoteOf(reply),
+  });
+  return withDetails(first, { thread });
 }

@@ -28,6 +28,7 @@ const kErrorMessages: Readonly<Record<string, string>> = {
   CLUSTER_FULL: 'This chat has reached its storage limit. An admin can raise it.',
   NO_ROOM_FOR_FILES: "The servers don't have enough free space for files. You can still send text.",
   ROOM_NOT_FOUND: "This room doesn't exist, or it's private and you aren't a member.",
+  MESSAGE_NOT_FOUND: "This message was deleted, or it's in a conversation that you can't see.",
   ACCOUNT_NOT_FOUND: 'No user has this name.',
   RECIPIENT_NOT_FOUND: 'This account no longer exists.',
 };

@@ -5,7 +5,7 @@ import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { pause, type FailoverCaller } from '../../api/failover_caller';
-import { Watch, type WatchHandler } from '../../api/watch';
+import { Watch, type TypingNotice, type WatchHandler } from '../../api/watch';
 import {
   ClusterService,
   MessageSchema,
@@ -29,6 +29,7 @@ const kMaxBufferedEvents = 2_000;
 export interface FeedHandler {
   onEvent(event: WatchResponse): void; // Receives each event once, in order. Heartbeats are left out.
   onSent(message: Message): void; // Another tab has sent this message and received the response.
+  onTyping(notice: TypingNotice): void;
   reload(notBefore: bigint): void; // Must reload all lists, at position `notBefore` or later.
   onSessionEnd(): void;
 }
@@ -163,6 +164,11 @@ export class EventFeed implements WatchHandler {
       bytes: toBinary(WatchResponseSchema, response),
     });
     this.#deliver(response);
+  }
+
+  onTyping(notice: TypingNotice): void {
+    this.tabs.post({ kind: 'typing', notice });
+    this.handler.onTyping(notice);
   }
 
   onResync(position: bigint, clusterId: string): void {
@@ -310,6 +316,9 @@ export class EventFeed implements WatchHandler {
         return;
       case 'outbox':
         if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
+        return;
+      case 'typing':
+        this.handler.onTyping(message.notice);
         return;
       case 'upload':
       case 'in_front':

@@ -4,6 +4,7 @@
 // make safe. The tab that took over later then remains the leader.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
+import type { TypingNotice } from '../../api/watch';
 import type { Channel, Platform } from '../browser/platform';
 import type { Connection } from '../contract/app';
 
@@ -24,6 +25,7 @@ export type TabMessage =
       readonly sent?: Uint8Array;
     }
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
+  | { readonly kind: 'typing'; readonly notice: TypingNotice }
   | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
   | { readonly kind: 'in_front' } // A message arrived while the sending tab was in the foreground.
   | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
@@ -169,9 +171,9 @@ export class TabGroup {
   }
 
   #openChannel(): void {
-    // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
-    // they must not become this tab's leader.
-    this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
+    // Releases without threads use other channel names. Their tabs cannot send replies in threads, so they
+    // must not become this tab's leader.
+    this.channel = this.platform.channel(`parley.tabs.threads.${this.account}`);
     this.channel.onMessage = (envelope) => {
       this.#receive(envelope as Envelope);
     };

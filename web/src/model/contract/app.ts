@@ -83,6 +83,7 @@ export interface App {
     readonly theme: Signal<Theme>;
     readonly notify: Signal<boolean>;
     readonly sound: Signal<boolean>;
+    readonly collapsedSections: Signal<readonly string[]>; // The sidebar's sections that are collapsed.
     readonly recentEmojis: Signal<readonly string[]>;
     readonly skinTone: Signal<number>; // From 1 to 5, or 0 for none.
   };

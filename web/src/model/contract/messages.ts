@@ -36,6 +36,7 @@ export interface ConversationRef {
 export interface ThreadSummary {
   readonly replyCount: number;
   readonly participantIds: readonly bigint[]; // The first five accounts that replied.
+  readonly lastReplyId?: bigint;
   readonly lastReply?: QuotedMessage | undefined;
   readonly lastReplyAt?: Date | undefined;
 }

@@ -24,6 +24,9 @@ const kMaxPageSize = 500;
 const kCacheDelay_ms = 300;
 const kLastLineChars = 140;
 
+// A row without the fields that depend on the user's preferences, drafts and activity.
+export type BasicRow = Omit<ConversationRow, 'forMe' | 'hasDraft' | 'favorite' | 'level' | 'group'>;
+
 export interface ConversationsContext {
   readonly reader: ClusterReader;
   readonly store: Store;
@@ -111,6 +114,12 @@ export class Conversations {
     this.hasMore.value = this.token !== '';
     this.isLoaded.value = true;
     return { position, isComplete };
+  }
+
+  // Whether `id` is missing although a later page may have it. A reload fetches at most one large page, so the
+  // list does not grow beyond that by itself. Reactive: reads signals.
+  mayLoadLater(id: bigint): boolean {
+    return this.hasMore.value && this.known.value.size < kMaxPageSize && !this.known.value.has(id);
   }
 
   async loadMore(): Promise<void> {
@@ -221,7 +230,7 @@ export class Conversations {
     readonly name?: string;
     readonly id?: bigint;
     readonly conversationId?: bigint;
-  }): ConversationRow | undefined {
+  }): BasicRow | undefined {
     const rows = this.rows.peek();
     if (peer.conversationId !== undefined) return rows.find((row) => row.id === peer.conversationId);
     if (peer.id !== undefined) return rows.find((row) => row.id !== undefined && row.peerId === peer.id);
@@ -247,12 +256,12 @@ export class Conversations {
     return conversation.lastMessage && peerOf(conversation.lastMessage, this.context.account).id;
   }
 
-  #buildRows(): readonly ConversationRow[] {
+  #buildRows(): readonly BasicRow[] {
     const unread = this.context.unread();
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
     for (const entry of this.context.entries())
       waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
-    const rows = newestFirst(this.known.value).map((each): ConversationRow => {
+    const rows = newestFirst(this.known.value).map((each): BasicRow => {
       const peerId = this.#peerIdOf(each);
       const lastAt = dateOf(each.lastMessage?.sentAt);
       const queued = waiting.get(each.peer);
@@ -273,7 +282,7 @@ export class Conversations {
     });
     // Add rows for conversations whose first message is still in the outbox.
     const unconfirmed = [...waiting].map(
-      ([peer, entries]): ConversationRow => ({
+      ([peer, entries]): BasicRow => ({
         key: `p${peer}`,
         peer,
         ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),

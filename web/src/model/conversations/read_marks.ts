@@ -1,32 +1,42 @@
-// Marks direct messages as read once the user has seen them. The ids are sent in batches, and a failed batch
-// is retried.
+// Marks direct messages, or activity items, as read once the user has seen them. The ids are sent in batches,
+// and a failed batch is retried.
 import { effect, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type FailoverCaller } from '../../api/failover_caller';
+import { pause } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
-import { MessageService } from '../../gen/parley/v1/api_pb';
 
 const kBatchDelay_ms = 250;
 const kRetryDelay_ms = 2_000;
-const kMaxIds = 1_000;
+
+export interface ReadMarksContext {
+  readonly write: (messageIds: bigint[]) => Promise<unknown>;
+  readonly maxIds: number; // The most ids that one write may have.
+  readonly isEnabled: ReadonlySignal<boolean>;
+  readonly mayWrite: ReadonlySignal<boolean>;
+}
 
 export class ReadMarks {
-  private readonly seen = new Set<bigint>();
+  readonly isEnabled: ReadonlySignal<boolean>;
+  private readonly seen = new Set<bigint>(); // The ids that the cluster has not confirmed yet.
+  private readonly inFlight = new Map<bigint, Promise<void>>(); // The write that carries each id.
   private readonly lifetime = new AbortController();
   private timer: ReturnType<typeof setTimeout> | undefined;
-  private isSending = false;
   private readonly stopWatching: () => void;
 
-  constructor(
-    private readonly caller: FailoverCaller,
-    readonly isEnabled: ReadonlySignal<boolean>,
-    private readonly mayWrite: ReadonlySignal<boolean>,
-    private readonly onMarked: (ids: readonly bigint[]) => void,
-  ) {
+  constructor(private readonly context: ReadMarksContext) {
+    this.isEnabled = context.isEnabled;
     this.stopWatching = effect(() => {
-      if (!isEnabled.value) this.seen.clear();
-      else if (mayWrite.value && this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
+      if (!context.isEnabled.value) this.seen.clear();
+      else if (context.mayWrite.value && this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
     });
+  }
+
+  get isPending(): boolean {
+    return this.seen.size > 0;
+  }
+
+  isWaiting(id: bigint): boolean {
+    return this.seen.has(id);
   }
 
   add(ids: readonly bigint[]): void {
@@ -51,9 +61,19 @@ export class ReadMarks {
     }
   }
 
-  // Drops ids whose messages are about to be deleted.
+  // Drops ids whose messages are about to be deleted or have been marked as unread.
   forget(ids: readonly bigint[]): void {
     for (const id of ids) this.seen.delete(id);
+  }
+
+  // Sends a batch now. Resolves when all writes in flight have ended.
+  async flush(): Promise<void> {
+    const messageIds = [...this.seen].filter((id) => !this.inFlight.has(id)).slice(0, this.context.maxIds);
+    if (messageIds.length > 0 && !this.lifetime.signal.aborted && this.context.mayWrite.peek()) {
+      const writing = this.#send(messageIds);
+      for (const id of messageIds) this.inFlight.set(id, writing);
+    }
+    await Promise.all(new Set(this.inFlight.values()));
   }
 
   close(): void {
@@ -63,32 +83,25 @@ export class ReadMarks {
   }
 
   #scheduleSend(wait_ms: number): void {
+    if (this.lifetime.signal.aborted) return;
     this.timer ??= setTimeout(() => {
       this.timer = undefined;
-      void this.#send();
+      if (this.inFlight.size === 0) void this.flush();
     }, wait_ms);
   }
 
-  async #send(): Promise<void> {
-    if (this.isSending || this.lifetime.signal.aborted || !this.mayWrite.peek()) return;
-    this.isSending = true;
-    const messageIds = [...this.seen].slice(0, kMaxIds);
+  async #send(messageIds: bigint[]): Promise<void> {
+    let isDone = true;
     try {
-      if (messageIds.length > 0) {
-        await this.caller.write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), {
-          signal: this.lifetime.signal,
-        });
-        this.onMarked(messageIds);
-      }
-      for (const id of messageIds) this.seen.delete(id);
+      await this.context.write(messageIds);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       // If none of the messages exists any more, drop the ids. After any other error, a retry is harmless.
-      if (error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND')
-        for (const id of messageIds) this.seen.delete(id);
+      isDone = error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND';
     } finally {
-      this.isSending = false;
+      for (const id of messageIds) this.inFlight.delete(id);
     }
-    if (this.seen.size > 0) this.#scheduleSend(kRetryDelay_ms);
+    if (isDone) this.forget(messageIds);
+    if (this.seen.size > 0) this.#scheduleSend(isDone ? kBatchDelay_ms : kRetryDelay_ms);
   }
 }

@@ -1,9 +1,10 @@
 // The unread count of each direct conversation. The counts are loaded from a node and then updated by events.
-import { computed, signal } from '@preact/signals';
+import { signal } from '@preact/signals';
 
 import {
   GetUnreadCountsResponseSchema,
   MessageService,
+  PersonalChangeKind,
   type Message,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
@@ -15,12 +16,15 @@ import type { Store } from '../storage/store';
 const kPageSize = 500;
 const kMaxPages = 20;
 
-const mayLower = (event: WatchResponse['event']): boolean =>
-  event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
+// Whether the event may change the counts in a way that only a reload reveals.
+const needsReload = (event: WatchResponse['event']): boolean =>
+  event.case === 'personalChange'
+    ? event.value.kind === PersonalChangeKind.MARKED_UNREAD
+    : event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
 export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
-  readonly total = computed(() => [...this.counts.value.values()].reduce((sum, count) => sum + count, 0));
+  readonly isLoaded = signal(false);
   private asOf = 0n; // The log position up to which the counts are current.
   private loads = 0;
   private readonly cached;
@@ -82,12 +86,13 @@ export class UnreadCounts {
     const events = this.feed.since(position);
     for (const { event } of events) {
       if (event.case === 'message') this.#count(counts, event.value);
-      else if (mayLower(event)) isComplete = false;
+      else if (needsReload(event)) isComplete = false;
     }
     // An incomplete response that is no newer than the current counts would only roll them back.
     if (load === this.loads && (position > this.asOf || isComplete)) {
       this.asOf = position;
       this.#setCounts(counts);
+      this.isLoaded.value = true;
       for (const event of events) this.#advancePosition(event);
     }
     return { position, clusterId, isComplete };
@@ -97,7 +102,7 @@ export class UnreadCounts {
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
     this.#advancePosition(event);
-    if (event.event.case !== 'message') return mayLower(event.event);
+    if (event.event.case !== 'message') return needsReload(event.event);
     const counts = new Map(this.counts.peek());
     if (this.#count(counts, event.event.value)) this.#setCounts(counts);
     return false;

@@ -8,6 +8,7 @@ import type { Outcome } from '../contract/common';
 import type { FileLimits, GpsStatus, StagedFile, Tray } from '../contract/files';
 import type { Attachment } from '../storage/store';
 import { eraseLocation } from './gps_removal';
+import { isAnimation } from './picture_content';
 import { previewOf, type Scaled } from './picture_scaling';
 
 const kMaxFiles = 10;
@@ -19,6 +20,7 @@ interface Prepared {
   readonly location?: GpsStatus;
   readonly withoutLocation?: Blob;
   readonly scaled?: Scaled | undefined;
+  readonly isAnimated?: boolean;
 }
 
 type Item = StagedFile & Prepared;
@@ -35,6 +37,7 @@ async function prepare(file: File): Promise<Prepared> {
     location,
     ...(location !== 'none' && { withoutLocation: new Blob([bytes]) }),
     scaled: await previewOf(file),
+    isAnimated: isAnimation(bytes),
   };
 }
 
@@ -47,9 +50,11 @@ function shortenName(name: string): string {
 }
 
 function attachmentOf(
-  { file, location, withoutLocation = file, scaled }: Item,
+  { file, location, withoutLocation = file, scaled, isAnimated }: Item,
   keepsLocation: boolean,
 ): Attachment {
+  // A preview would make an animation look like a still picture. Without one, the file itself is shown.
+  const preview = isAnimated ? undefined : scaled?.jpeg;
   return {
     facts: {
       name: shortenName(file.name),
@@ -57,10 +62,10 @@ function attachmentOf(
       sizeBytes: file.size,
       width: scaled?.width ?? 0,
       height: scaled?.height ?? 0,
-      previewBytes: scaled?.jpeg.size ?? 0,
+      previewBytes: preview?.size ?? 0,
     },
     data: keepsLocation && location === 'found' ? file : withoutLocation,
-    preview: scaled?.jpeg,
+    preview,
   };
 }
 

@@ -1,6 +1,7 @@
 // Scales pictures down to small JPEGs, which are upright and have no metadata. The functions return undefined
 // if the browser cannot decode the picture.
 import { kChunk_bytes } from '../common/file_types';
+import { backgroundFor } from './picture_content';
 
 const kPreview_px = 800;
 const kAvatar_px = 256;
@@ -24,8 +25,6 @@ async function scale(
     const graphics = canvas.getContext('2d');
     if (!graphics) return undefined;
     const factor = Math.max(frameWidth / width, frameHeight / height);
-    graphics.fillStyle = '#fff'; // Otherwise transparent areas would turn black.
-    graphics.fillRect(0, 0, frameWidth, frameHeight);
     graphics.imageSmoothingQuality = 'high';
     graphics.drawImage(
       bitmap,
@@ -35,6 +34,10 @@ async function scale(
       height * factor,
     );
     bitmap.close();
+    // JPEG has no transparency, so the picture is put on a background.
+    graphics.globalCompositeOperation = 'destination-over';
+    graphics.fillStyle = backgroundFor(graphics.getImageData(0, 0, frameWidth, frameHeight).data);
+    graphics.fillRect(0, 0, frameWidth, frameHeight);
     for (const quality of [0.85, 0.6, 0.3]) {
       const jpeg = await canvas.convertToBlob({ type: 'image/jpeg', quality });
       if (jpeg.size <= kChunk_bytes) return { jpeg, width, height };

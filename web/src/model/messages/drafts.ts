@@ -1,67 +1,119 @@
-// The unsent text of each conversation. Drafts are saved in localStorage, so they survive reloads and are
-// shared between tabs.
-import { effect, signal, type Signal } from '@preact/signals';
+// What the user has left unfinished in each conversation and thread: the draft, the reply target, the edit in
+// progress and the scroll position. The first three are saved in localStorage, so they survive reloads and
+// are shared between tabs.
+import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 
+import type { Message } from '../../gen/parley/v1/api_pb';
 import type { KeyValueStore } from '../browser/platform';
+import { quoteOf } from '../common/message_versions';
+import { stableList } from '../common/stable_list';
+import type { EditInProgress, QuotedMessage, ScrollAnchor } from '../contract/messages';
 
-const storageKeyOf = (account: string): string => `parley.drafts.${account}`;
+type Kind = 'drafts' | 'replyTargets' | 'edits';
 
-export function forgetDrafts(keyValue: KeyValueStore, account: string): void {
-  keyValue.set(storageKeyOf(account), null);
+const storageKeyOf = (kind: Kind, account: string): string => `parley.${kind}.${account}`;
+
+// Reply targets and edits hold the text of sent messages, so they are deleted with the cache at logout.
+export function forgetDrafts(keyValue: KeyValueStore, account: string, includingTexts: boolean): void {
+  keyValue.set(storageKeyOf('replyTargets', account), null);
+  keyValue.set(storageKeyOf('edits', account), null);
+  if (includingTexts) keyValue.set(storageKeyOf('drafts', account), null);
 }
 
-// An account can be named like an inherited property, such as `constructor` or `__proto__`.
-const textOf = (all: Record<string, string>, peer: string): string =>
-  Object.hasOwn(all, peer) ? (all[peer] ?? '') : '';
+// Returns the name under which a conversation's draft is saved. For a room that is its id, because a room
+// can be renamed.
+export const draftNameOf = (peer: string, roomId: bigint | undefined, threadId?: bigint): string =>
+  (roomId === undefined ? peer : `#${roomId.toString()}`) + (threadId ? `/${threadId.toString()}` : '');
 
-export class Drafts {
-  private readonly name: string;
-  private readonly open = new Map<string, Signal<string>>();
-  private readonly stop: () => void;
+// JSON has no bigint, so ids are saved as decimal strings.
+const toJson = (value: unknown): string =>
+  JSON.stringify(value, (_name, field: unknown) => (typeof field === 'bigint' ? field.toString() : field));
+
+// A map from draft names to values, saved as one JSON object. The value `empty` is not saved.
+class SavedValues<T> {
+  readonly all = signal<ReadonlyMap<string, T>>(new Map());
+  private readonly open = new Map<string, Signal<T>>();
 
   constructor(
     private readonly keyValue: KeyValueStore,
-    account: string,
+    readonly storageKey: string,
+    private readonly empty: T,
   ) {
-    this.name = storageKeyOf(account);
-    this.stop = keyValue.onChange((name) => {
-      if (name !== this.name) return;
-      const all = this.#all();
-      for (const [peer, draft] of this.open) draft.value = textOf(all, peer);
+    this.reload();
+  }
+
+  reload(): void {
+    const all = this.#read();
+    batch(() => {
+      this.all.value = all;
+      for (const [name, value] of this.open) {
+        const saved = all.get(name) ?? this.empty;
+        if (toJson(saved) !== toJson(value.peek())) value.value = saved;
+      }
     });
   }
 
-  of(peer: string): Signal<string> {
-    const draft = this.open.get(peer) ?? signal(textOf(this.#all(), peer));
-    if (!this.open.has(peer)) {
-      this.open.set(peer, draft);
-      effect(() => {
-        this.#save(peer, draft.value);
-      });
+  of(name: string): Signal<T> {
+    const value = this.open.get(name) ?? signal(this.#read().get(name) ?? this.empty);
+    if (!this.open.has(name)) {
+      this.open.set(name, value);
+      effect(() => this.#save(name, value.value));
     }
-    return draft;
+    return value;
   }
 
-  close(): void {
-    this.stop();
+  #save(name: string, value: T): void {
+    const all = this.#read();
+    if (toJson(all.get(name) ?? this.empty) === toJson(value)) return;
+    if (value === this.empty) all.delete(name);
+    else all.set(name, value);
+    this.keyValue.set(this.storageKey, all.size === 0 ? null : toJson(Object.fromEntries(all)));
+    this.all.value = all;
   }
 
-  #save(peer: string, text: string): void {
-    const all = this.#all();
-    if (textOf(all, peer) === text) return;
-    const others = Object.entries(all).filter(([name]) => name !== peer);
-    const remaining = text === '' ? others : [...others, [peer, text] as const];
-    this.keyValue.set(
-      this.name,
-      remaining.length === 0 ? null : JSON.stringify(Object.fromEntries(remaining)),
-    );
-  }
-
-  #all(): Record<string, string> {
+  #read(): Map<string, T> {
+    const hasIds = this.empty === null;
     try {
-      return JSON.parse(this.keyValue.get(this.name) ?? '{}') as Record<string, string>;
+      const saved = JSON.parse(this.keyValue.get(this.storageKey) ?? '{}', (name, field: unknown) =>
+        hasIds && name.endsWith('Id') && typeof field === 'string' ? BigInt(field) : field,
+      ) as Record<string, T>;
+      return new Map(Object.entries(saved));
     } catch {
-      return {};
+      return new Map();
     }
+  }
+}
+
+export class Drafts {
+  readonly texts: SavedValues<string>;
+  readonly replyTargets: SavedValues<QuotedMessage | null>;
+  readonly edits: SavedValues<EditInProgress | null>;
+  readonly anchors = new Map<string, ScrollAnchor>();
+  // The names that have a draft. This set does not change with every keystroke.
+  readonly names = computed(() => new Set(this.nameList.value));
+  readonly close: () => void;
+  private readonly nameList = stableList(
+    () => [...this.texts.all.value].flatMap(([name, text]) => (text.trim() === '' ? [] : name)),
+    String,
+  );
+
+  constructor(keyValue: KeyValueStore, account: string) {
+    this.texts = new SavedValues(keyValue, storageKeyOf('drafts', account), '');
+    this.replyTargets = new SavedValues(keyValue, storageKeyOf('replyTargets', account), null);
+    this.edits = new SavedValues(keyValue, storageKeyOf('edits', account), null);
+    this.close = keyValue.onChange((name) => {
+      for (const values of [this.texts, this.replyTargets, this.edits])
+        if (values.storageKey === name) values.reload();
+    });
+  }
+
+  // Updates the reply targets that quote an edited message, and ends replies to and edits of a deleted one.
+  onTextChanged(message: Message): void {
+    const isGone = message.details?.retracted;
+    for (const [name, target] of this.replyTargets.all.peek())
+      if (target?.messageId === message.id)
+        this.replyTargets.of(name).value = isGone ? null : { ...target, text: quoteOf(message).text };
+    for (const [name, edit] of this.edits.all.peek())
+      if (isGone && edit?.messageId === message.id) this.edits.of(name).value = null;
   }
 }

@@ -1,23 +1,37 @@
-// Implements the `Messages` interface: editing, deleting, reactions, pins and search. A change becomes
-// visible when its event arrives.
+// Implements the `Messages` interface: editing, deleting, reactions, pins, search and permanent links. A change
+// becomes visible when its event arrives.
+import { create } from '@bufbuild/protobuf';
+
 import type { FailoverCaller } from '../../api/failover_caller';
-import { MessageService, type Message } from '../../gen/parley/v1/api_pb';
+import { MessageSchema, MessageService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { SearchHit, Messages } from '../contract/team';
-import { peerOf } from '../conversations/conversation_list';
-import { ShownMessages } from './shown_messages';
+import type { MessageLocation, Messages } from '../contract/team';
+import { messageLister } from './shown_messages';
 
 const kSearchPageSize = 20;
 const methods = MessageService.method;
 
-export function createMessages(caller: FailoverCaller, reader: ClusterReader, account: bigint): Messages {
-  const shown = new ShownMessages(account, new Map());
-  const hitOf = (message: Message): SearchHit => ({
-    message: shown.ofMessage(message),
-    peer: { name: peerOf(message, account).name, conversationId: message.conversationId },
-  });
+export function createMessages(
+  caller: FailoverCaller,
+  reader: ClusterReader,
+  account: bigint,
+  isMember: (roomId: bigint) => Promise<boolean>,
+): Messages {
+  const hitOf = messageLister(account);
+  const locate = async (messageId: bigint): Promise<MessageLocation> => {
+    const { message = create(MessageSchema) } = await caller.read(methods.getMessage, {
+      messageId,
+      preview: true,
+    });
+    return {
+      peer: hitOf(message).peer,
+      ...(message.details?.threadOnly && { threadId: message.details.threadId }),
+      isPreview: message.roomId !== 0n && !(await isMember(message.roomId)),
+    };
+  };
   return {
+    locate: (messageId) => toOutcome(locate(messageId), (location) => location),
     edit: (messageId, body) =>
       toEmptyOutcome(caller.write(methods.editMessage, (requestId) => ({ messageId, body, requestId }))),
     retract: (messageId) =>

@@ -1,47 +1,53 @@
 // An excerpt is a range of older messages that is not adjacent to the loaded end of the conversation. It is
 // opened by a jump to a search result, a pinned message or a quote. It grows in both directions as the user
 // scrolls, and is merged into the main window when the two meet.
-import { batch, signal, type Signal } from '@preact/signals';
+import { batch, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../../gen/parley/v1/api_pb';
-import { positionAsOf } from '../common/cluster_reader';
-import { MessageWindow } from './message_window';
+import { kPageSize, kShownBeforeTarget, MessageWindow } from './message_window';
 
-const kMessagesAroundTarget = 50;
-const kPageSize = 100;
+type PagesAround = readonly [older: ListMessagesResponse, newer: ListMessagesResponse];
 
 export interface ExcerptContext {
   readonly end: Signal<MessageWindow>;
+  readonly window: Signal<MessageWindow | undefined>; // Receives the excerpt's messages.
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
-  // Called after each page is loaded. The owner must apply the events after `asOf` to it.
-  readonly onRead: (asOf: bigint) => void;
+  // Called after each page is loaded. The owner must apply the events that overtook the page.
+  readonly onRead: (page: ListMessagesResponse) => void;
   readonly onMerged: () => void;
 }
 
 export class Excerpt {
-  readonly window = signal<MessageWindow | undefined>(undefined);
+  private readonly window;
   private generation = 0;
 
-  constructor(private readonly context: ExcerptContext) {}
+  constructor(private readonly context: ExcerptContext) {
+    this.window = context.window;
+  }
 
   close(): void {
     this.generation += 1;
     this.window.value = undefined;
   }
 
-  // Opens the excerpt around message `id`. Does nothing if that message is not found.
-  async open(id: bigint): Promise<void> {
+  // Opens the excerpt around message `id`. With `mustExist`, does nothing if that message is not found.
+  async open(id: bigint, mustExist: boolean): Promise<void> {
     const startedIn = ++this.generation;
-    const [older, newer] = await Promise.all([
-      this.context.page(id + 1n, true, kMessagesAroundTarget),
-      this.context.page(id, false, kMessagesAroundTarget),
+    const pages = await this.fetch(id);
+    if (startedIn === this.generation && (!mustExist || pages[0].messages[0]?.id === id)) this.show(pages);
+  }
+
+  fetch(id: bigint): Promise<PagesAround> {
+    return Promise.all([
+      this.context.page(id + 1n, true, kShownBeforeTarget + 1),
+      this.context.page(id, false, kShownBeforeTarget),
     ]);
-    if (older.messages[0]?.id !== id) return;
-    this.#applyPages(
-      startedIn,
-      [older, newer],
-      MessageWindow.of([...older.messages.reverse(), ...newer.messages], older.nextPageToken !== ''),
-    );
+  }
+
+  show(pages: PagesAround): void {
+    const [older, newer] = pages;
+    const messages = [...older.messages.reverse(), ...newer.messages];
+    this.#applyPages(++this.generation, pages, MessageWindow.of(messages, older.nextPageToken !== ''));
   }
 
   async older(): Promise<void> {
@@ -101,7 +107,7 @@ export class Excerpt {
         this.close();
         onMerged();
       }
-      for (const { asOf } of pages) onRead(positionAsOf(asOf));
+      for (const page of pages) onRead(page);
     });
   }
 }

@@ -4,14 +4,15 @@
 // `all` is sorted by id and has no gaps. It ends with the conversation's newest message, except in an excerpt
 // (see excerpt.ts). The range [first, last) is shown, and holds at most kMaxShownMessages. A range that
 // includes the newest message follows new messages. Any other range keeps showing the same messages.
-import { create } from '@bufbuild/protobuf';
-
-import { MessageSchema, type Message } from '../../gen/parley/v1/api_pb';
-import { newerCopy, withQuoteUpdated } from '../common/message_versions';
+import type { Message } from '../../gen/parley/v1/api_pb';
+import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { kMaxShownMessages } from '../contract/messages';
 
-const kStep = 100; // The number of messages by which the shown range moves.
-const kShownBeforeTarget = 50; // The number of messages shown above the target of a jump.
+// The number of messages in a page, and by which the shown range moves. It is small, because the view renders
+// each step in one task.
+export const kPageSize = 40;
+export const kShownBeforeTarget = 20; // The number of messages shown above the target of a jump.
+const kShownFromTarget = 60;
 
 export class MessageWindow {
   static readonly empty = new MessageWindow([], 0, 0, false);
@@ -39,30 +40,41 @@ export class MessageWindow {
     return this.last < this.all.length;
   }
 
-  // Whether moving the range up by one step needs messages that are not loaded.
+  // Whether moving the range up needs messages that are not loaded.
   get needsOlderPage(): boolean {
-    return this.hasOlderPages && this.first < kStep;
+    return this.hasOlderPages && this.first === 0;
   }
 
   older(): MessageWindow {
-    const first = Math.max(0, this.first - kStep);
+    const first = Math.max(0, this.first - kPageSize);
     return this.#withRange(first, Math.min(this.last, first + kMaxShownMessages));
   }
 
   newer(): MessageWindow {
-    return this.#endingAt(Math.min(this.all.length, this.last + kStep));
+    return this.#endingAt(Math.min(this.all.length, this.last + kPageSize));
   }
 
   newest(): MessageWindow {
-    return this.#endingAt(this.all.length);
+    return this.all.length - this.last > kPageSize ? this.startingAt() : this.#endingAt(this.all.length);
+  }
+
+  // Whether message `id` would be among the loaded messages if it existed.
+  covers(id: bigint): boolean {
+    return !this.hasOlderPages || id >= (this.all[0]?.id ?? 0n);
   }
 
   // Moves the range so that it includes message `id` and some messages before it.
   around(id: bigint): MessageWindow {
     const at = countUpTo(this.all, id - 1n);
-    if (at >= this.first && at < this.last) return this;
-    const first = Math.max(0, at - kShownBeforeTarget);
-    return this.#withRange(first, Math.min(this.all.length, first + kMaxShownMessages));
+    return at >= this.first && at < this.last ? this : this.startingAt(id);
+  }
+
+  // Shows only a few messages around message `id`, or without `id` only the newest page.
+  startingAt(id?: bigint): MessageWindow {
+    const { length } = this.all;
+    const at = id === undefined ? length : countUpTo(this.all, id - 1n);
+    const first = Math.max(0, Math.min(at - kShownBeforeTarget, length - kPageSize));
+    return this.#withRange(first, Math.min(length, at + kShownFromTarget));
   }
 
   // Replaces the messages after a reload, and keeps the shown range in place.
@@ -96,7 +108,7 @@ export class MessageWindow {
       this.last,
       this.hasOlderPages,
     );
-    if (!this.hasNewer) return more.newest();
+    if (!this.hasNewer) return more.#endingAt(more.all.length);
     return at < this.last ? more.#endingAt(this.last + 1) : more;
   }
 
@@ -128,6 +140,15 @@ export class MessageWindow {
       : new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
+  // Counts a reply in the summary of its thread, if the thread's first message is loaded.
+  withReply(reply: Message): MessageWindow {
+    const first = this.find(threadIdOf(reply));
+    const counted = first && withReplyCounted(first, reply);
+    if (!counted || counted === first) return this;
+    const all = this.all.map((message) => (message === first ? counted : message));
+    return new MessageWindow(all, this.first, this.last, this.hasOlderPages);
+  }
+
   without(ids: ReadonlySet<bigint>): MessageWindow {
     const removedBefore = (end: number): number =>
       this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
@@ -141,12 +162,10 @@ export class MessageWindow {
     );
   }
 
-  withRead(ids: ReadonlySet<bigint>): MessageWindow {
-    const becomesRead = (message: Message): boolean => !message.read && ids.has(message.id);
-    if (!this.all.some(becomesRead)) return this;
-    const all = this.all.map((message) =>
-      becomesRead(message) ? create(MessageSchema, { ...message, read: true }) : message,
-    );
+  withRead(ids: ReadonlySet<bigint>, read = true): MessageWindow {
+    const changes = (message: Message): boolean => message.read !== read && ids.has(message.id);
+    if (!this.all.some(changes)) return this;
+    const all = this.all.map((message) => (changes(message) ? { ...message, read } : message));
     return new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 

@@ -1,44 +1,68 @@
 // Converts committed messages and outbox entries into the form that the views display.
-import type { Message } from '../../gen/parley/v1/api_pb';
+import type { Message, MessageDetails } from '../../gen/parley/v1/api_pb';
 import { dateOf, kMaxPosition } from '../common/cluster_reader';
 import { namesOf, shownFile } from '../common/file_types';
+import { fullDetailsOf } from '../common/message_versions';
+import type { ListedMessage } from '../contract/activity';
 import type { DeliveryStatus, ShownMessage } from '../contract/messages';
-import { textOf } from '../outbox/outbox_states';
+import { peerOf } from '../conversations/conversation_list';
+import type { Outbox } from '../outbox/outbox';
+import { isThreadOnly, textOf } from '../outbox/outbox_states';
 import { mentions } from '../rooms/room_unread_counts';
-import type { OutboxEntry, OutboxFile } from '../storage/store';
+import type { OutboxEntry } from '../storage/store';
+
+// The timeline in which the messages are shown.
+export interface ShownIn {
+  // Has the keys and files of the messages that were sent from this browser.
+  readonly outbox: Pick<Outbox, 'keys' | 'files'>;
+  readonly threadId: bigint | undefined;
+  readonly readUpTo: () => bigint; // The read position in the room or the thread.
+  readonly hasUnreadActivity: (id: bigint) => boolean;
+}
+
+// Returns a function that converts messages for the lists outside their conversations.
+export function messageLister(account: bigint): (message: Message) => ListedMessage {
+  const shown = new ShownMessages(account);
+  return (message) => ({
+    message: shown.ofMessage(message),
+    peer: { name: peerOf(message, account).name, conversationId: message.conversationId },
+  });
+}
 
 export class ShownMessages {
   // An unchanged message maps to the same object, so that the views render only what has changed.
   private readonly cache = new WeakMap<Message, ShownMessage>();
 
-  // `keys` and `files` map the request ids of messages sent from this browser to their keys and files.
   constructor(
     private readonly account: bigint,
-    private readonly keys: ReadonlyMap<string, string>,
-    private readonly readUpTo: () => bigint = () => kMaxPosition, // The read position, for a room.
-    private readonly files?: ReadonlyMap<string, readonly OutboxFile[]>,
+    private readonly timeline?: ShownIn,
   ) {}
 
   keyOf(message: Message): string {
-    return this.keys.get(message.requestId) ?? `m${message.id.toString()}`;
+    return this.timeline?.outbox.keys.get(message.requestId) ?? `m${message.id.toString()}`;
   }
 
   isUnread(message: Message): boolean {
-    if (message.roomId !== 0n) return message.senderId !== this.account && message.id > this.readUpTo();
-    return message.recipientId === this.account && message.senderId !== this.account && !message.read;
+    if (message.senderId === this.account) return false;
+    if (message.roomId !== 0n) return message.id > (this.timeline?.readUpTo() ?? kMaxPosition);
+    // A thread does not track the state of its first message, which the conversation marks as read.
+    return message.recipientId === this.account && !message.read && message.id !== this.timeline?.threadId;
   }
 
   ofMessage(message: Message): ShownMessage {
     const before = this.cache.get(message);
     const key = this.keyOf(message);
     const unread = this.isUnread(message);
-    if (before?.key === key && before.unread === unread) return before;
-    const { details } = message;
+    const unreadActivity = this.timeline?.hasUnreadActivity(message.id) ?? false;
+    if (before?.key === key && before.unread === unread && before.unreadActivity === unreadActivity)
+      return before;
+    const details = fullDetailsOf(message);
+    const { threadId, threadOnly = false } = message.details ?? {};
     const mine = message.senderId === this.account;
     const at = dateOf(message.sentAt);
     const files =
       details?.files.map(shownFile) ??
-      this.files?.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ??
+      this.timeline?.outbox.files.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ??
       [];
     const shown: ShownMessage = {
       key,
@@ -54,22 +78,31 @@ export class ShownMessages {
       ...(at ? { at } : {}),
       ...(mine ? { status: message.read ? ('read' as const) : ('committed' as const) } : {}),
       unread,
+      unreadActivity,
       sender: message.sender,
-      ...(details && {
-        replyTo: details.replyTo,
-        edited: details.editedAt !== undefined,
-        retracted: details.retracted,
-        pinned: details.pinned,
-        reactions: details.reactions,
-        mentions: {
-          ids: details.mentionedIds,
-          all: details.mentionsAll,
-          me: mentions(message, this.account),
-        },
-      }),
+      ...(threadId ? { threadId, threadOnly } : {}),
+      ...(details && this.#ofDetails(message, details)),
     };
     this.cache.set(message, shown);
     return shown;
+  }
+
+  #ofDetails(message: Message, details: MessageDetails): Partial<ShownMessage> {
+    const { replyTo, thread } = details;
+    return {
+      replyTo: replyTo?.messageId === this.timeline?.threadId ? undefined : replyTo,
+      edited: details.editedAt !== undefined,
+      retracted: details.retracted,
+      pinned: details.pinned,
+      reactions: details.reactions,
+      mentions: {
+        ids: details.mentionedIds,
+        all: details.mentionsAll,
+        here: details.mentionsHere,
+        me: mentions(message, this.account),
+      },
+      ...(thread && { thread: { ...thread, lastReplyAt: dateOf(thread.lastReply?.sentAt) } }),
+    };
   }
 
   ofEntry(entry: OutboxEntry): ShownMessage {
@@ -85,6 +118,7 @@ export class ShownMessages {
         hasOnlyFiles: entry.body === '',
       }),
       replyTo: entry.replyTo,
+      ...(entry.threadId && { threadId: BigInt(entry.threadId), threadOnly: isThreadOnly(entry) }),
       status,
       unread: false,
       ...(entry.failure === undefined ? {} : { failure: entry.failure, canRetry: entry.canRetry ?? false }),

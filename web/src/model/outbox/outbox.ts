@@ -14,6 +14,7 @@ import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
 import { WriteProgress } from '../../api/write_progress';
 import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
+import { withThread } from '../common/message_versions';
 import { errorMessage } from '../common/outcomes';
 import type { TabGroup } from '../connection/leader_tab_election';
 import { deleteUnsentFile } from '../files/resumable_upload';
@@ -26,7 +27,7 @@ import {
   type OutboxFile,
   type Store,
 } from '../storage/store';
-import { awaitsFiles, isStartedElsewhere, isSendable, applyStep } from './outbox_states';
+import { awaitsFiles, isStartedElsewhere, isSendable, isThreadOnly, applyStep } from './outbox_states';
 import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
@@ -37,6 +38,8 @@ const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
 const kRetryStore_ms = 2_000;
+
+export type EntryExtras = Pick<OutboxEntry, 'roomId' | 'replyTo' | 'threadId' | 'alsoToRoom'>;
 
 export interface OutboxContext {
   readonly store: Store;
@@ -126,7 +129,7 @@ export class Outbox {
     recipient: string,
     recipientId: bigint | undefined,
     body: string,
-    extras: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {},
+    extras: EntryExtras = {},
     attachments?: readonly Attachment[],
   ): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
@@ -347,6 +350,8 @@ export class Outbox {
     const request = {
       ...(entry.roomId === undefined ? { recipient: entry.recipient } : { roomId: BigInt(entry.roomId) }),
       replyTo: entry.replyTo?.messageId ?? 0n,
+      threadId: BigInt(entry.threadId ?? 0),
+      alsoToRoom: entry.alsoToRoom ?? false,
       body: entry.body,
       fileIds: entry.files?.map(({ id = 0n }) => id) ?? [],
       requestId: entry.requestId ?? '',
@@ -363,7 +368,8 @@ export class Outbox {
       tried.add(node);
       return attempt.error;
     }
-    const { message } = attempt.value;
+    const sent = attempt.value.message;
+    const message = sent && request.threadId ? withThread(sent, request.threadId, isThreadOnly(entry)) : sent;
     if (message) this.context.onCommitted(message);
     await this.context.store.update(entry.sequence, () => undefined);
     await this.#changed(message);

@@ -17,6 +17,16 @@ const kChanges = {
 };
 const rooms = RoomService.method;
 
+const findRoom = (reader: ClusterReader, name: string, roomId?: bigint) =>
+  toOutcome(
+    reader.read(rooms.getRoom, (stale) => ({
+      ...(roomId ? { roomId } : { name, matchFormerName: true }),
+      hideThreadReplies: true,
+      stale,
+    })),
+    ({ room }) => roomOf(room ?? create(RoomSchema)),
+  );
+
 export function createRooms(
   caller: FailoverCaller,
   reader: ClusterReader,
@@ -34,11 +44,15 @@ export function createRooms(
       toOutcome(reader.readAllPages(rooms.listRooms, {}), (pages) =>
         pages.flatMap((page) => page.rooms.map((room) => roomOf(room))),
       ),
-    find: (name, roomId) =>
-      toOutcome(
-        reader.read(rooms.getRoom, (stale) => (roomId ? { roomId, stale } : { name, stale })),
-        ({ room }) => roomOf(room ?? create(RoomSchema)),
-      ),
+    find: (name, roomId) => findRoom(reader, name, roomId),
+    openGroup: async (people) => {
+      const request = (requestId: string) => ({ accountIds: [...people], requestId });
+      const opened = await toOutcome(
+        caller.write(rooms.openGroup, request).then(afterRefresh),
+        ({ roomId }) => roomId,
+      );
+      return opened.ok ? findRoom(reader, '', opened.value) : opened;
+    },
     members: (roomId) =>
       toOutcome(reader.readAllPages(rooms.listMembers, { roomId }), (pages) =>
         pages.flatMap(({ members, asOf }) => {

@@ -13,10 +13,9 @@ import {
 } from '../common/cluster_reader';
 import { isBeforeUpgrade } from '../common/outcomes';
 import type { EventFeed } from '../connection/event_feed';
-import type { ConversationRow } from '../contract/app';
 import type { Room } from '../contract/team';
-import { countWaiting, lastLine } from '../conversations/conversation_list';
-import { textOf } from '../outbox/outbox_states';
+import { countWaiting, lastLine, type BasicRow } from '../conversations/conversation_list';
+import { isThreadOnly, textOf } from '../outbox/outbox_states';
 import { CachedList } from '../storage/cached_list';
 import type { OutboxEntry, Store } from '../storage/store';
 import {
@@ -37,7 +36,7 @@ export interface RoomListContext {
   readonly localReadPositions: () => ReadonlyMap<bigint, bigint>;
 }
 
-export function roomOf(room: api.Room, seat = room.seat): Room {
+export function roomOf({ seat: listedSeat, ...room }: api.Room, seat = listedSeat): Room {
   return {
     ...room,
     owner: seat?.owner ?? false,
@@ -63,9 +62,6 @@ export class RoomList {
     [...this.memberships.value.values()]
       .map((each) => this.#buildRow(each))
       .sort((a, b) => a.peer.localeCompare(b.peer)),
-  );
-  readonly total = computed(() =>
-    this.rows.value.reduce((sum, row) => sum + Math.max(row.unread, row.room?.mentions ?? 0), 0),
   );
   private readonly memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
   private readonly cached;
@@ -100,7 +96,7 @@ export class RoomList {
     const load = ++this.loads;
     // Rooms cannot exist until every node has been upgraded. An event will announce the first one.
     const pages = await reader
-      .readAllPages(api.RoomService.method.listRooms, { joinedOnly: true })
+      .readAllPages(api.RoomService.method.listRooms, { joinedOnly: true, hideThreadReplies: true })
       .catch((error: unknown) => {
         if (isBeforeUpgrade(error)) return [];
         throw error;
@@ -145,11 +141,12 @@ export class RoomList {
     ).seat;
   }
 
-  #buildRow(current: RoomMembership): ConversationRow {
+  #buildRow(current: RoomMembership): BasicRow {
     const { room } = current;
     const seat = this.#withLocalReadPosition(current);
     const last = seat.lastMessage;
     const waiting = this.context.entries().filter((entry) => entry.roomId === room.id.toString());
+    const newest = waiting.findLast((entry) => !isThreadOnly(entry));
     const lastAt = dateOf(last?.sentAt);
     return {
       key: `c${room.id.toString()}`,
@@ -157,10 +154,10 @@ export class RoomList {
       peer: `#${room.name}`,
       peerGone: false,
       room: roomOf(room, seat),
-      lastLine: lastLine(textOf(waiting.at(-1)) ?? last?.text ?? room.topic),
+      lastLine: lastLine(textOf(newest) ?? last?.text ?? room.topic),
       ...(lastAt && { lastAt }),
       ...(last && { lastSender: last.sender }),
-      lastMine: waiting.length > 0 || last?.senderId === this.context.account,
+      lastMine: newest !== undefined || last?.senderId === this.context.account,
       unread: seat.muted ? 0 : seat.unreadCount,
       queued: countWaiting(waiting),
     };

@@ -2,6 +2,7 @@
 // counts.
 import {
   MemberChange,
+  PersonalChangeKind,
   type Message,
   type Room,
   type Seat,
@@ -43,12 +44,15 @@ export function roomIdOf({ event }: WatchResponse): bigint {
       return event.value.message?.roomId ?? 0n;
     case 'roomChanged':
       return event.value.room?.id ?? 0n;
+    case 'personalChange': // The id may be that of a direct conversation, which matches no room.
+      return event.value.kind === PersonalChangeKind.MARKED_UNREAD ? event.value.conversationId : 0n;
     default:
       return 0n;
   }
 }
 
 function withMessage(before: RoomMembership, message: Message, account: bigint): RoomMembership {
+  if (message.details?.threadOnly) return before;
   const seat = { ...before.seat, lastMessage: quoteOf(message) };
   if (message.senderId === account) return { ...before, seat };
   const isMention = mentions(message, account);
@@ -104,6 +108,8 @@ export function applyRoomEvent(
     case 'roomChanged':
       memberships.set(id, { ...now, room: event.value.room ?? now.room });
       return isOwn;
+    case 'personalChange':
+      return true;
     default:
       return false;
   }

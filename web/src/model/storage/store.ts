@@ -32,6 +32,8 @@ export interface OutboxEntry {
   readonly recipientId?: string;
   readonly roomId?: string; // If set, `recipient` is only the room's name for display.
   readonly replyTo?: QuotedMessage;
+  readonly threadId?: string;
+  readonly alsoToRoom?: boolean;
   readonly body: string;
   readonly files?: readonly OutboxFile[];
   // Created and saved before the first attempt. Every retry, from any tab, uses the same id.
@@ -72,9 +74,13 @@ export interface Store {
 const kDatabase = 'parley';
 const kVersion = 1; // A higher version could not be opened while a tab still runs an older release.
 
-// Entries with files are stored under a different account key. A tab that runs an older release would
-// otherwise send their text without the files.
-const accountKeyForFiles = (account: string): string => `${account}+files`;
+// Entries with files, and replies in threads, are stored under different account keys. A tab that runs an
+// older release would otherwise send their text without the files, or outside the thread.
+const accountKeyForThreads = (account: string): string => `${account}+threads`;
+function accountKeyOf({ account, threadId, files }: NewEntry): string {
+  if (threadId !== undefined) return accountKeyForThreads(account);
+  return files ? `${account}+files` : account;
+}
 const attachmentsKey = (key: string): string => `files.${key}`;
 
 export function openStore(factory: DatabaseFactory | undefined): Promise<Store> {
@@ -99,7 +105,7 @@ class DatabaseStore {
   constructor(private readonly database: Database) {}
 
   add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
-    const account = entry.files ? accountKeyForFiles(entry.account) : entry.account;
+    const account = accountKeyOf(entry);
     return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
       if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsKey(entry.key));
@@ -126,9 +132,9 @@ class DatabaseStore {
 
   async list(account: string): Promise<OutboxEntry[]> {
     // No other account id falls in this range, because + sorts before the digits.
-    const both = IDBKeyRange.bound(account, accountKeyForFiles(account));
+    const keys = IDBKeyRange.bound(account, accountKeyForThreads(account));
     const entries = await this.#run<OutboxEntry[]>('outbox', 'readonly', (store) =>
-      store.index('account').getAll(both),
+      store.index('account').getAll(keys),
     );
     return entries.sort((a, b) => a.sequence - b.sequence);
   }

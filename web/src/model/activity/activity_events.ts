@@ -1,0 +1,112 @@
+// Decides which events may change the user's activity, so that the other events cause no reload.
+import {
+  ActivityService,
+  MemberChange,
+  MessageChange,
+  PersonalChangeKind,
+  type ActivityItem,
+  type Message,
+  type MessageChanged,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { threadIdOf } from '../common/message_versions';
+import { mentions } from '../rooms/room_unread_counts';
+
+const kMaxKnownThreads = 2_000;
+const kActivityChanges = [
+  PersonalChangeKind.ACTIVITY_READ,
+  PersonalChangeKind.MARKED_UNREAD,
+  PersonalChangeKind.THREAD,
+];
+
+// Whether a message in a room quotes one of the account's messages. Every reply in a thread refers to the
+// thread's first message, which does not count as quoting it.
+export function repliesTo(message: Message, account: bigint): boolean {
+  const quote = message.details?.replyTo;
+  return (
+    message.roomId !== 0n &&
+    message.senderId !== account &&
+    quote?.senderId === account &&
+    quote.messageId !== threadIdOf(message)
+  );
+}
+
+export const changesText = ({ change }: MessageChanged): boolean =>
+  change === MessageChange.EDITED || change === MessageChange.RETRACTED;
+
+export class ActivityEvents {
+  // Whether the user follows a thread. No call lists the followed threads, so each is looked up at the first
+  // reply that this tab receives.
+  private readonly follows = new Map<bigint, Promise<boolean>>();
+
+  constructor(
+    private readonly reader: ClusterReader,
+    private readonly account: bigint,
+    private readonly loadedItems: () => readonly ActivityItem[],
+  ) {}
+
+  reset(): void {
+    this.follows.clear();
+  }
+
+  // Must be called with every event, in order.
+  changesActivity({ event }: WatchResponse): boolean | Promise<boolean> {
+    switch (event.case) {
+      case 'message':
+        return this.#onMessage(event.value);
+      case 'messageChanged': {
+        const { message } = event.value;
+        if (!message?.roomId || !changesText(event.value)) return false;
+        if (!mentions(message, this.account))
+          return this.#isLoaded(({ id }) => id === message.id || id === threadIdOf(message));
+        this.follows.delete(threadIdOf(message));
+        return true;
+      }
+      case 'personalChange':
+        if (event.value.kind === PersonalChangeKind.MARKED_UNREAD) this.reset();
+        else this.follows.delete(event.value.messageId);
+        return kActivityChanges.includes(event.value.kind);
+      case 'roomChanged': {
+        const { change, accountIds, room } = event.value;
+        const hasLeft = change === MemberChange.REMOVE && accountIds.includes(this.account);
+        const isRenamed = ({ roomId, details }: Message) =>
+          roomId === room?.id && details?.room !== room.name;
+        return hasLeft || this.#isLoaded(isRenamed);
+      }
+      case 'accountGone':
+        return this.#isLoaded(({ senderId }) => senderId === event.value.accountId);
+      default:
+        return false;
+    }
+  }
+
+  #isLoaded(matches: (message: Message) => boolean): boolean {
+    return this.loadedItems().some(({ message }) => message && matches(message));
+  }
+
+  #onMessage(message: Message): boolean | Promise<boolean> {
+    if (message.roomId === 0n) return false;
+    const threadId = threadIdOf(message);
+    const isOwnReply = threadId !== 0n && message.senderId === this.account;
+    if (isOwnReply || mentions(message, this.account) || repliesTo(message, this.account)) {
+      this.follows.delete(threadId);
+      return true;
+    }
+    if (threadId === 0n) return false;
+    if (this.follows.size >= kMaxKnownThreads) this.reset();
+    const isFollowed = this.follows.get(threadId) ?? this.#lookUp(threadId, message.id);
+    this.follows.set(threadId, isFollowed);
+    return isFollowed;
+  }
+
+  // If no node has a current answer, assumes for this reply only that the user follows the thread.
+  async #lookUp(threadId: bigint, notBefore: bigint): Promise<boolean> {
+    const response = await this.reader
+      .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))
+      .catch(() => undefined);
+    if (response && positionAsOf(response.asOf) >= notBefore) return response.following;
+    this.follows.delete(threadId);
+    return true;
+  }
+}

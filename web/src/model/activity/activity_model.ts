@@ -1,0 +1,188 @@
+// Implements the `Activity` interface. It holds all of the user's unread items, from which the counts and
+// marks are derived, and keeps the lists that the views have opened current.
+import { computed, effect } from '@preact/signals';
+
+import { pause, type FailoverCaller } from '../../api/failover_caller';
+import * as api from '../../gen/parley/v1/api_pb';
+import type { ClusterReader } from '../common/cluster_reader';
+import { toEmptyOutcome } from '../common/outcomes';
+import { stableList } from '../common/stable_list';
+import type { Activity, ActivityItem, ActivityKind, ActivityList, ListedMessage } from '../contract/activity';
+import type { Outcome } from '../contract/common';
+import { ActivityEvents } from './activity_events';
+import { ActivityPages } from './activity_pages';
+import type { ReadState } from './read_state';
+
+const kPageSize = 30;
+// In a large room, the items for @all appear after the message, and no event announces them.
+const kAllItemsDelay_ms = 2_000;
+const kKinds: Readonly<Partial<Record<api.ActivityKind, ActivityKind>>> = {
+  [api.ActivityKind.REPLY]: 'reply',
+  [api.ActivityKind.ALL]: 'all',
+  [api.ActivityKind.THREAD]: 'thread',
+};
+const methods = api.ActivityService.method;
+
+type Item = api.ActivityItem & { readonly message: api.Message };
+
+const isThread = (item: api.ActivityItem): boolean => item.kind === api.ActivityKind.THREAD;
+const itemsOf = (pages: ActivityPages): readonly Item[] =>
+  pages.loaded.value?.items.filter((item): item is Item => item.message !== undefined) ?? [];
+const byMessageId = (items: readonly Item[]): ReadonlyMap<bigint, Item> =>
+  new Map(items.map((item) => [item.message.id, item]));
+
+export interface ActivityContext {
+  readonly caller: FailoverCaller;
+  readonly reader: ClusterReader;
+  readonly account: bigint;
+  readonly lifetime: AbortSignal;
+  readonly readState: ReadState;
+  readonly listed: (message: api.Message) => ListedMessage;
+}
+
+export class ActivityModel implements Activity {
+  readonly isAvailable;
+  readonly isLoaded = computed(() => this.unreadPages.loaded.value !== undefined);
+  readonly unreadCount = computed(() => this.unread.value.length);
+  // The unread mentions and replies, by message id.
+  readonly unreadMessages = computed(() => byMessageId(this.unread.value.filter((item) => !isThread(item))));
+  // The number of unread items, by room id.
+  readonly countsByRoom = computed(() => {
+    const counts = new Map<bigint, number>();
+    for (const { message } of this.unread.value)
+      counts.set(message.roomId, (counts.get(message.roomId) ?? 0) + 1);
+    return counts;
+  });
+  private readonly unread = computed(() => itemsOf(this.unreadPages).filter((item) => this.#isUnread(item)));
+  private readonly unreadThreads = computed(() => byMessageId(this.unread.value.filter(isThread)));
+  private readonly unreadPages: ActivityPages;
+  private readonly allPages = new Set<ActivityPages>();
+  private readonly events: ActivityEvents;
+  private changedAt = 0n; // The position of the last known change.
+  private pending: Promise<void> = Promise.resolve();
+
+  constructor(private readonly context: ActivityContext) {
+    const { reader, account, lifetime, readState } = context;
+    this.unreadPages = new ActivityPages({ reader, lifetime, unreadOnly: true, pageSize: Infinity });
+    this.allPages.add(this.unreadPages);
+    this.isAvailable = this.unreadPages.isAvailable;
+    this.events = new ActivityEvents(reader, account, () => [...this.allPages].flatMap(itemsOf));
+    const stopPruning = effect(() => {
+      const unread = byMessageId([...this.allPages].flatMap(itemsOf).filter((item) => item.unread));
+      readState.pruneItems((id) => unread.has(id));
+    });
+    lifetime.addEventListener('abort', stopPruning);
+  }
+
+  // Loads everything again, at `position` or later. Called at the start and after missed events.
+  restart(position: bigint): void {
+    this.changedAt = position;
+    this.events.reset();
+    for (const pages of this.allPages) this.#track(pages.refetcher.restart(position));
+  }
+
+  apply(event: api.WatchResponse): void {
+    const changes = this.events.changesActivity(event);
+    if (changes === false) return;
+    this.#track(Promise.resolve(changes).then((yes) => (yes ? this.#reload(event.position) : undefined)));
+    const { case: kind, value } = event.event;
+    const message = kind === 'message' ? value : kind === 'messageChanged' ? value.message : undefined;
+    if (message?.details?.mentionsAll)
+      void pause(kAllItemsDelay_ms, this.context.lifetime).then(() => this.#reload(event.position));
+  }
+
+  // Resolves when the reloads for the events so far have succeeded or failed.
+  settled(): Promise<void> {
+    return this.pending;
+  }
+
+  unreadReplies(threadId: bigint): number {
+    return this.unreadThreads.value.get(threadId)?.unreadReplies ?? 0;
+  }
+
+  list(unreadOnly: boolean): ActivityList {
+    const closed = new AbortController();
+    const close = (): void => {
+      closed.abort();
+      this.allPages.delete(pages);
+    };
+    this.context.lifetime.addEventListener('abort', close, { signal: closed.signal });
+    const { reader } = this.context;
+    const pages = new ActivityPages({ reader, lifetime: closed.signal, unreadOnly, pageSize: kPageSize });
+    this.allPages.add(pages);
+    void pages.refetcher.request(this.changedAt);
+    return {
+      items: stableList(
+        () =>
+          itemsOf(pages)
+            .map((item) => this.#shown(item))
+            .filter(({ unread }) => unread || !unreadOnly),
+        ({ key }) => key,
+      ),
+      isLoaded: computed(() => pages.loaded.value !== undefined),
+      hasMore: computed(() => Boolean(pages.loaded.value?.token)),
+      error: pages.error,
+      loadMore: () => pages.loadMore(),
+      close,
+    };
+  }
+
+  markRead({ kind, message: { id = 0n, thread } }: ActivityItem): Promise<Outcome> {
+    const { caller } = this.context;
+    const upTo = thread?.lastReplyId ?? 0n;
+    const writing: Promise<{ position: bigint }> =
+      kind === 'thread'
+        ? caller.write(methods.markThreadRead, (requestId) => ({ threadId: id, upTo, requestId }))
+        : caller.write(methods.markActivityRead, (requestId) => ({ messageIds: [id], requestId }));
+    return toEmptyOutcome(writing.then(({ position }) => this.#reload(position)));
+  }
+
+  markUnread({ kind, message: { id = 0n, thread } }: ActivityItem): Promise<Outcome> {
+    return this.context.readState.markUnread(kind === 'thread' ? (thread?.lastReplyId ?? id) : id);
+  }
+
+  markAllRead(): Promise<Outcome> {
+    const { caller } = this.context;
+    const { token } = caller;
+    // Items that this tab has not loaded yet stay unread, because the user cannot have meant them.
+    const upTo = [...this.allPages].reduce((last, { position }) => (position > last ? position : last), 1n);
+    const markRest = async (): Promise<void> => {
+      const { more, position } = await caller.write(
+        methods.markActivityRead,
+        (requestId) => ({ upTo, requestId }),
+        { token },
+      );
+      return more ? markRest() : this.#reload(position);
+    };
+    return toEmptyOutcome(markRest());
+  }
+
+  #track(reload: Promise<void>): void {
+    this.pending = Promise.all([this.pending, reload]).then(() => undefined);
+  }
+
+  async #reload(position: bigint): Promise<void> {
+    if (position > this.changedAt) this.changedAt = position;
+    await Promise.all([...this.allPages].map((pages) => pages.refetcher.request(position)));
+  }
+
+  // An item that was seen in this tab counts as read before the cluster confirms that.
+  #isUnread(item: Item): boolean {
+    const { threads, seenItems } = this.context.readState;
+    const { id, details } = item.message;
+    if (!item.unread) return false;
+    if (!isThread(item)) return !seenItems.value.has(id);
+    return (threads.seen.value.get(id) ?? -1n) < (details?.thread?.lastReplyId ?? 0n);
+  }
+
+  #shown(item: Item): ActivityItem {
+    const unread = this.#isUnread(item);
+    return {
+      ...this.context.listed(item.message),
+      key: `${isThread(item) ? 't' : 'm'}${item.message.id.toString()}`,
+      kind: kKinds[item.kind] ?? 'mention',
+      unread,
+      unreadReplies: unread ? item.unreadReplies : 0,
+    };
+  }
+}

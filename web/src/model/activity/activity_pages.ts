@@ -1,0 +1,98 @@
+// A list of the user's activity items that is loaded in pages, and loaded again when it changes.
+import { batch, signal } from '@preact/signals';
+
+import { CallError } from '../../api/errors';
+import { pause } from '../../api/failover_caller';
+import { ActivityService, type ActivityItem } from '../../gen/parley/v1/api_pb';
+import { kMaxPosition, minPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { errorMessage, isBeforeUpgrade } from '../common/outcomes';
+import { Refetcher } from '../common/refetcher';
+
+const kMaxPageSize = 500;
+const kRetryDelay_ms = 1_500;
+
+interface Loaded {
+  readonly items: readonly ActivityItem[];
+  readonly token: string; // The token of the next page.
+}
+
+export interface ActivityPagesContext {
+  readonly reader: ClusterReader;
+  readonly lifetime: AbortSignal;
+  readonly unreadOnly: boolean;
+  readonly pageSize: number; // If it is Infinity, all items are loaded.
+}
+
+export class ActivityPages {
+  readonly loaded = signal<Loaded | undefined>(undefined);
+  readonly error = signal<string | null>(null);
+  readonly isAvailable = signal(true);
+  readonly refetcher: Refetcher<Loaded>;
+  position = 0n; // The log position of the loaded items.
+  private wanted: number; // The number of items that a reload fetches.
+  private loadingMore: Promise<void> | undefined;
+
+  constructor(private readonly context: ActivityPagesContext) {
+    this.wanted = context.pageSize;
+    this.refetcher = new Refetcher({
+      lifetime: context.lifetime,
+      load: () => this.#load({ items: [], token: '' }),
+      onLoaded: (loaded, position) => {
+        this.position = position;
+        batch(() => {
+          this.loaded.value = loaded;
+          this.error.value = null;
+          this.isAvailable.value = true;
+        });
+      },
+      onFailed: (error) => {
+        this.error.value = errorMessage(error);
+        if (isBeforeUpgrade(error)) this.isAvailable.value = false;
+      },
+    });
+  }
+
+  loadMore(): Promise<void> {
+    return (this.loadingMore ??= this.#loadMore().finally(() => {
+      this.loadingMore = undefined;
+    }));
+  }
+
+  async #loadMore(): Promise<void> {
+    const before = this.loaded.peek();
+    if (!before?.token) return;
+    this.wanted = before.items.length + this.context.pageSize;
+    try {
+      const { data, position } = await this.#load(before);
+      // A reload that has finished meanwhile includes the new page.
+      if (this.loaded.peek() !== before) return;
+      this.loaded.value = data;
+      if (!this.refetcher.isCurrent(position)) void this.refetcher.request();
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      void this.refetcher.request();
+      // The view may ask again immediately while the end of the list is visible.
+      await pause(kRetryDelay_ms, this.context.lifetime);
+    }
+  }
+
+  // Appends pages to `start` until there are enough items.
+  async #load(start: Loaded): Promise<{ data: Loaded; position: bigint }> {
+    const { reader, unreadOnly } = this.context;
+    let { items, token } = start;
+    let position = kMaxPosition;
+    do {
+      const pageSize = Math.min(this.wanted - items.length, kMaxPageSize);
+      const page = await reader.read(ActivityService.method.listActivity, (stale) => ({
+        unreadOnly,
+        pageSize,
+        pageToken: token,
+        stale,
+      }));
+      items = [...items, ...page.items];
+      token = page.nextPageToken;
+      position = minPosition(position, positionAsOf(page.asOf));
+    } while (token !== '' && items.length < this.wanted);
+    return { data: { items, token }, position };
+  }
+}

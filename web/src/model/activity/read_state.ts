@@ -1,0 +1,137 @@
+// Everything that the user has read in this tab and that must reach the cluster: direct messages, activity
+// items, and the positions in rooms and threads. It also marks messages as unread, which must not be
+// overtaken by an earlier read mark.
+import { signal, type ReadonlySignal } from '@preact/signals';
+
+import type { FailoverCaller } from '../../api/failover_caller';
+import {
+  ActivityService,
+  MessageService,
+  PersonalChangeKind,
+  RoomService,
+  type PersonalChange,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { toEmptyOutcome } from '../common/outcomes';
+import type { Outcome } from '../contract/common';
+import { ReadMarks } from '../conversations/read_marks';
+import { ReadPositions } from '../rooms/read_positions';
+
+const kMaxMessageIds = 1_000;
+const kMaxItemIds = 200;
+const activity = ActivityService.method;
+
+export const markedUnreadBy = ({ event }: WatchResponse): PersonalChange | undefined =>
+  event.case === 'personalChange' && event.value.kind === PersonalChangeKind.MARKED_UNREAD
+    ? event.value
+    : undefined;
+
+export interface ReadStateContext {
+  readonly caller: FailoverCaller;
+  readonly isEnabled: ReadonlySignal<boolean>; // The setting "Mark messages as read".
+  readonly mayWrite: ReadonlySignal<boolean>;
+  readonly lifetime: AbortSignal;
+  readonly onDirectRead: (ids: readonly bigint[]) => void;
+}
+
+export class ReadState {
+  readonly isEnabled: ReadonlySignal<boolean>;
+  readonly direct: ReadMarks;
+  readonly rooms: ReadPositions;
+  readonly threads: ReadPositions;
+  // The messages whose activity items were seen here, and may still be unread in the loaded lists.
+  readonly seenItems = signal<ReadonlySet<bigint>>(new Set());
+  private readonly items: ReadMarks;
+
+  constructor(private readonly context: ReadStateContext) {
+    const { caller, isEnabled, mayWrite, lifetime } = context;
+    const options = { signal: lifetime };
+    this.isEnabled = isEnabled;
+    this.direct = new ReadMarks({
+      isEnabled,
+      mayWrite,
+      maxIds: kMaxMessageIds,
+      write: (messageIds) =>
+        caller
+          .write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), options)
+          .then(() => context.onDirectRead(messageIds)),
+    });
+    this.items = new ReadMarks({
+      isEnabled,
+      mayWrite,
+      maxIds: kMaxItemIds,
+      write: (messageIds) =>
+        caller.write(activity.markActivityRead, (requestId) => ({ messageIds, requestId }), options),
+    });
+    this.rooms = new ReadPositions(
+      (roomId, upTo) =>
+        caller.write(RoomService.method.markRoomRead, (requestId) => ({ roomId, upTo, requestId }), options),
+      mayWrite,
+      lifetime,
+    );
+    this.threads = new ReadPositions(
+      (threadId, upTo) =>
+        caller.write(activity.markThreadRead, (requestId) => ({ threadId, upTo, requestId }), options),
+      mayWrite,
+      lifetime,
+    );
+  }
+
+  close(): void {
+    this.direct.close();
+    this.items.close();
+  }
+
+  get isPending(): boolean {
+    return this.#senders.some((sender) => sender.isPending);
+  }
+
+  // Sends all waiting marks now. Resolves when all writes in flight have ended.
+  async flush(): Promise<void> {
+    await Promise.all(this.#senders.map((sender) => sender.flush()));
+  }
+
+  addItems(ids: readonly bigint[]): void {
+    if (ids.length === 0 || !this.isEnabled.peek()) return;
+    this.seenItems.value = new Set([...this.seenItems.peek(), ...ids]);
+    this.items.add(ids);
+  }
+
+  // Drops the seen items for which `isKept` is false, unless their marks have yet to reach the cluster.
+  pruneItems(isKept: (id: bigint) => boolean): void {
+    const kept = [...this.seenItems.peek()].filter((id) => isKept(id) || this.items.isWaiting(id));
+    if (kept.length < this.seenItems.peek().size) this.seenItems.value = new Set(kept);
+  }
+
+  async markUnread(messageId: bigint): Promise<Outcome> {
+    const { caller } = this.context;
+    // The write must use this session, even if another account logs in during the flush.
+    const { token } = caller;
+    await this.flush();
+    return toEmptyOutcome(
+      caller.write(activity.markUnread, (requestId) => ({ messageId, requestId }), { token }),
+    );
+  }
+
+  // When a message becomes unread, on any device, the local marks that would hide that are dropped.
+  apply(event: WatchResponse): void {
+    const change = markedUnreadBy(event);
+    if (!change) return;
+    this.direct.forget([change.messageId]);
+    this.items.forget([change.messageId]);
+    this.pruneItems((id) => id !== change.messageId);
+    this.rooms.forget(change.conversationId);
+    this.threads.forgetConfirmed(); // The event does not name the thread.
+  }
+
+  // Called after missed events, which may have marked anything as unread.
+  forgetConfirmed(): void {
+    this.rooms.forgetConfirmed();
+    this.threads.forgetConfirmed();
+    this.pruneItems(() => false);
+  }
+
+  get #senders(): readonly (ReadMarks | ReadPositions)[] {
+    return [this.direct, this.items, this.rooms, this.threads];
+  }
+}

@@ -1,0 +1,90 @@
+// Keeps data current whose changes cannot be computed from events, by loading the data again. Loads run one
+// at a time, a burst of requests causes one load, and a failed or outdated load is repeated.
+import { CallError } from '../../api/errors';
+import { pause } from '../../api/failover_caller';
+import { isBeforeUpgrade } from './outcomes';
+
+const kBatchDelay_ms = 30;
+const kMinInterval_ms = 250;
+const kRetryDelay_ms = 2_000;
+const kUpgradeCheckInterval_ms = 30_000;
+
+export interface RefetcherContext<T> {
+  readonly lifetime: AbortSignal;
+  // Returns the data, and the log position up to which it is current.
+  readonly load: () => Promise<{ readonly data: T; readonly position: bigint }>;
+  readonly onLoaded: (data: T, position: bigint) => void;
+  readonly onFailed?: (error: CallError) => void;
+}
+
+export class Refetcher<T> {
+  private notBefore = 0n; // The position of the last known change.
+  private asOf = 0n; // The position of the last response that was used.
+  private waiting: (() => void)[] = [];
+  private isRunning = false;
+  private retryPause: AbortController | undefined;
+
+  constructor(private readonly context: RefetcherContext<T>) {
+    context.lifetime.addEventListener('abort', () => this.retryPause?.abort());
+  }
+
+  // Whether a response from `position` includes all known changes.
+  isCurrent(position: bigint): boolean {
+    return position >= this.notBefore;
+  }
+
+  // Loads until the data includes the change at `position`. Resolves after the next attempt, even if that
+  // attempt fails.
+  request(position = 0n): Promise<void> {
+    if (position > this.notBefore) this.notBefore = position;
+    if (this.context.lifetime.aborted) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.waiting.push(resolve);
+      this.retryPause?.abort();
+      if (!this.isRunning) void this.#run();
+    });
+  }
+
+  // Like `request`, after missed events. The position may have gone back, if the cluster was restored.
+  restart(position: bigint): Promise<void> {
+    this.notBefore = position;
+    return this.request();
+  }
+
+  async #run(): Promise<void> {
+    const { lifetime } = this.context;
+    this.isRunning = true;
+    if (this.asOf !== 0n) await pause(kBatchDelay_ms, lifetime);
+    while (!lifetime.aborted) {
+      const served = this.waiting.splice(0);
+      const retry_ms = await this.#load();
+      for (const resolve of served) resolve();
+      await pause(kMinInterval_ms, lifetime);
+      if (this.waiting.length > 0) continue;
+      if (retry_ms === undefined || lifetime.aborted) break;
+      this.retryPause = new AbortController();
+      await pause(retry_ms, this.retryPause.signal);
+    }
+    for (const resolve of this.waiting.splice(0)) resolve();
+    this.isRunning = false;
+  }
+
+  // Returns how long to wait before loading again, or undefined if that is not necessary.
+  async #load(): Promise<number | undefined> {
+    try {
+      const { data, position } = await this.context.load();
+      const isCurrent = this.isCurrent(position);
+      // An outdated response that is no newer than the current data would only roll that data back.
+      if ((isCurrent || position > this.asOf) && !this.context.lifetime.aborted) {
+        this.asOf = position;
+        this.context.onLoaded(data, position);
+      }
+      return isCurrent ? undefined : kRetryDelay_ms;
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      this.context.onFailed?.(error);
+      if (isBeforeUpgrade(error)) return kUpgradeCheckInterval_ms;
+      return error.kind === 'refused' ? undefined : kRetryDelay_ms;
+    }
+  }
+}

@@ -1,0 +1,128 @@
+// The messages that an open conversation or thread has loaded, and the effect of each event on them. A
+// MessageWindow holds the newest messages and the shown range. After a jump, an Excerpt may be shown instead.
+import { batch, computed, signal } from '@preact/signals';
+
+import { MemberChange, type Join, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import { markedUnreadBy } from '../activity/read_state';
+import { dateOf, kMaxPosition } from '../common/cluster_reader';
+import { threadIdOf } from '../common/message_versions';
+import { stableList } from '../common/stable_list';
+import type { JoinNotice } from '../contract/messages';
+import { MessageWindow } from './message_window';
+import type { TimelinePeer } from './timeline_peer';
+
+const kMaxJoinedIds = 5; // Nodes list the same number.
+
+export class LoadedMessages {
+  readonly end = signal(MessageWindow.empty);
+  readonly excerpt = signal<MessageWindow | undefined>(undefined);
+  readonly shown = computed(() => this.excerpt.value ?? this.end.value);
+  readonly hasOlder = computed(() => this.shown.value.hasOlder);
+  readonly hasNewer = computed(() => this.excerpt.value !== undefined || this.end.value.hasNewer);
+  readonly shownJoins = stableList(
+    () => this.#joinsInRange(),
+    ({ position }) => position,
+  );
+  private readonly joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
+
+  constructor(
+    private readonly account: bigint,
+    private readonly peer: TimelinePeer,
+    private readonly threadId: bigint | undefined,
+  ) {}
+
+  get all(): readonly Message[] {
+    return [...(this.excerpt.peek()?.all ?? []), ...this.end.peek().all];
+  }
+
+  apply(response: WatchResponse): void {
+    const { event, position } = response;
+    switch (event.case) {
+      case 'message':
+        this.add(event.value);
+        // Only events count, because the response to a send can overtake the event of an earlier reply.
+        if (threadIdOf(event.value) !== 0n) this.change((window) => window.withReply(event.value));
+        return;
+      case 'messageChanged': {
+        const { message } = event.value;
+        if (message && this.peer.hasMessage(message)) this.change((window) => window.withChanged(message));
+        return;
+      }
+      case 'read':
+        this.markRead(event.value.messageIds);
+        return;
+      case 'personalChange': {
+        const message = this.all.find(({ id }) => id === markedUnreadBy(response)?.messageId);
+        if (message?.recipientId === this.account && message.senderId !== this.account)
+          this.change((window) => window.withRead(new Set([message.id]), false));
+        return;
+      }
+      case 'deleted':
+        this.drop(event.value.messageIds);
+        return;
+      case 'roomChanged':
+        if (event.value.change === MemberChange.ADD && event.value.room?.id === this.peer.roomId)
+          this.#addLiveJoin(position, event.value.accountIds);
+        return;
+      case 'accountGone':
+        if (event.value.accountId !== this.peer.id.peek()) return;
+        this.peer.isGone.value = true;
+        // Messages sent to a deleted account are hidden from the sender too.
+        this.drop(this.all.filter(({ senderId }) => senderId === this.account).map(({ id }) => id));
+        return;
+      default:
+        return;
+    }
+  }
+
+  // Adds a committed message, from an event or from the response to a send, if it belongs here.
+  add(message: Message): void {
+    const belongs =
+      this.threadId === undefined ? !message.details?.threadOnly : threadIdOf(message) === this.threadId;
+    if (!belongs || !this.peer.hasMessage(message)) return;
+    batch(() => {
+      this.peer.conversationId.value = message.conversationId;
+      this.end.value = this.end.peek().with(message);
+    });
+  }
+
+  addJoins(joins: readonly Join[]): void {
+    if (joins.length === 0) return;
+    const all = new Map(this.joins.peek());
+    for (const { position, at, accountIds, count } of joins)
+      all.set(position, { position, at: dateOf(at), accountIds, count });
+    this.joins.value = all;
+  }
+
+  markRead(ids: readonly bigint[]): void {
+    this.change((window) => window.withRead(new Set(ids)));
+  }
+
+  drop(ids: readonly bigint[]): void {
+    this.change((window) => window.without(new Set(ids)));
+  }
+
+  change(changed: (window: MessageWindow) => MessageWindow): void {
+    const excerpt = this.excerpt.peek();
+    batch(() => {
+      this.end.value = changed(this.end.peek());
+      if (excerpt) this.excerpt.value = changed(excerpt);
+    });
+  }
+
+  // The event has no time, so this machine's clock stands in until the next reload.
+  #addLiveJoin(position: bigint, ids: readonly bigint[]): void {
+    if (this.threadId !== undefined || ids.length === 0 || this.joins.peek().has(position)) return;
+    const notice = { position, at: new Date(), accountIds: ids.slice(0, kMaxJoinedIds), count: ids.length };
+    this.joins.value = new Map(this.joins.peek()).set(position, notice);
+  }
+
+  #joinsInRange(): readonly JoinNotice[] {
+    const { shown } = this.shown.value;
+    const from = this.hasOlder.value ? (shown[0]?.id ?? kMaxPosition) : 0n;
+    const to = this.hasNewer.value ? (shown.at(-1)?.id ?? 0n) : kMaxPosition;
+    return [...this.joins.value.values()]
+      .filter(({ position }) => position > from && position < to)
+      .sort((a, b) => Number(a.position - b.position));
+  }
+}

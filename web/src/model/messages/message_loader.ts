@@ -1,0 +1,314 @@
+// Loads the messages of an open conversation or thread: the first page, older and newer pages, the messages
+// around the target of a jump, and everything again after missed events. Each response is brought up to date
+// with the events that overtook it, and a response from a lagging node never rolls the messages back.
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { batch, effect, signal } from '@preact/signals';
+
+import { CallError } from '../../api/errors';
+import { pause } from '../../api/failover_caller';
+import {
+  ListMessagesResponseSchema,
+  MessageService,
+  type ListMessagesRequestSchema,
+  type ListMessagesResponse,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { minPosition, kMaxPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { errorMessage, toEmptyOutcome } from '../common/outcomes';
+import type { EventFeed } from '../connection/event_feed';
+import { CachedList } from '../storage/cached_list';
+import type { Store } from '../storage/store';
+import { Excerpt } from './excerpt';
+import type { LoadedMessages } from './loaded_messages';
+import { kPageSize, MessageWindow } from './message_window';
+import type { TimelinePeer } from './timeline_peer';
+
+export const kMaxPageSize = 500;
+const kRetryDelay_ms = 1_500;
+const kMaxRetryDelay_ms = 6_000;
+// Cached messages are shown only if the node takes longer than this, because rendering twice is slow.
+const kCacheFallback_ms = 150;
+
+export interface LoaderContext {
+  readonly account: bigint;
+  readonly reader: ClusterReader;
+  readonly store: Store;
+  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
+}
+
+// What to load, and the steps of loading that depend on the timeline.
+export interface LoaderOptions {
+  readonly threadId: bigint | undefined;
+  readonly isPreview: boolean;
+  readonly startId: bigint | undefined; // The first load also fetches the messages around this one.
+  readonly prepare: () => Promise<void>; // Awaited before each reload.
+  // How many more messages a reload should fetch after `newestFirst`, to reach the first unread one.
+  readonly missingUnread: (newestFirst: readonly Message[]) => number;
+  readonly onReloaded: () => void;
+  readonly onOlderPage: (older: readonly Message[]) => void;
+}
+
+export class MessageLoader {
+  readonly loading = signal<'older' | 'newer' | 'first' | null>('first');
+  readonly error = signal<string | null>(null);
+  readonly excerpt: Excerpt;
+  private olderToken = '';
+  private loads = 0;
+  private asOf: bigint | undefined; // The log position up to which the loaded messages are current.
+  // True if events were missed, so that only a reload can bring the messages up to date.
+  private isBehind = false;
+  private isCatchingUp = false;
+  private cached: CachedList<typeof ListMessagesResponseSchema> | undefined;
+  private readonly lifetime = new AbortController();
+  private readonly stopCaching: () => void;
+
+  constructor(
+    private readonly context: LoaderContext,
+    private readonly peer: TimelinePeer,
+    private readonly messages: LoadedMessages,
+    private readonly options: LoaderOptions,
+  ) {
+    this.excerpt = new Excerpt({
+      end: messages.end,
+      window: messages.excerpt,
+      page: (beyondId, newestFirst, pageSize) => this.page({ beyondId, newestFirst, pageSize }),
+      onRead: (page) => this.#onPage(page),
+      onMerged: () => {
+        this.olderToken = '';
+      },
+    });
+    this.stopCaching = effect(() => {
+      if (messages.end.value !== MessageWindow.empty && this.asOf !== undefined) this.#cache?.changed();
+    });
+  }
+
+  close(): void {
+    this.lifetime.abort();
+    this.stopCaching();
+    this.cached?.close();
+  }
+
+  page(request: MessageInitShape<typeof ListMessagesRequestSchema>): Promise<ListMessagesResponse> {
+    const { threadId = 0n, isPreview } = this.options;
+    const conversationId = this.peer.conversationId.peek();
+    return this.context.reader.read(MessageService.method.listMessages, (stale) => ({
+      ...(conversationId === undefined ? { peer: this.peer.name.peek() } : { conversationId }),
+      threadId,
+      hideThreadReplies: threadId === 0n,
+      includeJoins: threadId === 0n && this.peer.roomId !== undefined,
+      preview: isPreview,
+      newestFirst: true,
+      ...(request as object),
+      stale,
+    }));
+  }
+
+  async loadOlder(): Promise<void> {
+    const { end, excerpt } = this.messages;
+    if (excerpt.peek()) return this.#extendExcerpt('older');
+    if (end.peek().needsOlderPage && this.loading.peek() === null) await this.#loadOlderPage();
+    else end.value = end.peek().older();
+  }
+
+  async loadNewer(): Promise<void> {
+    const { end, excerpt } = this.messages;
+    if (excerpt.peek()) return this.#extendExcerpt('newer');
+    end.value = end.peek().newer();
+  }
+
+  // Reloads all loaded messages, and retries until a node responds.
+  async refresh(): Promise<void> {
+    const timer = setTimeout(() => void this.#showCached(), kCacheFallback_ms);
+    while (!this.lifetime.signal.aborted && !(await this.reload())) {
+      await this.#showCached();
+      await pause(kRetryDelay_ms, this.lifetime.signal);
+    }
+    clearTimeout(timer);
+  }
+
+  // Reloads from the newest message back to the oldest loaded one. Returns false if no node could serve the
+  // read, with the reason in `error`.
+  async reload(): Promise<boolean> {
+    const load = ++this.loads;
+    const isSuperseded = (): boolean => load !== this.loads || this.lifetime.signal.aborted;
+    // The first load ignores cached messages, which may be far from the end by now.
+    const loaded = (): readonly Message[] => (this.asOf === undefined ? [] : this.messages.end.peek().all);
+    try {
+      await this.peer.resolve();
+      await this.options.prepare();
+      const pages: ListMessagesResponse[] = [];
+      const newestFirst: Message[] = [];
+      let asOf = kMaxPosition;
+      let wanted = Math.max(this.options.missingUnread([]), loaded().length, kPageSize);
+      let pageToken = '';
+      do {
+        const page = await this.page({ pageToken, pageSize: Math.min(wanted, kMaxPageSize) });
+        if (isSuperseded()) return this.#onSuperseded();
+        asOf = minPosition(asOf, positionAsOf(page.asOf));
+        if (this.#isRollback(asOf)) return this.#keepLoaded(asOf);
+        pages.push(page);
+        newestFirst.push(...page.messages);
+        pageToken = page.nextPageToken;
+        const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
+        wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
+      } while (pageToken !== '' && wanted > 0);
+      const isFirst = this.asOf === undefined;
+      const { startId = kMaxPosition } = this.options;
+      const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
+      const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
+      if (isSuperseded()) return this.#onSuperseded();
+      batch(() => {
+        for (const { joins } of pages) this.messages.addJoins(joins);
+        this.#replace(newestFirst.reverse(), pageToken, asOf);
+        if (around) this.excerpt.show(around);
+        this.options.onReloaded();
+      });
+      if (!isFirst) await this.excerpt.reload();
+      return true;
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      return isSuperseded() ? this.#onSuperseded() : this.#onFailed(error);
+    }
+  }
+
+  apply(event: WatchResponse): void {
+    this.messages.apply(event);
+    // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
+    // from rolling them back.
+    if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
+      this.asOf = event.position;
+  }
+
+  async #extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
+    if (this.loading.peek() !== null) return;
+    this.loading.value = direction;
+    const outcome = await toEmptyOutcome(this.excerpt[direction]());
+    this.error.value = outcome.ok ? null : outcome.message;
+    if (!outcome.ok) await pause(kRetryDelay_ms, this.lifetime.signal);
+    this.loading.value = null;
+  }
+
+  async #loadOlderPage(): Promise<void> {
+    const load = ++this.loads;
+    const { end } = this.messages;
+    this.loading.value = 'older';
+    try {
+      const beyondId = this.olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
+      const page = await this.page({ pageToken: this.olderToken, pageSize: kPageSize, beyondId });
+      if (load !== this.loads || this.lifetime.signal.aborted) return;
+      batch(() => {
+        const older = page.messages.reverse();
+        end.value = end
+          .peek()
+          .withOlderPage(older, page.nextPageToken !== '')
+          .older();
+        this.olderToken = page.nextPageToken;
+        this.error.value = null;
+        this.loading.value = null;
+        this.options.onOlderPage(older);
+        this.#onPage(page);
+      });
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      if (load === this.loads) this.error.value = errorMessage(error);
+      // The view retries immediately while the top of the list is visible.
+      await pause(kRetryDelay_ms, this.lifetime.signal);
+      if (load === this.loads) this.loading.value = null;
+    }
+  }
+
+  #onPage({ joins, asOf }: ListMessagesResponse): void {
+    this.messages.addJoins(joins);
+    this.#applyLaterEvents(positionAsOf(asOf));
+  }
+
+  #applyLaterEvents(asOf: bigint): void {
+    for (const event of this.context.feed.since(asOf)) this.apply(event);
+    if (!this.context.feed.hasAllSince(asOf)) void this.#catchUp();
+  }
+
+  // Keeps reloading, with growing pauses, while the messages come from a lagging node. They stay on screen
+  // meanwhile.
+  async #catchUp(): Promise<void> {
+    this.isBehind = true;
+    if (this.isCatchingUp) return;
+    this.isCatchingUp = true;
+    for (let round = 0; this.isBehind && !this.lifetime.signal.aborted; ++round) {
+      await pause(Math.min(kRetryDelay_ms * 2 ** round, kMaxRetryDelay_ms), this.lifetime.signal);
+      if (this.isBehind && this.loading.peek() !== 'older') await this.refresh();
+    }
+    this.isCatchingUp = false;
+  }
+
+  // Called when a later load has superseded a reload. The later load may not cover the same messages, so
+  // another reload is scheduled.
+  #onSuperseded(): true {
+    void this.#catchUp();
+    return true;
+  }
+
+  // Whether a response from position `asOf` has missed events and is no newer than the loaded messages.
+  #isRollback(asOf: bigint): boolean {
+    return this.asOf !== undefined && asOf <= this.asOf && !this.context.feed.hasAllSince(asOf);
+  }
+
+  #keepLoaded(asOf: bigint): true {
+    this.error.value = null;
+    this.loading.value = null;
+    if (!this.context.feed.hasAllSince(asOf)) void this.#catchUp();
+    return true;
+  }
+
+  #onFailed(error: CallError): boolean {
+    this.error.value = errorMessage(error);
+    if (error.kind === 'unavailable') return false;
+    // No account has this name, so there is nothing to show and no message can be sent.
+    if (error.reason === 'ACCOUNT_NOT_FOUND') this.peer.isGone.value = true;
+    this.loading.value = null;
+    return true;
+  }
+
+  #replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
+    const { end } = this.messages;
+    const all = [...response, ...this.#newerThan(response, asOf)];
+    // The cached messages say nothing about where the first load should be shown.
+    const before = this.asOf === undefined ? MessageWindow.empty : end.peek();
+    this.asOf = asOf;
+    end.value = before.replacedBy(all, olderToken !== '');
+    this.olderToken = olderToken;
+    this.error.value = null;
+    this.loading.value = null;
+    const newest = all.at(-1);
+    if (newest) this.peer.conversationId.value = newest.conversationId;
+    this.isBehind = false;
+    this.#applyLaterEvents(asOf);
+  }
+
+  // Returns the loaded messages that are newer than the response. A message that the user has just sent is
+  // known from the send's response, possibly before its event arrives.
+  #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
+    if (this.asOf === undefined || asOf < this.asOf) return [];
+    const newest = response.at(-1)?.id ?? 0n;
+    return this.messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
+  }
+
+  // The cache lets a conversation open while no node is reachable. Threads and previews have none.
+  get #cache(): CachedList<typeof ListMessagesResponseSchema> | undefined {
+    const id = this.peer.conversationId.peek();
+    if (id === undefined || this.options.threadId !== undefined || this.options.isPreview) return undefined;
+    return (this.cached ??= new CachedList(
+      this.context.store,
+      `${this.context.account.toString()}.c${id.toString()}`,
+      ListMessagesResponseSchema,
+      () => ({ messages: this.messages.end.peek().all.slice(-kPageSize) }),
+    ));
+  }
+
+  async #showCached(): Promise<void> {
+    const { end } = this.messages;
+    const isNeeded = (): boolean => this.loading.peek() === 'first' && end.peek().all.length === 0;
+    const cached = isNeeded() ? await this.#cache?.loadCached() : undefined;
+    if (cached && isNeeded()) end.value = MessageWindow.of(cached.messages, false);
+  }
+}

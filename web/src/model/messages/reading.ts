@@ -1,0 +1,210 @@
+// Tracks what the user has seen in an open conversation or thread, and turns that into read marks.
+//
+// In a room or a thread, a read mark is a position, so it also covers all earlier messages. A jump therefore
+// pauses reading: the user has not seen the messages that the jump skipped. Activity items are marked one by
+// one, and only when their own message has been on screen.
+import { batch, computed, effect, signal } from '@preact/signals';
+
+import type { Message } from '../../gen/parley/v1/api_pb';
+import type { ActivityModel } from '../activity/activity_model';
+import type { ReadState } from '../activity/read_state';
+import { kMaxPosition } from '../common/cluster_reader';
+import type { Outcome } from '../contract/common';
+import type { UnseenMessages } from '../contract/messages';
+import type { LoadedMessages } from './loaded_messages';
+import { kMaxPageSize, type MessageLoader } from './message_loader';
+import { kShownBeforeTarget } from './message_window';
+import type { ShownMessages } from './shown_messages';
+
+const kMaxLoadedUnread = 2_000;
+
+export interface ReadingContext {
+  readonly account: bigint;
+  readonly readState: ReadState;
+  readonly activity: Pick<ActivityModel, 'unreadMessages'>;
+}
+
+export interface ReadingOptions {
+  readonly isPreview: boolean;
+  readonly isThread: boolean;
+  readonly unreadCount: () => number; // The cluster's count, or zero if it is unknown.
+  // Advances the read position. Absent in a direct conversation, whose messages are marked one by one.
+  readonly advance: ((upTo: bigint) => void) | undefined;
+  readonly page: MessageLoader['page'];
+}
+
+export class Reading {
+  readonly firstUnreadKey = signal<string | null>(null);
+  readonly unseen = computed(() => this.#countUnseen());
+  readonly isPaused = computed(() => this.pause.value !== undefined);
+  readonly close: () => void;
+  // Why reading is paused. A pause for 'marked_unread' outlasts scrolling.
+  private readonly pause = signal<'jump' | 'marked_unread' | undefined>(undefined);
+  // The messages that the user has seen since opening the conversation. They may still be unread, because
+  // marking them takes a moment or is switched off.
+  private readonly seenHere = signal<ReadonlySet<bigint>>(new Set());
+  private openedItem: bigint | undefined; // The activity item that may be marked despite a pause.
+  private openedAt: bigint | undefined; // The id of the newest message at the first load.
+
+  constructor(
+    private readonly context: ReadingContext,
+    private readonly messages: LoadedMessages,
+    private readonly shown: ShownMessages,
+    private readonly options: ReadingOptions,
+  ) {
+    // When marking as read is switched on, the messages seen while it was off count as unseen again.
+    this.close = effect(() => {
+      if (context.readState.isEnabled.value) this.seenHere.value = new Set();
+    });
+  }
+
+  // Called after the first load.
+  begin(): void {
+    this.openedAt = this.messages.end.peek().all.at(-1)?.id ?? 0n;
+  }
+
+  pauseForJump(openedItem?: bigint): void {
+    this.openedItem = openedItem;
+    if (!this.pause.peek()) this.pause.value = 'jump';
+  }
+
+  resume(): void {
+    if (this.pause.peek() === 'jump') this.pause.value = undefined;
+  }
+
+  // How many more messages must be loaded to reach the first unread one and a few before it. With marking as
+  // read off, messages stay unread, so the first unread message is not a useful place to open.
+  missingUnread(newestFirst: readonly Message[]): number {
+    if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
+    const missing = this.options.unreadCount() - this.#unreadIn(newestFirst).length;
+    if (missing > 0) return missing + kShownBeforeTarget;
+    // The count may not have loaded yet, so check the oldest received message too.
+    const oldestReceived = newestFirst.findLast(({ senderId }) => senderId !== this.context.account);
+    return oldestReceived && this.shown.isUnread(oldestReceived) ? kMaxPageSize : 0;
+  }
+
+  // Moves the "New messages" divider to the first unseen one of `messages`, and returns that message.
+  moveDivider(messages = this.messages.end.peek().all): Message | undefined {
+    const first = messages.find((message) => this.#isUnseen(message));
+    if (first) this.firstUnreadKey.value = this.shown.keyOf(first);
+    return first;
+  }
+
+  markSeen(ids: readonly bigint[]): void {
+    if (this.options.isPreview) return;
+    const { activity, readState } = this.context;
+    const isPaused = this.isPaused.peek();
+    readState.addItems(
+      ids.filter((id) => activity.unreadMessages.peek().has(id) && (!isPaused || id === this.openedItem)),
+    );
+    const wanted = new Set(ids);
+    if (isPaused) this.#markUpToOpenedItem(wanted);
+    else this.#markRead(this.messages.all.filter(({ id }) => wanted.has(id)));
+  }
+
+  // A reply that was opened from the activity also made its thread's item unread. The thread becomes read up
+  // to that reply, if no unread reply before it is off screen.
+  #markUpToOpenedItem(visible: ReadonlySet<bigint>): void {
+    const { openedItem } = this;
+    if (!this.options.isThread || openedItem === undefined || !visible.has(openedItem)) return;
+    const { all, hasOlderPages } = this.messages.shown.peek();
+    const earlier = all.filter(({ id }) => id <= openedItem);
+    if (hasOlderPages && this.#mayBeUnreadAbove(earlier, 0)) return;
+    if (this.#unreadIn(earlier).every((id) => visible.has(id))) this.#markRead(earlier);
+  }
+
+  // Marks the messages again after a failed deletion, which has dropped their read marks.
+  restoreMarks(ids: readonly bigint[]): void {
+    this.context.readState.direct.add(ids.filter((id) => this.seenHere.peek().has(id)));
+  }
+
+  // Leaves the activity items unread, because the user has not seen their messages.
+  markAllSeen(): void {
+    if (this.options.isPreview) return;
+    this.pause.value = undefined;
+    const { all, hasOlderPages } = this.messages.end.peek();
+    const left = this.options.unreadCount() - this.#unreadIn(all).length;
+    const isAbove = !this.options.advance && hasOlderPages && this.#mayBeUnreadAbove(all, left);
+    this.#markRead(all.filter((message) => this.#isUnseen(message)));
+    if (isAbove) void this.context.readState.direct.addAll(this.#unreadAbove(all[0]?.id ?? 0n, left));
+  }
+
+  async markUnread(id: bigint): Promise<Outcome> {
+    const before = this.pause.peek();
+    this.pause.value = 'marked_unread';
+    this.openedItem = undefined;
+    const outcome = await this.context.readState.markUnread(id);
+    if (!outcome.ok && !outcome.unknown) this.pause.value = before;
+    return outcome;
+  }
+
+  // Called when the user has marked a message of this conversation as unread, here or elsewhere.
+  onMarkedUnread(id: bigint): void {
+    const message = this.messages.all.find((each) => each.id === id);
+    batch(() => {
+      this.pauseForJump();
+      this.seenHere.value = new Set([...this.seenHere.peek()].filter((seen) => seen < id));
+      if (message) this.firstUnreadKey.value = this.shown.keyOf(message);
+    });
+  }
+
+  get #isEnabled(): boolean {
+    return this.context.readState.isEnabled.peek();
+  }
+
+  #unreadIn(messages: readonly Message[]): bigint[] {
+    return messages.filter((message) => this.shown.isUnread(message)).map(({ id }) => id);
+  }
+
+  #markRead(messages: readonly Message[]): void {
+    const { advance } = this.options;
+    // Before the first load, the newest cached messages may be shown. A position there would also cover all
+    // earlier unread messages.
+    if (advance && this.openedAt === undefined) return;
+    const unread = this.#unreadIn(messages);
+    if (unread.some((id) => !this.seenHere.peek().has(id)))
+      this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
+    if (!advance) this.context.readState.direct.add(unread);
+    else if (this.#isEnabled) advance(unread.at(-1) ?? 0n);
+  }
+
+  // If marking as read is off, only messages that arrived after opening count as unseen.
+  #isUnseen(message: Message): boolean {
+    const isNew = this.context.readState.isEnabled.value || message.id > (this.openedAt ?? kMaxPosition);
+    return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
+  }
+
+  #countUnseen(): UnseenMessages {
+    const { all, first, last } = this.messages.end.value;
+    const unseenIn = (messages: readonly Message[]) => messages.filter((message) => this.#isUnseen(message));
+    if (this.messages.excerpt.value) return { above: 0, shown: new Set(), below: unseenIn(all).length };
+    return {
+      above: unseenIn(all.slice(0, first)).length,
+      shown: new Set(unseenIn(all.slice(first, last)).map((message) => this.shown.keyOf(message))),
+      below: unseenIn(all.slice(last)).length,
+    };
+  }
+
+  // Whether there may be unread messages before `messages`. `left` is the number of unread messages that are
+  // not yet accounted for.
+  #mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
+    const oldestReceived = messages.find(({ senderId }) => senderId !== this.context.account);
+    return this.#isEnabled && (left > 0 || !oldestReceived || this.shown.isUnread(oldestReceived));
+  }
+
+  // Returns a function that fetches the ids of the unread messages before `beyondId`, one page per call. It
+  // returns undefined when there are no more.
+  #unreadAbove(beyondId: bigint, left: number): () => Promise<readonly bigint[] | undefined> {
+    let hasMore = true;
+    return async () => {
+      if (!hasMore) return undefined;
+      const page = await this.options.page({ beyondId, pageSize: kMaxPageSize });
+      const messages = page.messages.reverse();
+      const unread = this.#unreadIn(messages);
+      left -= unread.length;
+      beyondId = messages[0]?.id ?? 0n;
+      hasMore = page.nextPageToken !== '' && this.#mayBeUnreadAbove(messages, left);
+      return unread;
+    };
+  }
+}

@@ -1,0 +1,161 @@
+// One open thread. Its replies are loaded, shown and sent like the messages of a conversation. This file adds
+// the thread's first message, following, and the thread's own read position.
+import { batch, computed, signal } from '@preact/signals';
+
+import {
+  ActivityService,
+  MessageService,
+  PersonalChangeKind,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { changesText } from '../activity/activity_events';
+import { markedUnreadBy } from '../activity/read_state';
+import { kMaxPosition, positionAsOf } from '../common/cluster_reader';
+import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
+import { toEmptyOutcome } from '../common/outcomes';
+import { Refetcher } from '../common/refetcher';
+import type { Peer } from '../contract/app';
+import type { Outcome } from '../contract/common';
+import type { OpenOptions, ShownMessage, ThreadTimeline } from '../contract/messages';
+import type { EntryExtras } from '../outbox/outbox';
+import { mentions } from '../rooms/room_unread_counts';
+import { ConversationTimeline, type TimelineContext } from './timeline';
+
+interface ThreadState {
+  readonly message?: Message | undefined;
+  readonly following: boolean;
+  readonly readUpTo: bigint;
+}
+
+function withEvent(first: Message, { event }: WatchResponse): Message | undefined {
+  if (event.case === 'message') return withReplyCounted(first, event.value);
+  if (event.case === 'deleted' && event.value.messageIds.includes(first.id)) return undefined;
+  const changed = event.case === 'messageChanged' ? event.value.message : undefined;
+  return changed ? withQuoteUpdated(newerCopy(first, changed), changed) : first;
+}
+
+export class OpenThread extends ConversationTimeline implements ThreadTimeline {
+  declare readonly threadId: bigint;
+  readonly isInRoom = this.identity.roomId !== undefined;
+  readonly alsoToRoom = signal(false);
+  readonly isFollowing = computed(() => this.state.value.following);
+  readonly firstMessage = computed(() => {
+    const { message } = this.state.value;
+    return message && this.shown.ofMessage(message);
+  });
+  private readonly state = signal<ThreadState>({ following: false, readUpTo: 0n });
+  private stateAsOf = 0n;
+  private readonly lifetime = new AbortController();
+  private readonly refetcher = new Refetcher({
+    lifetime: this.lifetime.signal,
+    load: () => this.#loadState(),
+    onLoaded: (state, position) => this.#setState(state, position),
+  });
+
+  constructor(context: TimelineContext, peer: Peer, threadId: bigint, options?: OpenOptions) {
+    super(context, peer, options, threadId);
+  }
+
+  override close(): void {
+    this.lifetime.abort();
+    super.close();
+  }
+
+  setFollowing(isFollowing: boolean): Promise<Outcome> {
+    const request = (requestId: string) => ({ threadId: this.threadId, remove: !isFollowing, requestId });
+    return toEmptyOutcome(
+      this.context.caller
+        .write(ActivityService.method.followThread, request)
+        .then(({ position }) => this.refetcher.request(position)),
+    );
+  }
+
+  override apply(event: WatchResponse): void {
+    super.apply(event);
+    this.#applyToFirstMessage(event);
+    if (this.#mayChangeFollowing(event)) void this.refetcher.request(event.position);
+  }
+
+  protected override async prepareReload(): Promise<void> {
+    const { data, position } = await this.#loadState();
+    if (position >= this.stateAsOf || this.context.feed.hasAllSince(position)) this.#setState(data, position);
+    if (!this.refetcher.isCurrent(position)) void this.refetcher.request();
+  }
+
+  // Only followers have a read position, so nothing is unread for anybody else.
+  protected override readUpTo(): bigint {
+    const { following, readUpTo } = this.state.value;
+    if (!following) return kMaxPosition;
+    const seen = this.context.readState.threads.seen.value.get(this.threadId) ?? this.threadId;
+    return seen > readUpTo ? seen : readUpTo;
+  }
+
+  protected override advanceReadPosition(upTo: bigint): void {
+    this.context.readState.threads.add(this.threadId, upTo);
+  }
+
+  protected override unreadCount(): number {
+    return this.context.activity.unreadReplies(this.threadId);
+  }
+
+  protected override takeThreadFields(): EntryExtras {
+    const alsoToRoom = this.alsoToRoom.peek();
+    this.alsoToRoom.value = false;
+    return { threadId: this.threadId.toString(), alsoToRoom };
+  }
+
+  protected override buildMessages(): readonly ShownMessage[] {
+    const first = this.hasOlder.value || this.loading.value === 'first' ? undefined : this.firstMessage.value;
+    return first ? [first, ...super.buildMessages()] : super.buildMessages();
+  }
+
+  async #loadState(): Promise<{ data: ThreadState; position: bigint }> {
+    const { reader } = this.context;
+    const { threadId } = this;
+    if (this.isPreview) {
+      const { message } = await this.context.caller.read(MessageService.method.getMessage, {
+        messageId: threadId,
+        preview: true,
+      });
+      return { data: { message, following: false, readUpTo: 0n }, position: kMaxPosition };
+    }
+    const data = await reader.read(ActivityService.method.getThread, (stale) => ({ threadId, stale }));
+    return { data, position: positionAsOf(data.asOf) };
+  }
+
+  #setState(state: ThreadState, position: bigint): void {
+    this.stateAsOf = position;
+    batch(() => {
+      this.state.value = state;
+      if (state.message) this.conversationId.value = state.message.conversationId;
+      for (const event of this.context.feed.since(position)) this.#applyToFirstMessage(event);
+    });
+  }
+
+  #applyToFirstMessage(event: WatchResponse): void {
+    const state = this.state.peek();
+    const message = state.message && withEvent(state.message, event);
+    if (message !== state.message) this.state.value = { ...state, message };
+  }
+
+  // Whether the event may change the user's following or read position. An account starts to follow when it
+  // replies or is mentioned, and the first message's author does so at the first reply.
+  #mayChangeFollowing(response: WatchResponse): boolean {
+    const { event } = response;
+    const { account } = this.context;
+    if (!this.isInRoom) return false;
+    if (markedUnreadBy(response)?.conversationId === this.identity.roomId) return true;
+    if (event.case === 'personalChange')
+      return event.value.kind === PersonalChangeKind.THREAD
+        ? event.value.messageId === this.threadId
+        : event.value.kind === PersonalChangeKind.ACTIVITY_READ && this.isFollowing.peek();
+    const edited =
+      event.case === 'messageChanged' && changesText(event.value) ? event.value.message : undefined;
+    const reply = event.case === 'message' ? event.value : edited;
+    if (!reply || threadIdOf(reply) !== this.threadId) return false;
+    const { following, message } = this.state.peek();
+    const mayStart = !message || message.senderId === account || mentions(reply, account);
+    return reply.senderId === account || (!following && mayStart);
+  }
+}
