@@ -95,7 +95,7 @@ export class ChatPage {
 
   log(peer?: string): Locator {
     return peer === undefined
-      ? this.page.getByRole('log')
+      ? this.page.getByRole('log', { name: /^Messages / })
       : this.page.getByRole('log', { name: `Messages with ${peer}` });
   }
 
@@ -156,6 +156,31 @@ export class ChatPage {
 
   async expectBodies(bodies: readonly string[]): Promise<void> {
     await expect(this.messages.locator('.body')).toHaveText([...bodies]);
+  }
+
+  // Opens a message's menu with the mouse, and chooses an item.
+  async chooseFromMenu(message: Locator, item: string): Promise<void> {
+    await message.hover();
+    await message.getByRole('button', { name: 'More', exact: true }).click();
+    await this.menu.getByRole('button', { name: item, exact: true }).click();
+  }
+
+  get menu(): Locator {
+    return this.page.getByRole('dialog', { name: 'Message', exact: true });
+  }
+
+  // ---- The open thread ----
+
+  get thread(): Locator {
+    return this.page.getByRole('region', { name: 'Thread', exact: true });
+  }
+
+  get threadComposer(): Locator {
+    return this.thread.getByRole('textbox', { name: 'Reply in thread' });
+  }
+
+  async expectThreadBodies(bodies: readonly string[]): Promise<void> {
+    await expect(this.thread.getByRole('article').locator('.body')).toHaveText([...bodies]);
   }
 
   // ---- The whole page ----

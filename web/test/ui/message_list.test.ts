@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ShownMessage } from '../../src/model/contract/messages';
 import { rowsOf, type Row } from '../../src/ui/messages/message_grouping';
+import { kStep, RenderedRange } from '../../src/ui/messages/rendered_range';
 import { anchorsOf, scrollCorrection, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
 import { dayLabel, durationLabel, msToNextDay, rowLabel } from '../../src/ui/text/time_format';
 
@@ -21,7 +22,11 @@ const shape = (rows: readonly Row[]): string =>
         ? `|${row.label}|`
         : row.kind === 'new'
           ? 'NEW'
-          : `${row.beginsGroup ? '(' : ''}${row.key}${row.endsGroup ? ')' : ''}`,
+          : row.kind === 'join'
+            ? `+${row.join.accountIds.join()}/${row.join.count}`
+            : row.kind === 'replies'
+              ? `[${row.count}]`
+              : `${row.beginsGroup ? '(' : ''}${row.key}${row.endsGroup ? ')' : ''}`,
     )
     .join(' ');
 
@@ -91,6 +96,52 @@ test('after a timestamp far in the future each day gets its separator again, wit
   );
   expect(new Set(rows.map((row) => row.key)).size).toBe(rows.length);
   expect(rowLabel(ahead, now)).toContain('2027');
+});
+
+test('join notices stand between the messages, split a group, and merge when they are consecutive', () => {
+  const messages = [10n, 20n, 30n].map((id) => ({ ...message(`m${String(id)}`, at(21, 9)), id }));
+  const join = (position: bigint, day: number, ...accountIds: bigint[]) => ({
+    position,
+    at: at(day, 9),
+    accountIds,
+    count: accountIds.length,
+  });
+  const joins = [join(5n, 20, 1n), join(21n, 21, 2n, 3n), join(22n, 21, 3n, 4n), join(31n, 21, 5n)];
+  expect(shape(rowsOf(messages, null, now, { joins }))).toBe(
+    '|Yesterday| +1/1 |Today| (m10 m20) +2,3,4/3 (m30) +5/1',
+  );
+});
+
+test("in a thread, the number of replies separates the first message from its author's reply", () => {
+  const first = { ...message('a', at(21, 9)), id: 1n, thread: { replyCount: 1, participantIds: [2n] } };
+  const reply = { ...message('b', at(21, 9)), id: 2n };
+  expect(shape(rowsOf([first, reply], null, now, { threadId: 1n }))).toBe('|Today| (a) [1] (b)');
+});
+
+const numbered = (from: number, to: number) =>
+  Array.from({ length: to - from }, (_, index) => ({ key: String(from + index) }));
+const ends = ({ rendered }: RenderedRange<{ key: string }>): number[] =>
+  [rendered[0], rendered.at(-1)].map((each) => Number(each?.key));
+
+test('a list renders one screen at first, and a loaded page in steps', () => {
+  const range = new RenderedRange();
+  range.update(numbered(100, 140), 25, true);
+  expect(ends(range)).toEqual([115, 139]);
+  range.grow();
+  expect(ends(range)).toEqual([100, 139]);
+  range.update(numbered(0, 140), 25, false);
+  expect(ends(range)).toEqual([100 - kStep, 139]);
+});
+
+test('a list that follows new messages renders a whole burst, and a jump renders only its surroundings', () => {
+  const range = new RenderedRange();
+  range.update(numbered(0, 200), 20, true);
+  range.update(numbered(0, 290), 20, true);
+  expect(ends(range)).toEqual([180, 289]);
+  range.include(50, 20);
+  expect(ends(range)).toEqual([40, 70]);
+  range.update(numbered(0, 291), 20, false);
+  expect(ends(range)).toEqual([40, 70]);
 });
 
 test('days and times are labelled relative to now', () => {

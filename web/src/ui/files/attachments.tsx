@@ -6,7 +6,7 @@ import type { ShownMessage } from '../../model/contract/messages';
 import { useIsNear, usePicture } from '../state/picture_hooks';
 import { useTeam } from '../state/team_context';
 import { FileCard, FileName } from './file_card';
-import { pictureSizeStyle } from './picture_size';
+import { mayBeCropped, shownSize } from './picture_size';
 
 interface Props {
   readonly active: boolean;
@@ -21,7 +21,7 @@ export function Thumbnail({ file, active, view }: Props & { readonly file: Shown
     <button
       ref={element}
       type="button"
-      class={file.width > 0 ? 'thumbnail' : 'thumbnail thumbnail-unmeasured'}
+      class={mayBeCropped(file) ? 'thumbnail' : 'thumbnail thumbnail-whole'}
       tabIndex={active ? 0 : -1}
       disabled={file.id === 0n}
       aria-label={`View ${file.name}`}
@@ -40,11 +40,14 @@ export function Thumbnail({ file, active, view }: Props & { readonly file: Shown
 export function Attachments({ files: all, ...props }: Props & { readonly files: readonly ShownFile[] }) {
   const { files } = useTeam();
   const pictures = all.filter((file) => showsInline(file) && !files.isGone(file));
-  const only = pictures.length === 1 ? pictures[0] : undefined;
+  const size = pictures.length === 1 && pictures[0] ? shownSize(pictures[0]) : undefined;
   return (
     <div class="attached">
       {pictures.length > 0 && (
-        <div class={only ? 'pictures' : 'pictures pictures-many'} style={only && pictureSizeStyle(only)}>
+        <div
+          class={size ? `pictures${size.isStrip ? ' pictures-wide' : ''}` : 'pictures pictures-many'}
+          style={size && { '--picture-width': String(size.width), '--picture-height': String(size.height) }}
+        >
           {pictures.map((file) => (
             <Thumbnail key={all.indexOf(file)} file={file} {...props} />
           ))}

@@ -42,14 +42,30 @@ export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
     : [...data.files];
 }
 
+// Whether an event belongs to the composer that contains `marker`. An open thread takes the events inside its
+// panel, and all events while it hides its conversation.
+function isFor(marker: Element | null, { target }: Event): boolean {
+  const panel = document.querySelector('.thread-panel');
+  const isForThread =
+    panel !== null &&
+    ((target instanceof Node && panel.contains(target)) ||
+      document.querySelector('.conversation')?.clientWidth === 0);
+  return isForThread === (panel?.contains(marker) ?? false);
+}
+
 // Accepts dropped and pasted files anywhere in the window, unless a dialog is open.
 export function DropZone({ peer, onFiles }: { readonly peer: string; readonly onFiles: OnFiles }) {
   const [isOver, setOver] = useState(false);
+  const zone = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const lifetime = new AbortController();
     const handle = (event: ClipboardEvent | DragEvent): void => {
       const files = filesOf(event);
-      if (!files || document.querySelector('dialog[open]')) return;
+      if (!files || document.querySelector('dialog:modal')) return;
+      if (!isFor(zone.current, event)) {
+        setOver(false);
+        return;
+      }
       event.preventDefault();
       setOver(event.type === 'dragover' || ('relatedTarget' in event && event.relatedTarget !== null));
       if (event.type === 'drop' || event.type === 'paste') onFiles(files);
@@ -60,11 +76,13 @@ export function DropZone({ peer, onFiles }: { readonly peer: string; readonly on
       lifetime.abort();
     };
   }, [onFiles]);
-  return isOver ? (
-    <div class="drop-zone">
-      <p>
-        Drop files to share them with <bdi>{peer}</bdi>
-      </p>
+  return (
+    <div ref={zone} class={isOver ? 'drop-zone' : undefined} hidden={!isOver}>
+      {isOver && (
+        <p>
+          Drop files to share them with <bdi>{peer}</bdi>
+        </p>
+      )}
     </div>
-  ) : null;
+  );
 }

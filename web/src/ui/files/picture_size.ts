@@ -1,12 +1,26 @@
 // Computes the size of a picture in a message, so that its space can be reserved before it loads. The size is
 // in whole pixels, like the height of every row.
 const kMaxWidth_px = 360;
+const kMaxStripWidth_px = 720; // A wide strip, such as a screenshot of a few lines, needs more to be legible.
 const kMaxHeight_px = 300;
-const kMinSide_px = 72;
+const kMaxStripHeight_px = 150;
+const kMaxCroppedRatio = 2;
 
-export function pictureSizeStyle({ width, height }: { readonly width: number; readonly height: number }) {
+interface Size {
+  readonly width: number; // Zero if unknown.
+  readonly height: number;
+}
+
+// Whether cropping the picture to fill a tile would keep most of it.
+export const mayBeCropped = ({ width, height }: Size): boolean =>
+  width > 0 && height > 0 && Math.max(width / height, height / width) <= kMaxCroppedRatio;
+
+export function shownSize({ width, height }: Size): Size & { readonly isStrip: boolean } {
   const [naturalWidth, naturalHeight] = width > 0 && height > 0 ? [width, height] : [300, 200];
-  const factor = Math.min(1, kMaxWidth_px / naturalWidth, kMaxHeight_px / naturalHeight);
-  const side = (length: number): number => Math.max(kMinSide_px, Math.round(length * factor));
-  return { '--picture-width': String(side(naturalWidth)), '--picture-height': String(side(naturalHeight)) };
+  const fit = (maxWidth: number, maxHeight: number): number =>
+    Math.min(1, maxWidth / naturalWidth, maxHeight / naturalHeight);
+  const ordinary = fit(kMaxWidth_px, kMaxHeight_px);
+  const factor = Math.max(ordinary, fit(kMaxStripWidth_px, kMaxStripHeight_px));
+  const side = (length: number): number => Math.max(1, Math.round(length * factor));
+  return { width: side(naturalWidth), height: side(naturalHeight), isStrip: factor > ordinary };
 }

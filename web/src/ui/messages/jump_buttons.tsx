@@ -1,33 +1,62 @@
-// The buttons that jump down to the newest message, and up to the first unread one.
+// The buttons that jump to the newest message, to the first unread one, and to the next mention.
+import { batch } from '@preact/signals';
+import { useRef } from 'preact/hooks';
+import type { Timeline } from '../../model/contract/messages';
 import { DownIcon, ReadIcon, UpIcon } from '../controls/icons';
 import { useView } from '../state/view_state';
 import { badgeText } from '../text/labels';
+import type { ListViewport } from './list_viewport';
+import { jumpTargetOf } from './message_actions';
 
-export interface ScrollState {
-  readonly isAway: boolean; // Whether the list is scrolled away from the newest message.
-  readonly above: number; // `above` and `below` count the unseen messages outside the viewport.
-  readonly below: number;
+interface JumpProps {
+  readonly timeline: Timeline;
+  readonly viewport: ListViewport;
 }
 
-export type JumpTarget = 'newest' | 'first_unread';
+// A pressed jump button disappears, so the focus moves to the list.
+function keepFocus({ currentTarget: button }: { readonly currentTarget: HTMLElement }): void {
+  if (document.activeElement === button)
+    button.closest('.log-frame')?.querySelector<HTMLElement>('.log')?.focus({ preventScroll: true });
+}
 
-export function JumpButtons({
-  scrollState,
-  go,
-  markAllRead,
-}: {
-  readonly scrollState: ScrollState;
-  readonly go: (target: JumpTarget) => void;
-  readonly markAllRead: () => void;
-}) {
+function NextMention({ timeline, viewport, count }: JumpProps & { readonly count: number }) {
+  const view = useView();
+  // Mentions stay unread if marking as read is off, so the button remembers where it has been.
+  const visited = useRef(0n);
+  const jump = (): void => {
+    const mentions = viewport.mentionsOutside();
+    const next = mentions.find(({ messageId }) => messageId > visited.current) ?? mentions[0];
+    if (!next) return;
+    visited.current = next.messageId;
+    batch(() => {
+      if (next.threadId !== undefined && next.threadId !== timeline.threadId)
+        view.openThread(next.threadId, next.messageId);
+      else jumpTargetOf(view, timeline).value = next.messageId;
+      view.jumpIsActivity.value = true;
+    });
+  };
+  return (
+    <button type="button" class="jump" aria-label={`Jump to next mention, ${count} unread`} onClick={jump}>
+      <span class="badge badge-at">@{badgeText(count)}</span>Next mention
+    </button>
+  );
+}
+
+export function JumpButtons({ timeline, viewport }: JumpProps) {
   const marksRead = useView().app.settings.markRead.value;
+  const { isAway, above, below, mentions } = viewport.scrollState.value;
+  const go = (kind: 'newest' | 'first_unread') => (event: Parameters<typeof keepFocus>[0]) => {
+    keepFocus(event);
+    const moved = kind === 'newest' ? timeline.jumpToNewest() : timeline.jumpToFirstUnread();
+    void moved.then(() => viewport.go({ kind }));
+  };
   return (
     <>
-      {scrollState.above > 0 && (
+      {above > 0 && (
         <div class="to-unread">
-          <button type="button" class="jump" onClick={() => go('first_unread')}>
+          <button type="button" class="jump" onClick={go('first_unread')}>
             <UpIcon />
-            <span class="badge">{badgeText(scrollState.above)}</span>First unread
+            <span class="badge">{badgeText(above)}</span>First unread
           </button>
           {marksRead && (
             <button
@@ -35,25 +64,31 @@ export function JumpButtons({
               class="jump"
               aria-label="Mark all as read"
               data-tip="Mark all as read"
-              onClick={markAllRead}
+              onClick={(event) => {
+                keepFocus(event);
+                timeline.markAllSeen();
+              }}
             >
               <ReadIcon />
             </button>
           )}
         </div>
       )}
-      {scrollState.isAway && (
-        <button type="button" class="jump to-newest" onClick={() => go('newest')}>
-          <DownIcon />
-          {scrollState.below > 0 ? (
-            <>
-              <span class="badge">{badgeText(scrollState.below)}</span>New messages
-            </>
-          ) : (
-            'Newest'
-          )}
-        </button>
-      )}
+      <div class="jumps">
+        {mentions > 0 && <NextMention timeline={timeline} viewport={viewport} count={mentions} />}
+        {isAway && (
+          <button type="button" class="jump to-newest" onClick={go('newest')}>
+            <DownIcon />
+            {below > 0 ? (
+              <>
+                <span class="badge">{badgeText(below)}</span>New messages
+              </>
+            ) : (
+              'Newest'
+            )}
+          </button>
+        )}
+      </div>
     </>
   );
 }

@@ -1,48 +1,40 @@
-// One message, with its time, delivery status, reactions and toolbar.
-import { Component, type ComponentChild } from 'preact';
+// One message in a list. Rooms and threads show it as a full-width row below its sender's name, and direct
+// conversations as a bubble.
+import { Component } from 'preact';
+import { useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
 import { Avatar, Name } from '../controls/avatar';
-import {
-  CloseIcon,
-  CopyIcon,
-  DeleteIcon,
-  EditIcon,
-  StatusIcon,
-  MoreIcon,
-  PinIcon,
-  ReactIcon,
-  ReplyIcon,
-} from '../controls/icons';
-import { Attachments, UploadProgress } from '../files/attachments';
+import { StatusIcon } from '../controls/icons';
+import { Attachments } from '../files/attachments';
 import { exactNow } from '../state/clock';
-import { useProfiles } from '../state/team_context';
 import { isUnsent, statusDescription, statusName } from '../text/labels';
 import { withLineBreaks } from '../text/line_breaks';
 import { endsRightToLeft } from '../text/text_direction';
 import { clockLabel, fullLabel } from '../text/time_format';
-import type { MessageActions } from './message_actions';
 import { MessageBody } from './message_body';
-import { allowedActions, type ConversationRules } from './message_permissions';
+import { MessageFooter } from './message_footer';
+import { ThreadIcon } from './message_icons';
+import type { MessagePartProps } from './message_props';
+import { Toolbar } from './message_toolbar';
 import { Quote } from './quote';
-import { ReactionButtons } from './reactions';
+import '../styles/messages.css';
 
-export interface MessageProps {
-  readonly message: ShownMessage;
+export interface MessageProps extends MessagePartProps {
   readonly sender: string;
   readonly beginsGroup: boolean;
   readonly endsGroup: boolean;
-  readonly active: boolean; // Whether its buttons are in the tab order.
-  readonly actions: MessageActions;
-  readonly rules: ConversationRules;
+  readonly isSaved: boolean;
+  // Toolbars are most of a row's cost, so they are rendered only on hover or focus. The newest messages
+  // always have one, so that a screen reader or voice control finds their buttons directly.
+  readonly isNewest: boolean;
 }
 
-function TimeAndStatus({ message }: { readonly message: ShownMessage }) {
-  const status = message.status;
+function timeAndStatus({ at, status }: ShownMessage) {
   return (
     <span class="meta">
-      {message.at !== undefined && (
-        <time dateTime={message.at.toISOString()} data-tip={fullLabel(message.at)}>
-          {clockLabel(message.at)}
+      {at !== undefined && (
+        <time dateTime={at.toISOString()} data-tip={fullLabel(at)}>
+          {clockLabel(at)}
         </time>
       )}
       {status !== undefined && (
@@ -60,155 +52,104 @@ function TimeAndStatus({ message }: { readonly message: ShownMessage }) {
   );
 }
 
-function Toolbar({ message, active, actions, rules }: MessageProps) {
-  const isWaiting = message.status === 'queued' && !message.files; // An upload has its own cancel button.
-  const allowed = allowedActions(message, rules, exactNow());
-  const tool = (
-    label: string,
-    icon: ComponentChild,
-    kind: string,
-    act: (near: DOMRect) => void,
-    tip = label,
-  ) => (
-    <button
-      type="button"
-      class={`icon-button ${kind}`}
-      tabIndex={active ? 0 : -1}
-      aria-label={label}
-      data-tip={tip}
-      onClick={(event) => act(event.currentTarget.getBoundingClientRect())}
-    >
-      {icon}
-    </button>
-  );
-  // The toolbar has a fixed width, so the bubble's width does not depend on which buttons are shown.
-  return (
-    <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
-      {tool('Copy text', <CopyIcon />, '', () => actions.copy(message))}
-      {allowed.reply &&
-        tool('React', <ReactIcon />, 'tool-wide', (near) => actions.showDialog('react', message, near))}
-      {allowed.reply && tool('Reply', <ReplyIcon />, 'tool-wide', () => actions.reply(message))}
-      {allowed.hide
-        ? tool(
-            'Delete',
-            <DeleteIcon />,
-            'tool-wide',
-            () => actions.showDialog('hide', message),
-            'Delete for me',
-          )
-        : allowed.edit && tool('Edit', <EditIcon />, 'tool-wide', () => actions.edit(message))}
-      {message.id !== undefined &&
-        tool('More', <MoreIcon />, '', (near) => actions.showDialog('menu', message, near))}
-      {isWaiting &&
-        tool('Discard', <CloseIcon />, 'discard', () => actions.discard(message.key), "Don't send")}
-    </div>
-  );
-}
-
-// The line below a message with its reactions and its "Pinned" and "Edited" labels.
-function MessageFooter({ message, active, actions, rules }: MessageProps) {
-  const { reactions = [], edited, pinned } = message;
+// Shows what the message replies to: a quoted message, its thread, or both.
+function replyContext({ message, active, actions, rules }: MessageProps) {
+  const { replyTo, threadId, threadOnly } = message;
   const tab = active ? 0 : -1;
-  if (reactions.length === 0 && !edited && !pinned) return null;
+  const isFromThread = threadId !== undefined && rules.threadId === undefined;
+  const quotesThread = isFromThread && replyTo?.messageId === threadId;
   return (
-    <div class="notes">
-      <ReactionButtons message={message} active={active} actions={actions} rules={rules} />
-      {pinned && (
-        <span class="note">
-          <PinIcon />
-          Pinned
-        </span>
-      )}
-      {edited && (
+    <>
+      {isFromThread && (
         <button
           type="button"
-          class="note"
+          class="thread-marker"
           tabIndex={tab}
-          data-tip="Show edit history"
-          onClick={() => actions.showDialog('earlier', message)}
+          disabled={rules.isPreview === true}
+          onClick={() => actions.showInThread(message)}
         >
-          Edited
+          <ThreadIcon />
+          <span>Replied in a thread{quotesThread && ':'}</span>{' '}
+          {quotesThread && <Quote of={replyTo} withoutSender />}
         </button>
       )}
-    </div>
+      {threadId !== undefined && !isFromThread && rules.inRoom && !threadOnly && (
+        <span class="thread-marker">Also sent to the room</span>
+      )}
+      {replyTo && !quotesThread && (
+        <button type="button" class="quote" tabIndex={tab} onClick={() => actions.jump(replyTo.messageId)}>
+          <span class="vh">In reply to </span>
+          <Quote of={replyTo} />
+        </button>
+      )}
+    </>
   );
 }
 
-// Shown below an unsent message: its upload progress, or why it failed, with the matching buttons.
-function SendProgress({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
-  if (message.files && message.status === 'queued')
-    return <UploadProgress message={message} cancel={() => actions.discard(message.key)} />;
-  if (message.status !== 'failed') return null;
+// The name is not in the tab order, because the message's menu also leads to the profile.
+function senderLine({ message, sender, actions }: MessageProps) {
   return (
-    <div class="send-progress">
-      <span>{message.failure ?? 'Not delivered.'}</span>
-      {message.canRetry !== false && (
-        <button type="button" class="text-button" onClick={() => actions.retry(message.key)}>
-          Retry
-        </button>
-      )}
-      <button type="button" class="text-button" onClick={() => actions.discard(message.key)}>
-        Discard
-      </button>
+    <div class="sender">
+      <button
+        type="button"
+        class="sender-name"
+        tabIndex={-1}
+        onClick={(event) => actions.showProfile(sender, message.senderId, event.currentTarget)}
+      >
+        <Avatar name={sender} id={message.senderId} size={36} />
+        <Name name={sender} id={message.senderId} />
+      </button>{' '}
+      {timeAndStatus(message)}
     </div>
   );
 }
 
-function MessageView(props: MessageProps) {
-  const { message, sender, beginsGroup, endsGroup, active, actions, rules } = props;
-  const { mentions, replyTo, senderId } = message;
-  const mentioned = [
-    ...useProfiles(mentions?.ids ?? []).map(({ name }) => name),
-    ...(mentions?.all ? ['all'] : []),
-  ];
-  const showsSender = rules.inRoom && !message.mine;
-  const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
-  const classes = ['message'];
+function classesOf({ message, beginsGroup, endsGroup }: MessageProps, isRow: boolean): string {
+  const classes = ['message', isRow ? 'message-row' : 'message-bubble'];
   if (message.mine) classes.push('message-mine');
-  if (showsSender) classes.push('message-with-sender');
   if (message.retracted) classes.push('message-retracted');
-  else if (mentions?.me) classes.push('message-mentions-me');
+  else if (message.mentions?.me) classes.push('message-mentions-me');
   if (beginsGroup) classes.push('message-group-start');
   if (endsGroup) classes.push('message-group-end');
   if (message.status === 'failed') classes.push('message-failed');
   else if (isUnsent(message)) classes.push('message-waiting');
+  return classes.join(' ');
+}
+
+function MessageView(props: MessageProps) {
+  const { message, sender, beginsGroup, active, isNewest, actions, rules } = props;
+  const [wasHovered, setHovered] = useState(false);
+  const isRow = rules.inRoom || rules.threadId !== undefined;
+  const showsSender = isRow && beginsGroup;
+  const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
+  const files = message.files && <Attachments files={message.files} active={active} view={actions.view} />;
   return (
-    <article class={classes.join(' ')} data-key={message.key} tabIndex={active ? 0 : -1}>
-      {showsSender && beginsGroup && (
-        <div class="sender">
-          <Avatar name={sender} id={senderId} size={32} />
-          <Name name={sender} id={senderId} />
-        </div>
-      )}
+    <article
+      class={classesOf(props, isRow)}
+      data-key={message.key}
+      tabIndex={active ? 0 : -1}
+      onPointerEnter={() => setHovered(true)}
+    >
+      {showsSender && senderLine(props)}
       <div class="line">
-        <div class={endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
-          {!(showsSender && beginsGroup) && <span class="vh">{sender}: </span>}
-          {replyTo && (
-            <button
-              type="button"
-              class="quote"
-              tabIndex={active ? 0 : -1}
-              onClick={() => actions.jump(replyTo.messageId)}
-            >
-              <span class="vh">In reply to </span>
-              <Quote of={replyTo} />
-            </button>
-          )}
-          {message.files && <Attachments files={message.files} active={active} view={actions.view} />}
+        <div class={!isRow && endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
+          {!showsSender && <span class="vh">{message.mine && !isRow ? 'You' : sender}: </span>}
+          {(message.replyTo !== undefined || message.threadId !== undefined) && replyContext(props)}
+          {!isRow && files}
           {!message.hasOnlyFiles && (
             <MessageBody
               text={body.trimEnd()}
-              time={clockLabel(message.at ?? exactNow())}
+              time={isRow ? undefined : clockLabel(message.at ?? exactNow())}
               active={active}
-              mentioned={mentioned}
+              mentions={message.mentions}
             />
           )}
-          <TimeAndStatus message={message} />
+          {isRow ? files : timeAndStatus(message)}
         </div>
-        <Toolbar {...props} />
+        {isRow && !beginsGroup && timeAndStatus(message)}
+        {(wasHovered || active || isNewest || message.status === 'queued') && <Toolbar {...props} />}
       </div>
       <MessageFooter {...props} />
-      <SendProgress message={message} actions={actions} />
     </article>
   );
 }

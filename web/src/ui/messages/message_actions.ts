@@ -1,11 +1,12 @@
-// The actions of a message's toolbar and menu, and the state that they set: an open dialog, or a reply or
-// edit in the composer.
-import { signal, type Signal } from '@preact/signals';
+// The actions of a message's toolbar and menu, and the state of the dialogs that they open.
+import { batch, signal } from '@preact/signals';
 import type { Outcome } from '../../model/contract/common';
 import type { ShownFile } from '../../model/contract/files';
 import type { QuotedMessage, ShownMessage, Timeline } from '../../model/contract/messages';
-import type { Messages } from '../../model/contract/team';
+import type { Team } from '../../model/contract/team';
 import { copyText } from '../controls/clipboard';
+import { sameEmoji } from '../emoji/recent_emojis';
+import { linkTo } from '../state/routes';
 import type { View } from '../state/view_state';
 import { withLineBreaks } from '../text/line_breaks';
 import type { ConversationRules } from './message_permissions';
@@ -16,12 +17,6 @@ export interface OpenDialog {
   readonly near: DOMRect | undefined;
 }
 
-// A reply, or an edit if `edited` is set. An edit has its own text, and leaves the draft untouched.
-export interface ComposerTask {
-  readonly message: QuotedMessage;
-  readonly edited?: Signal<string>;
-}
-
 const quoted = ({ id = 0n, sender = '', senderId, body }: ShownMessage): QuotedMessage => ({
   messageId: id,
   sender,
@@ -29,16 +24,57 @@ const quoted = ({ id = 0n, sender = '', senderId, body }: ShownMessage): QuotedM
   text: body,
 });
 
-export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
-  const openDialog = signal<OpenDialog | null>(null);
-  const task = signal<ComposerTask | null>(null);
-  const viewed = signal<ShownFile | null>(null);
-  const reportOutcome = (action: Promise<Outcome>, success = ''): void => {
+export const ownReaction = ({ reactions }: ShownMessage, emoji: string) =>
+  reactions?.find((each) => each.mine && sameEmoji(each.emoji, emoji));
+
+function clipboardActions(view: View) {
+  const copy = (text: string, success: string): void => {
+    void copyText(text).then((isCopied) => {
+      view.showToast(
+        isCopied ? success : "Couldn't copy to the clipboard. Select the text and copy it instead.",
+      );
+    });
+  };
+  return {
+    copy: (message: ShownMessage) => copy(withLineBreaks(message.body), 'Copied.'),
+    copyLink: ({ id = 0n }: ShownMessage) => copy(linkTo(id), 'Link copied.'),
+  };
+}
+
+function writeActions(view: View, { messages, saved }: Team, timeline: Timeline) {
+  const report = (action: Promise<Outcome>, success = ''): void => {
     void action.then((outcome) => view.showToast(outcome.ok ? success : outcome.message));
   };
   return {
+    react: (message: ShownMessage, emoji: string) => {
+      const own = ownReaction(message, emoji);
+      report(messages.react(message.id ?? 0n, own?.emoji ?? emoji, own === undefined));
+    },
+    pin: ({ id = 0n, pinned }: ShownMessage) =>
+      report(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.'),
+    save: ({ id = 0n }: ShownMessage) => {
+      const isSaved = saved.ids.peek().has(id);
+      report(saved.set(id, !isSaved), isSaved ? 'Removed from saved messages.' : 'Saved for later.');
+    },
+    markUnread: ({ id = 0n }: ShownMessage) => report(timeline.markUnread(id), 'Marked as unread.'),
+    retract: ({ id = 0n }: ShownMessage) => report(messages.retract(id), 'Deleted for everyone.'),
+    hide: ({ key }: ShownMessage) => report(timeline.remove([key]), 'Deleted for you.'),
+    retry: (key: string) => timeline.retry(key),
+    discard: (key: string) => timeline.discard(key),
+  };
+}
+
+// The signal through which other views ask a timeline's list to jump to a message.
+export const jumpTargetOf = (view: View, timeline: Timeline) =>
+  timeline.threadId === undefined ? view.jumpTarget : view.threadJumpTarget;
+
+export function actionsFor(view: View, team: Team, timeline: Timeline) {
+  const openDialog = signal<OpenDialog | null>(null);
+  const viewed = signal<ShownFile | null>(null);
+  return {
+    ...clipboardActions(view),
+    ...writeActions(view, team, timeline),
     openDialog,
-    task,
     viewed,
     view: (file: ShownFile) => {
       viewed.value = file;
@@ -46,30 +82,33 @@ export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
     showDialog: (kind: OpenDialog['kind'], message: ShownMessage, near?: DOMRect) => {
       openDialog.value = { kind, message, near };
     },
-    copy: (message: ShownMessage) => {
-      void copyText(withLineBreaks(message.body)).then((isCopied) => {
-        view.showToast(
-          isCopied ? 'Copied.' : "Couldn't copy to the clipboard. Select the text and copy it instead.",
-        );
+    showProfile: (name: string, id: bigint, anchor?: Element) => view.showProfile({ name, id }, anchor),
+    reply: (message: ShownMessage) => {
+      batch(() => {
+        timeline.editing.value = null;
+        timeline.replyTarget.value = quoted(message);
       });
     },
-    reply: (message: ShownMessage) => {
-      task.value = { message: quoted(message) };
+    edit: ({ id = 0n, hasOnlyFiles, body }: ShownMessage) => {
+      timeline.editing.value = { messageId: id, text: hasOnlyFiles ? '' : body };
     },
-    edit: (message: ShownMessage) => {
-      task.value = { message: quoted(message), edited: signal(message.hasOnlyFiles ? '' : message.body) };
-    },
-    react: ({ id = 0n, reactions }: ShownMessage, emoji: string) =>
-      reportOutcome(messages.react(id, emoji, !reactions?.some((each) => each.emoji === emoji && each.mine))),
-    pin: ({ id = 0n, pinned }: ShownMessage) =>
-      reportOutcome(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.'),
-    retract: ({ id = 0n }: ShownMessage) => reportOutcome(messages.retract(id), 'Deleted for everyone.'),
-    hide: ({ key }: ShownMessage) => reportOutcome(timeline.remove([key]), 'Deleted for you.'),
+    openThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId),
+    showInThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId, id),
+    // A quoted message that is not in this list may be in a thread, or outside this thread.
     jump: (id: bigint) => {
-      view.jumpTarget.value = id;
+      const jumpHere = (): void => {
+        batch(() => {
+          view.jumpIsActivity.value = false;
+          jumpTargetOf(view, timeline).value = id;
+        });
+      };
+      if (timeline.messages.peek().some((message) => message.id === id)) jumpHere();
+      else
+        void team.messages.locate(id).then((found) => {
+          if (!found.ok || found.value.threadId === timeline.threadId) jumpHere();
+          else view.openMessage({ ...found.value, messageId: id });
+        });
     },
-    retry: (key: string) => timeline.retry(key),
-    discard: (key: string) => timeline.discard(key),
   };
 }
 

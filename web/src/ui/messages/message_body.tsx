@@ -1,5 +1,6 @@
 // Shows the text of a message. A long message is collapsed.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ShownMessage } from '../../model/contract/messages';
 import { MarkdownRenderer } from './markdown_renderer';
 
 // Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
@@ -7,18 +8,18 @@ import { MarkdownRenderer } from './markdown_renderer';
 const kCollapseLines = 24;
 const kCollapseChars = 2_000;
 
-// Space for `time` is reserved after the last word, so the bubble keeps its size when the real timestamp
-// arrives.
+// In a bubble, space for `time` is reserved after the last word, so the bubble keeps its size when the real
+// timestamp arrives.
 export function MessageBody({
   text,
   time,
   active,
-  mentioned,
+  mentions,
 }: {
   readonly text: string;
-  readonly time: string;
+  readonly time: string | undefined;
   readonly active: boolean;
-  readonly mentioned: readonly string[];
+  readonly mentions: ShownMessage['mentions'];
 }) {
   const [isOpen, setOpen] = useState<boolean>();
   const button = useRef<HTMLButtonElement>(null);
@@ -40,7 +41,7 @@ export function MessageBody({
           if (isLong) setOpen(true);
         }}
       >
-        <MarkdownRenderer text={text} mentioned={mentioned} />
+        <MarkdownRenderer text={text} mentions={mentions} />
       </div>
       {isLong && (
         <button

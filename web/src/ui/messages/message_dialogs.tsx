@@ -1,55 +1,17 @@
-// The dialogs of a message: its menu, its edit history and readers, and the delete confirmations.
-import type { ComponentChild } from 'preact';
+// The dialogs of a message: its menu, the emoji picker, its edit history and readers, and the delete
+// confirmations.
 import { ConfirmDialog, Dialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
-import { CopyIcon, DeleteIcon, EditIcon, EyeIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
-import { exactNow } from '../state/clock';
+import { lazyComponent } from '../state/on_demand';
 import { useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { namesText } from '../text/labels';
 import { dateTimeLabel } from '../text/time_format';
-import type { OpenDialog, MessageActions, MessageDialogProps } from './message_actions';
-import { allowedActions } from './message_permissions';
-import { kEmojis, kEmojisPerRow, EmojiGrid, moveFocusWithArrows, ReactionPicker } from './reactions';
+import type { MessageDialogProps } from './message_actions';
+import { MessageMenu } from './message_menu';
 
-function Menu(props: MessageDialogProps) {
-  const { message, actions, rules, near, close } = props;
-  const allowed = allowedActions(message, rules, exactNow());
-  // The action runs after the menu has closed. Copying and the composer need the focus, which a modal dialog
-  // does not give up.
-  const item = (icon: ComponentChild, label: string, act: OpenDialog['kind'] | MessageActions['copy']) => (
-    <button
-      type="button"
-      class="menu-item"
-      onClick={() => {
-        close();
-        setTimeout(() => {
-          if (typeof act === 'string') actions.showDialog(act, message, near);
-          else act(message);
-        });
-      }}
-    >
-      {icon}
-      {label}
-    </button>
-  );
-  return (
-    <Dialog title="Message" class="menu" bare near={near} close={close}>
-      <div onKeyDown={moveFocusWithArrows}>
-        {allowed.reply && <EmojiGrid {...props} emojis={kEmojis.slice(0, kEmojisPerRow)} />}
-        {allowed.reply && item(<ReactIcon />, 'More reactions', 'react')}
-        {allowed.reply && item(<ReplyIcon />, 'Reply', actions.reply)}
-        {allowed.edit && item(<EditIcon />, 'Edit', actions.edit)}
-        {item(<CopyIcon />, 'Copy', actions.copy)}
-        {allowed.reply && item(<PinIcon />, message.pinned ? 'Unpin' : 'Pin', actions.pin)}
-        {rules.inRoom && item(<EyeIcon />, 'Read by', 'readers')}
-        {allowed.hide && item(<DeleteIcon />, 'Delete for me', 'hide')}
-        {allowed.retract && item(<DeleteIcon />, 'Delete for everyone', 'retract')}
-      </div>
-    </Dialog>
-  );
-}
+const EmojiPicker = lazyComponent(async () => (await import('../emoji/emoji_picker')).EmojiPicker);
 
 function HistoryDialog({ kind, message, close }: MessageDialogProps) {
   const { messages } = useTeam();
@@ -92,9 +54,17 @@ export function MessageDialog({
   const props = { ...openDialog, actions, rules, close };
   switch (openDialog.kind) {
     case 'menu':
-      return <Menu {...props} />;
+      return <MessageMenu {...props} />;
     case 'react':
-      return <ReactionPicker {...props} />;
+      return (
+        <EmojiPicker
+          title="React"
+          near={openDialog.near}
+          chosen={openDialog.message.reactions?.filter(({ mine }) => mine).map(({ emoji }) => emoji) ?? []}
+          pick={(emoji) => actions.react(openDialog.message, emoji)}
+          close={close}
+        />
+      );
     case 'earlier':
     case 'readers':
       return <HistoryDialog {...props} />;

@@ -5,26 +5,37 @@ import { kEditWindow_ms, type Room } from '../../model/contract/team';
 
 export interface ConversationRules {
   readonly inRoom: boolean;
-  readonly isClosed: boolean; // The room is archived, or the other account was deleted.
+  readonly isClosed: boolean; // The room is archived or only previewed, or the other account was deleted.
   readonly isModerator: boolean;
+  // Whether threads, saving and marking as unread are available. They need a membership, and a cluster whose
+  // upgrade has finished.
+  readonly hasActivity: boolean;
+  readonly threadId?: bigint; // Present if the list shows a thread.
+  readonly isPreview?: boolean;
 }
 
-export function rulesOf(room: Room | undefined, peerGone: boolean): ConversationRules {
+export function rulesOf(room: Room | undefined, peerGone: boolean, hasActivity: boolean): ConversationRules {
   return {
     inRoom: room !== undefined,
     isClosed: room?.archived ?? peerGone,
     isModerator: room?.owner ?? false,
+    hasActivity,
   };
 }
 
 export function allowedActions(message: ShownMessage, rules: ConversationRules, now: Date) {
+  const isCommitted = message.id !== undefined;
   // Also applies to reactions and pins.
-  const reply = message.id !== undefined && !message.retracted && !rules.isClosed;
+  const reply = isCommitted && !message.retracted && !rules.isClosed;
   const edit = reply && message.mine && now.getTime() - Number(message.at) < kEditWindow_ms;
   return {
     reply,
     edit,
     retract: edit || (reply && rules.isModerator),
-    hide: message.id !== undefined && !rules.inRoom,
+    hide: isCommitted && !rules.inRoom,
+    thread: reply && rules.hasActivity && rules.threadId === undefined,
+    save: isCommitted && rules.hasActivity,
+    // A direct message is unread only for its recipient.
+    markUnread: isCommitted && rules.hasActivity && (rules.inRoom || !message.mine),
   };
 }

@@ -1,17 +1,24 @@
 // A quoted message: its sender and its first line.
 import type { QuotedMessage } from '../../model/contract/messages';
 import { Name } from '../controls/avatar';
-import { plainText, spansOf } from '../text/markdown_parser';
+import { plainText } from '../text/plain_text';
 
-export function Quote({ of: { sender, senderId, text } }: { readonly of: QuotedMessage }) {
+interface QuoteProps {
+  readonly of: QuotedMessage;
+  readonly withoutSender?: boolean;
+}
+
+export function Quote({ of: { sender, senderId, text }, withoutSender = false }: QuoteProps) {
   if (sender === '') return <span class="quote-text">Message unavailable</span>;
   return (
     <>
-      <b>
-        <Name name={sender} id={senderId} />
-      </b>{' '}
+      {!withoutSender && (
+        <b>
+          <Name name={sender} id={senderId} />
+        </b>
+      )}{' '}
       <span class="quote-text" dir="auto">
-        {plainText(spansOf(text))}
+        {plainText(text)}
       </span>
     </>
   );

@@ -33,19 +33,6 @@ export function scrollCorrection(
   return 0;
 }
 
-export interface OutsideCounts {
-  readonly above: number;
-  readonly below: number;
-}
-
-// Counts the items above and below the viewport.
-export function countOutside(positions: readonly ItemPosition[], viewportHeight: number): OutsideCounts {
-  return {
-    above: positions.filter((item) => item.bottom <= 0).length,
-    below: positions.filter((item) => item.top >= viewportHeight).length,
-  };
-}
-
 // Within this many pixels of the end, the list scrolls along with new messages.
 export const kFollowDistance = 48;
 

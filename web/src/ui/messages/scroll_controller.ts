@@ -4,99 +4,118 @@
 //
 // The list's render function runs before the DOM changes, and calls `measure` to record where the messages
 // are. After the DOM has changed, but before the frame is painted, `restore` scrolls by the difference.
-import {
-  anchorsOf,
-  scrollCorrection,
-  isAtEnd,
-  countOutside,
-  type Anchor,
-  type OutsideCounts,
-  type ItemPosition,
-} from './scroll_anchoring';
+import { anchorsOf, scrollCorrection, isAtEnd, type Anchor, type ItemPosition } from './scroll_anchoring';
+
+// Returns the positions of the visible messages. A binary search finds the first, so that the cost does not
+// grow with the list.
+function visiblePositions(scroller: HTMLElement): ItemPosition[] {
+  const elements = scroller.querySelectorAll<HTMLElement>('[data-key]');
+  const { top: edge, bottom: end } = scroller.getBoundingClientRect();
+  let low = 0;
+  for (let high = elements.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    if ((elements[middle]?.getBoundingClientRect().bottom ?? 0) <= edge) low = middle + 1;
+    else high = middle;
+  }
+  const positions: ItemPosition[] = [];
+  for (let element; (element = elements[low]); ++low) {
+    const { top, bottom } = element.getBoundingClientRect();
+    if (top >= end) break;
+    positions.push({ key: element.dataset['key'] ?? '', top: top - edge, bottom: bottom - edge });
+  }
+  return positions;
+}
 
 export class ScrollController {
+  // Whether the rendered rows include the conversation's newest message. Only then does the list stick to its
+  // end.
+  reachesNewest = true;
   private scroller_: HTMLElement | null = null;
   private anchors_: Anchor[] = [];
-  private positions_: readonly ItemPosition[] = [];
-  private atEnd_ = true;
-  private resized_: ResizeObserver | null = null;
+  private visible_: readonly ItemPosition[] = [];
+  private isFollowing_ = true;
+  private ownScrollTop_ = 0;
 
-  // `reachesNewest_` returns whether the list includes the conversation's newest message. Only then does the
-  // list stick to its end.
-  constructor(private readonly reachesNewest_: () => boolean) {}
+  // Whether the list is at the newest message, and scrolls along with new ones.
+  get isFollowing(): boolean {
+    return this.isFollowing_;
+  }
 
-  get atEnd(): boolean {
-    return this.atEnd_;
+  // The messages that were in the viewport at the last measurement.
+  get visible(): readonly ItemPosition[] {
+    return this.visible_;
+  }
+
+  get anchor(): Anchor | undefined {
+    return this.anchors_[0];
+  }
+
+  // Whether the scroll position differs from the one that this controller last set.
+  get wasScrolledByUser(): boolean {
+    return Math.abs((this.scroller_?.scrollTop ?? 0) - this.ownScrollTop_) >= 1;
   }
 
   // Also watches for resizes, because rewrapped text or a growing composer moves the messages without a
   // render.
-  attach(scroller: HTMLElement, content: HTMLElement): () => void {
+  attach(scroller: HTMLElement, content: HTMLElement, onResize: () => void): () => void {
     this.scroller_ = scroller;
-    this.resized_ = new ResizeObserver(() => {
+    const resized = new ResizeObserver(() => {
       this.restore();
+      onResize();
     });
-    this.resized_.observe(scroller);
-    this.resized_.observe(content);
+    resized.observe(scroller);
+    resized.observe(content);
     return () => {
-      this.resized_?.disconnect();
+      resized.disconnect();
       this.scroller_ = null;
     };
   }
 
+  // An empty list has nothing to measure, and a hidden list keeps its last measurement.
   measure(): void {
     const scroller = this.scroller_;
-    if (scroller === null) return;
-    this.atEnd_ = isAtEnd(scroller.scrollTop, scroller.clientHeight, scroller.scrollHeight);
-    const edge = scroller.getBoundingClientRect().top;
-    this.positions_ = [...scroller.querySelectorAll<HTMLElement>('[data-key]')].map((element) => {
-      const box = element.getBoundingClientRect();
-      return { key: element.dataset['key'] ?? '', top: box.top - edge, bottom: box.bottom - edge };
-    });
-    this.anchors_ = anchorsOf(this.positions_, scroller.clientHeight);
-  }
-
-  // Counts the given messages that were above and below the viewport at the last measurement.
-  countOutside(keys: ReadonlySet<string>): OutsideCounts {
-    return countOutside(
-      this.positions_.filter(({ key }) => keys.has(key)),
-      this.scroller_?.clientHeight ?? 0,
-    );
+    if (!scroller?.querySelector('[data-key]') || scroller.clientHeight === 0) return;
+    this.isFollowing_ =
+      this.reachesNewest && isAtEnd(scroller.scrollTop, scroller.clientHeight, scroller.scrollHeight);
+    this.visible_ = visiblePositions(scroller);
+    this.anchors_ = anchorsOf(this.visible_, scroller.clientHeight);
   }
 
   restore(): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
-    if (this.atEnd_ && this.reachesNewest_()) {
-      scroller.scrollTop = scroller.scrollHeight;
+    if (this.isFollowing_ && this.reachesNewest) {
+      this.#scrollTo(scroller, scroller.scrollHeight);
       return;
     }
     const edge = scroller.getBoundingClientRect().top;
     const moved = scrollCorrection(this.anchors_, (key) => {
-      const element = this.#element(key);
+      const element = this.element(key);
       return element === null ? undefined : element.getBoundingClientRect().top - edge;
     });
-    if (moved !== 0) scroller.scrollTop += moved;
+    if (moved !== 0) this.#scrollTo(scroller, scroller.scrollTop + moved);
   }
 
   toEnd(): void {
-    if (this.scroller_ === null) return;
-    this.scroller_.scrollTop = this.scroller_.scrollHeight;
-    this.atEnd_ = true;
+    this.isFollowing_ = true;
+    if (this.scroller_) this.#scrollTo(this.scroller_, this.scroller_.scrollHeight);
   }
 
-  // Scrolls an element to a third of the viewport's height, so that some context is visible above it.
-  scrollTo(element: HTMLElement): void {
-    const scroller = this.scroller_;
-    if (scroller === null) return;
-    scroller.scrollTop +=
-      element.getBoundingClientRect().top -
-      scroller.getBoundingClientRect().top -
-      Math.round(scroller.clientHeight / 3);
+  // Scrolls a message to `top` pixels below the top of the list. The default is a third of the height, so
+  // that some context is visible above the message. A hidden list scrolls there when it is shown.
+  toMessage(key: string, top = Math.round((this.scroller_?.clientHeight || innerHeight) / 3)): void {
+    this.isFollowing_ = false;
+    this.anchors_ = [{ key, top }];
+    this.restore();
     this.measure();
   }
 
-  #element(key: string): HTMLElement | null {
+  element(key: string): HTMLElement | null {
     return this.scroller_?.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`) ?? null;
+  }
+
+  #scrollTo(scroller: HTMLElement, top: number): void {
+    scroller.scrollTop = top;
+    this.ownScrollTop_ = scroller.scrollTop;
   }
 }

@@ -1,0 +1,48 @@
+// A menu that opens beside its button, or on a phone as a sheet at the bottom of the screen.
+import type { ComponentChild, ComponentChildren } from 'preact';
+import { Dialog } from '../controls/dialog';
+
+// Up and down move between the items, and treat a row of emoji as one item.
+function moveFocusWithArrows(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
+  const buttons = [...event.currentTarget.querySelectorAll('button')];
+  const at = buttons.findIndex((button) => button === event.target);
+  const row = buttons[at]?.closest('.emojis');
+  const down = row ? row.childElementCount - at : 1;
+  const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -1, ArrowDown: down }[event.key];
+  if (step === undefined || at < 0) return;
+  event.preventDefault();
+  buttons[at + step]?.focus();
+}
+
+interface MenuProps {
+  readonly title: string;
+  readonly near: DOMRect | undefined;
+  readonly close: () => void;
+  readonly children: ComponentChildren;
+}
+
+export function Menu({ title, near, close, children }: MenuProps) {
+  return (
+    <Dialog title={title} class="menu" bare near={near} close={close}>
+      <div onKeyDown={moveFocusWithArrows}>{children}</div>
+    </Dialog>
+  );
+}
+
+// `act` runs after the menu has closed. Copying and the composer need the focus, which a modal dialog does
+// not give up.
+export function menuItem(icon: ComponentChild, label: string, close: () => void, act: () => void) {
+  return (
+    <button
+      type="button"
+      class="menu-item"
+      onClick={() => {
+        close();
+        setTimeout(act);
+      }}
+    >
+      {icon}
+      {label}
+    </button>
+  );
+}
