@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Connection } from '../src/model/contract/app';
 import type { Timeline } from '../src/model/contract/messages';
 import { bodies, FakeBrowser, statuses, until, type Tab } from '../test/fake_browser';
+import { loaded } from '../test/team_fixture';
 import { RealCluster } from './cluster';
 
 const kPassword = 'a password';
@@ -207,4 +208,47 @@ test('users can be found, passwords changed and accounts deleted', async () => {
   expect(await alice.app.logIn('alice', 'another one')).toMatchObject({ ok: true });
   await alice.isLive();
   expect(bodies(await alice.open('bob'))).toEqual([]);
+});
+
+test('threads, activity and unread marks stay exact while a node is killed', async () => {
+  cluster = await RealCluster.start(3);
+  const { tab: alice } = await signUp('alice', 0);
+  const { tab: bob } = await signUp('bob', 1);
+  const { rooms, activity, messages } = alice.app.team.value!;
+  const created = await rooms.create({ name: 'general', topic: '', byInvitation: false, hidesPast: false });
+  const peer = { name: '#general', conversationId: created.ok ? created.value : 0n };
+  const room = await loaded(alice.app.open(peer));
+  await bob.app.team.value!.rooms.join(peer.conversationId);
+  room.send('topic');
+  await until(() => room.messages.value[0]?.id !== undefined, 'the first message');
+  const threadId = room.messages.value[0]!.id!;
+  const bobsThread = await loaded(bob.app.openThread(peer, threadId));
+  const replies = Array.from({ length: 20 }, (_, at) => (at === 7 ? '@alice look' : `reply ${at}`));
+  for (const body of replies) bobsThread.send(body);
+  await until(() => (room.messages.value[0]?.thread?.replyCount ?? 0) > 0, 'the first reply');
+  await cluster.node(0).stop();
+  await until(() => activity.unreadReplies(threadId) === 20, 'the unread replies', kLong_ms);
+  await until(() => room.messages.value[0]?.thread?.replyCount === 20, 'the summary', kLong_ms);
+  expect([bodies(room), alice.row('#general')?.unread, alice.app.totalUnread.value]).toEqual([
+    ['topic'],
+    0,
+    2,
+  ]);
+  expect(room.joins.value.at(-1)?.accountIds).toEqual([bob.app.team.value!.me]);
+
+  const mention = room.unreadMentions.value[0]!;
+  expect(await messages.locate(mention.messageId)).toMatchObject({ value: { peer, threadId } });
+  const thread = await loaded(alice.app.openThread(peer, threadId));
+  expect(bodies(thread)).toEqual(['topic', ...replies]);
+  thread.markSeen(thread.messages.value.map(({ id }) => id!));
+  expect(alice.app.totalUnread.value).toBe(0);
+  expect(await thread.markUnread(mention.messageId)).toMatchObject({ ok: true });
+  await until(() => activity.unreadReplies(threadId) === 13 && alice.app.totalUnread.value === 2, 'the mark');
+  await until(() => thread.unseen.value.shown.size === 13, 'the unread replies in the open thread');
+  await until(() => {
+    bobsThread.reportTyping();
+    return thread.typing.value.length === 1;
+  }, 'the typing indicator');
+  expect(await activity.markAllRead()).toMatchObject({ ok: true });
+  await until(() => alice.app.totalUnread.value === 0, 'everything to be read');
 });

@@ -8,12 +8,14 @@ import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
-import { createAccess } from '../src/model/accounts/access_and_admin';
+import { createAccess } from '../src/model/accounts/access';
 import { describeAuditEntry } from '../src/model/accounts/audit_log_text';
 import type { Session } from '../src/model/contract/accounts';
+import { adminOnDemand } from '../src/model/on_demand';
 import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
+const unloadedAdmin = () => adminOnDemand(() => Promise.resolve(undefined));
 const callerOf = (routes: (router: ConnectRouter) => unknown): FailoverCaller =>
   new FailoverCaller(
     new Nodes('http://127.0.0.1:8081'),
@@ -27,7 +29,9 @@ test('registration is open at a node of an older release', async () => {
       throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
     }),
   );
-  expect(await createAccess(caller, signal<Session>({ kind: 'signed_out' })).registration()).toBe('open');
+  expect(
+    await createAccess(caller, signal<Session>({ kind: 'signed_out' }), unloadedAdmin).registration(),
+  ).toBe('open');
 });
 
 test('admin rights do not carry over to the next user who logs in', async () => {
@@ -35,9 +39,10 @@ test('admin rights do not carry over to the next user who logs in', async () => 
   const access = createAccess(
     callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))),
     session,
+    unloadedAdmin,
   );
   await access.refreshAdminStatus();
-  expect(access.admin.value).toBeDefined();
+  expect(await access.admin.value?.links()).toMatchObject({ ok: false, reason: 'UNAVAILABLE' });
   session.value = { kind: 'signed_in', name: 'ben', id: 2n };
   expect(access.admin.value).toBeUndefined();
 });

@@ -151,10 +151,12 @@ export class Tab {
   wake: () => void = () => undefined;
 
   constructor(browser: FakeBrowser, origin: string) {
-    this.app = createApp(browser.platform(this, origin), (body) => {
+    const plainText = (body: string): string => {
       browser.convertedTexts.push(body);
       return body.replaceAll('**', '');
-    });
+    };
+    const loadRarelyUsed = () => import('../src/model/rarely_used');
+    this.app = createApp({ plainText, loadRarelyUsed }, browser.platform(this, origin));
   }
 
   async signIn(name: string): Promise<void> {

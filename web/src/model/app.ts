@@ -7,19 +7,18 @@ import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
 import { AccountModel } from './account_model';
-import { createAccess } from './accounts/access_and_admin';
+import { createAccess } from './accounts/access';
 import { SessionManager } from './accounts/login_session';
-import { UserSearch } from './accounts/user_search';
 import { isolateByPath } from './browser/path_isolation';
 import { browserPlatform, type KeyValueStore, type Platform } from './browser/platform';
 import { ClusterReader } from './common/cluster_reader';
-import { ClusterStatusPoller } from './connection/cluster_status_poller';
 import type { PeopleSearch } from './contract/accounts';
 import type { App, Connection, Peer, Theme } from './contract/app';
 import type { Outcome } from './contract/common';
 import type { OpenOptions, ThreadTimeline, Timeline } from './contract/messages';
 import { forgetDrafts } from './messages/drafts';
 import type { PlainText } from './notifier';
+import { adminOnDemand, clusterOnDemand, searchOnDemand, type RarelyUsed } from './on_demand';
 import { ignoreDatabaseError } from './storage/database';
 import { openStore, type Store } from './storage/store';
 
@@ -31,9 +30,14 @@ export interface RunningApp extends App {
   close(): void;
 }
 
-// `plainText` comes from the views, because only they parse Markdown.
-export function createApp(platform: Platform = browserPlatform(), plainText: PlainText = String): RunningApp {
-  return new ParleyApp(isolateByPath(platform), plainText);
+// What the model needs from the layer above it, which has the Markdown parser and the loader for code.
+export interface AppHelpers {
+  readonly plainText: PlainText;
+  readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>; // Returns undefined if the download fails.
+}
+
+export function createApp(helpers: AppHelpers, platform: Platform = browserPlatform()): RunningApp {
+  return new ParleyApp(isolateByPath(platform), helpers);
 }
 
 class ParleyApp implements RunningApp {
@@ -60,7 +64,7 @@ class ParleyApp implements RunningApp {
 
   constructor(
     private readonly platform: Platform,
-    private readonly plainText: PlainText,
+    private readonly helpers: AppHelpers,
   ) {
     this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
     this.caller = new FailoverCaller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
@@ -91,7 +95,9 @@ class ParleyApp implements RunningApp {
       }
     });
     this.session = this.sessionManager.session;
-    this.access = createAccess(this.caller, this.session);
+    this.access = createAccess(this.caller, this.session, (chatName) =>
+      adminOnDemand(async () => (await helpers.loadRarelyUsed())?.createAdmin(this.caller, chatName)),
+    );
     void this.store.then((store) => {
       if (!this.lifetime.signal.aborted) this.#start(store);
     });
@@ -134,10 +140,11 @@ class ParleyApp implements RunningApp {
   }
 
   searchPeople(typed: string): PeopleSearch {
-    return new UserSearch(
-      new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false),
-      typed,
-    );
+    const reader = new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false);
+    return searchOnDemand(async () => {
+      const parts = await this.helpers.loadRarelyUsed();
+      return parts && new parts.UserSearch(reader, typed);
+    });
   }
 
   open(peer: Peer, options?: OpenOptions): Timeline {
@@ -155,13 +162,10 @@ class ParleyApp implements RunningApp {
   }
 
   cluster() {
-    const feed = new ClusterStatusPoller(this.caller, (status) => {
-      this.#saveNodes(status);
+    return clusterOnDemand(async () => {
+      const parts = await this.helpers.loadRarelyUsed();
+      return parts && new parts.ClusterStatusPoller(this.caller, (status) => this.#saveNodes(status));
     });
-    return {
-      view: feed.view,
-      stop: () => feed.stop(),
-    };
   }
 
   #start(store: Store): void {
@@ -186,7 +190,7 @@ class ParleyApp implements RunningApp {
       store,
       account,
       settings: this.settings,
-      plainText: this.plainText,
+      plainText: this.helpers.plainText,
       onStatus: (status) => this.#saveNodes(status),
       onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
     });

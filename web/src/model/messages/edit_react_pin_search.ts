@@ -12,26 +12,35 @@ import { messageLister } from './shown_messages';
 const kSearchPageSize = 20;
 const methods = MessageService.method;
 
+type IsMember = (roomId: bigint) => Promise<boolean>;
+
+// Finds a message that the user can see, or one in an open room that the user could preview.
+async function locate(
+  caller: FailoverCaller,
+  account: bigint,
+  isMember: IsMember,
+  messageId: bigint,
+): Promise<MessageLocation> {
+  const { message = create(MessageSchema) } = await caller.read(methods.getMessage, {
+    messageId,
+    preview: true,
+  });
+  return {
+    peer: messageLister(account)(message).peer,
+    ...(message.details?.threadOnly && { threadId: message.details.threadId }),
+    isPreview: message.roomId !== 0n && !(await isMember(message.roomId)),
+  };
+}
+
 export function createMessages(
   caller: FailoverCaller,
   reader: ClusterReader,
   account: bigint,
-  isMember: (roomId: bigint) => Promise<boolean>,
+  isMember: IsMember,
 ): Messages {
   const hitOf = messageLister(account);
-  const locate = async (messageId: bigint): Promise<MessageLocation> => {
-    const { message = create(MessageSchema) } = await caller.read(methods.getMessage, {
-      messageId,
-      preview: true,
-    });
-    return {
-      peer: hitOf(message).peer,
-      ...(message.details?.threadOnly && { threadId: message.details.threadId }),
-      isPreview: message.roomId !== 0n && !(await isMember(message.roomId)),
-    };
-  };
   return {
-    locate: (messageId) => toOutcome(locate(messageId), (location) => location),
+    locate: (messageId) => toOutcome(locate(caller, account, isMember, messageId), (location) => location),
     edit: (messageId, body) =>
       toEmptyOutcome(caller.write(methods.editMessage, (requestId) => ({ messageId, body, requestId }))),
     retract: (messageId) =>

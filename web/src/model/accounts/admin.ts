@@ -1,24 +1,17 @@
-// Implements registration policy, links, sessions and admin actions. Nothing is cached: each view loads its
-// data when it opens.
-import { create } from '@bufbuild/protobuf';
-import { computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
+// Implements the `Admin` interface. Nothing is cached: each view loads its data when it opens.
+import type { Signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { dateOf } from '../common/cluster_reader';
 import { inLatinLetters, isGlob } from '../common/names';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { Access, Admin, ChatInfo, Link, NewLink, Session } from '../contract/accounts';
-import type { Person } from '../contract/common';
+import type { Admin, NewLink } from '../contract/accounts';
+import { accountRef, keyOf, kRegistrations, linkOf } from './access';
 import { describeAuditEntry } from './audit_log_text';
 
 const kPageSize = 50;
 const kMaxGlobChars = 64;
-const kRegistrations = {
-  open: api.Registration.OPEN,
-  invitation: api.Registration.INVITATION,
-  closed: api.Registration.CLOSED,
-};
 const kAccountStatuses = {
   member: api.Standing.MEMBER,
   admin: api.Standing.ADMIN,
@@ -27,16 +20,6 @@ const kAccountStatuses = {
 const accounts = api.AccountService.method;
 const admins = api.AdminService.method;
 
-const keyOf = <K extends string, V>(table: Record<K, V>, value: V | undefined): K | undefined =>
-  (Object.keys(table) as K[]).find((key) => table[key] === value);
-
-// Sends the id too, because another account may have taken the name since the list was loaded.
-const accountRef = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
-const linkOf = (link = create(api.LinkSchema)): Link => ({
-  ...link,
-  resetsAccount: link.resets,
-  expiresAt: dateOf(link.expiresAt),
-});
 const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({
   ...linkOf(link),
   code,
@@ -56,7 +39,7 @@ function readRegistration(caller: FailoverCaller) {
   );
 }
 
-function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
+export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
   return {
     setChatName: (name) =>
       toEmptyOutcome(
@@ -118,50 +101,5 @@ function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
           next: response.nextPageToken,
         }),
       ),
-  };
-}
-
-export function createAccess(caller: FailoverCaller, session: ReadonlySignal<Session>): Access {
-  const chatName = signal('');
-  const admin = createAdmin(caller, chatName);
-  // Nodes of older releases lack this method, and let anyone register.
-  const chatInfo = async (): Promise<ChatInfo> => {
-    const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
-    if (response) chatName.value = response.chatName;
-    return {
-      registration: keyOf(kRegistrations, response?.registration) ?? 'open',
-      hasNoAccounts: response?.noAccounts ?? false,
-      name: chatName.peek(),
-    };
-  };
-  const adminSession = signal<Session | undefined>(undefined);
-  return {
-    chatInfo,
-    chatName,
-    registration: () => chatInfo().then(({ registration }) => registration),
-    link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
-    resetPassword: (code, newPassword) =>
-      toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
-    sessions: (of) =>
-      toOutcome(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
-        items: sessions
-          .map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) }))
-          .sort((a, b) => Number(b.current) - Number(a.current)),
-      })),
-    endSessions: (of, sessionId = '') =>
-      toEmptyOutcome(
-        caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId })),
-      ),
-    admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
-    async refreshAdminStatus() {
-      const checkedSession = session.peek();
-      if (checkedSession.kind !== 'signed_in') return;
-      const isAdmin = await toOutcome(
-        caller.read(accounts.getAccount, { name: checkedSession.name }),
-        ({ standing }) => standing === api.Standing.ADMIN,
-      );
-      if (isAdmin.ok && checkedSession === session.peek())
-        adminSession.value = isAdmin.value ? checkedSession : undefined;
-    },
   };
 }

@@ -1,0 +1,78 @@
+// Implements the `Access` interface: registration policy, links and sessions. Nothing is cached: each view
+// loads its data when it opens.
+import { create } from '@bufbuild/protobuf';
+import { computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
+
+import type { FailoverCaller } from '../../api/failover_caller';
+import * as api from '../../gen/parley/v1/api_pb';
+import { dateOf } from '../common/cluster_reader';
+import { toOutcome, toEmptyOutcome } from '../common/outcomes';
+import type { Access, Admin, ChatInfo, Link, Session } from '../contract/accounts';
+import type { Person } from '../contract/common';
+
+export const kRegistrations = {
+  open: api.Registration.OPEN,
+  invitation: api.Registration.INVITATION,
+  closed: api.Registration.CLOSED,
+};
+const accounts = api.AccountService.method;
+
+export const keyOf = <K extends string, V>(table: Record<K, V>, value: V | undefined): K | undefined =>
+  (Object.keys(table) as K[]).find((key) => table[key] === value);
+
+// Sends the id too, because another account may have taken the name since the list was loaded.
+export const accountRef = (person: Person | undefined) =>
+  person && { name: person.name, accountId: person.id };
+export const linkOf = (link = create(api.LinkSchema)): Link => ({
+  ...link,
+  resetsAccount: link.resets,
+  expiresAt: dateOf(link.expiresAt),
+});
+export function createAccess(
+  caller: FailoverCaller,
+  session: ReadonlySignal<Session>,
+  createAdmin: (chatName: Signal<string>) => Admin,
+): Access {
+  const chatName = signal('');
+  const admin = createAdmin(chatName);
+  // Nodes of older releases lack this method, and let anyone register.
+  const chatInfo = async (): Promise<ChatInfo> => {
+    const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
+    if (response) chatName.value = response.chatName;
+    return {
+      registration: keyOf(kRegistrations, response?.registration) ?? 'open',
+      hasNoAccounts: response?.noAccounts ?? false,
+      name: chatName.peek(),
+    };
+  };
+  const adminSession = signal<Session | undefined>(undefined);
+  return {
+    chatInfo,
+    chatName,
+    registration: () => chatInfo().then(({ registration }) => registration),
+    link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
+    resetPassword: (code, newPassword) =>
+      toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
+    sessions: (of) =>
+      toOutcome(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
+        items: sessions
+          .map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) }))
+          .sort((a, b) => Number(b.current) - Number(a.current)),
+      })),
+    endSessions: (of, sessionId = '') =>
+      toEmptyOutcome(
+        caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId })),
+      ),
+    admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
+    async refreshAdminStatus() {
+      const checkedSession = session.peek();
+      if (checkedSession.kind !== 'signed_in') return;
+      const isAdmin = await toOutcome(
+        caller.read(accounts.getAccount, { name: checkedSession.name }),
+        ({ standing }) => standing === api.Standing.ADMIN,
+      );
+      if (isAdmin.ok && checkedSession === session.peek())
+        adminSession.value = isAdmin.value ? checkedSession : undefined;
+    },
+  };
+}
