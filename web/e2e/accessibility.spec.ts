@@ -1,4 +1,5 @@
 // Runs axe-core on every view and dialog, on a phone in the light theme and on a desktop in the dark theme.
+import { ActivityService } from '../src/gen/parley/v1/api_pb';
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
@@ -60,7 +61,29 @@ for (const { colorScheme, viewport } of [
         if (await back.isVisible()) await back.click();
       };
       await toList();
+      const roomId = await ben.makeRoom(`plans-${colorScheme}`, [ann]);
+      const question = await ann.post(roomId, 'Who has the plan?');
+      await ben.replyInThread(roomId, question, `It is ready, @${ann.name}`);
+      await ann.client(ActivityService).saveMessage({ messageId: question });
+      await chat.list.getByRole('link', { name: /^Activity/ }).click();
+      await expect(page.getByRole('list', { name: 'New' }).getByRole('listitem')).toHaveCount(2);
+      await look('Activity');
+      await page.getByRole('button', { name: /Thread in/ }).click();
+      await expect(page.getByRole('region', { name: 'Thread' })).toContainText('It is ready');
+      await look('a thread');
+      await page.keyboard.press('Escape');
+      await page.getByRole('button', { name: /^Notifications:/ }).click();
+      await look('the notification level');
+      await page.keyboard.press('Escape');
+      await toList();
+      await chat.list.getByRole('link', { name: 'Saved' }).click();
+      await expect(page.getByRole('button', { name: 'Remove from saved' })).toBeVisible();
+      await look('Saved');
+      await toList();
+
       const settings = await chat.openSettings();
+      await settings.getByLabel('Quiet hours').check();
+      await expect(settings.getByLabel('Until')).toBeVisible();
       await settings.getByRole('button', { name: 'Delete account…' }).click();
       await settings.getByRole('button', { name: 'Permanently delete account' }).click();
       await expect(settings.getByLabel('Password', { exact: true })).toHaveAttribute('aria-invalid', 'true');

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { test as testWithoutCluster, type Page } from '@playwright/test';
 
-import { MessageService } from '../src/gen/parley/v1/api_pb';
+import { ActivityService, AdminService, MessageService } from '../src/gen/parley/v1/api_pb';
 import { Api } from './support/api';
 import type { ChatPage } from './support/chat_page';
 import { chart } from './support/drawing';
@@ -30,22 +30,51 @@ interface People {
   readonly marta: Api;
   readonly jonas: Api;
   readonly kofi: Api;
+  readonly priya: Api;
 }
 
-async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
+// The rooms in which Lena has nothing to answer, and her direct messages.
+async function background({ lena, marta, jonas, kofi, priya }: People): Promise<void> {
+  const others = [lena, jonas, kofi, priya];
+  for (const name of ['announcements', 'customers', 'releases']) await marta.makeRoom(name, others);
+  await marta.makeRoom('hiring', [lena], { byInvitation: true });
+  const random = await marta.makeRoom('random', others);
+  await jonas.post(random, 'Cake in the kitchen at three');
+  await priya.post(random, 'Save me a slice');
+  await lena.markRead([await jonas.send(lena.name, 'The minutes are in the folder')]);
+  await lena.post(await lena.openGroup([marta, priya]), 'Lunch on Thursday, then');
+  await kofi.send(lena.name, 'Could you look at the invoice?');
+  await kofi.send(lena.name, 'The total on page two looks too high');
+}
+
+// The messages that fill Lena's Activity.
+async function forLena({ lena, marta, jonas, kofi, priya }: People): Promise<void> {
+  const others = [lena, jonas, kofi, priya];
+  const design = await marta.makeRoom('design', others);
+  const question = await lena.post(design, 'Which icons do we use for the new dashboard?');
+  await priya.post(design, 'The outlined ones. I exported them this morning.', question);
+  const general = await marta.makeRoom('general', others);
+  await lena.client(ActivityService).setConversationPreference({ conversationId: general, favorite: true });
+  const offsite = await lena.post(general, 'Where should we go for the spring offsite?');
+  await marta.replyInThread(general, offsite, 'Somewhere we can reach by train');
+  await jonas.replyInThread(general, offsite, 'The lake house is free in the second week of May');
+  await kofi.post(general, '@lena can you show the failover at the demo on Friday?');
+}
+
+async function talk(people: People): Promise<void> {
+  const { lena, marta, jonas, kofi, priya } = people;
   await Promise.all([
-    lena.setProfile('Lena Fischer'),
+    lena.setProfile('Lena Fischer', 'On call this week'),
     marta.setProfile('Marta Kowalska'),
     jonas.setProfile('Jonas Berg'),
     kofi.setProfile('Kofi Mensah'),
+    priya.setProfile('Priya Nair'),
   ]);
-  const others = [lena, jonas, kofi];
-  const general = await marta.makeRoom('general', others);
-  await jonas.post(general, 'Cake in the kitchen at three');
-  await kofi.post(general, '@lena is the demo on Friday?');
-  await kofi.post(await marta.makeRoom('design', others), 'The new icons are ready');
-  await lena.post(await marta.makeRoom('hiring', [lena], { byInvitation: true }), 'Two interviews next week');
-  const room = await marta.makeRoom('operations', others, { topic: 'Machines, releases and who is on call' });
+  await background(people);
+  const room = await marta.makeRoom('operations', [lena, jonas, kofi, priya], {
+    topic: 'Machines, releases and who is on call',
+  });
+  await lena.client(ActivityService).setConversationPreference({ conversationId: room, favorite: true });
   const news = await marta.post(room, 'The new machine is in the rack. It runs **node five** now.');
   for (const [who, emoji] of [
     [lena, '🎉'],
@@ -53,16 +82,12 @@ async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
     [kofi, '🚀'],
   ] as const)
     await who.client(MessageService).react({ messageId: news, emoji });
-  const plan = await jonas.post(
-    room,
-    'The drill for today:\n1. Pull the plug of the leader\n2. Keep talking',
-  );
-  await jonas.client(MessageService).pinMessage({ messageId: plan });
-  await lena.post(room, 'Go ahead. That is what it is for.');
-  await kofi.post(room, 'The plug is out. @lena are you still there?', plan);
-  await jonas.send(lena.name, 'Minutes of Tuesday are in the folder');
-  await kofi.send(lena.name, 'Can you look at the invoice?');
-  await kofi.send(lena.name, 'The second page, I think');
+  const plan = await jonas.post(room, 'The drill for today:\n1. Unplug the leader\n2. Keep talking');
+  await lena.replyInThread(room, plan, 'Go ahead. That is what it is for.');
+  await priya.replyInThread(room, plan, 'I will watch it with\n```sh\nwatch parley cluster status\n```');
+  await jonas.replyInThread(room, plan, 'Unplugging it now');
+  await kofi.post(room, 'The plug is out. @lena are you still there?');
+  await forLena(people);
 }
 
 async function goOn(chat: ChatPage, body: string): Promise<void> {
@@ -77,7 +102,9 @@ test('screenshots', async ({ cluster, open }) => {
     marta: await register('marta'),
     jonas: await register('jonas'),
     kofi: await register('kofi'),
+    priya: await register('priya'),
   };
+  await (await cluster.admin()).client(AdminService).setChatName({ name: 'Northwind' });
   await talk(people);
   const own = await cluster.follower();
   // Log in Marta, so that she appears as online.
@@ -91,13 +118,23 @@ test('screenshots', async ({ cluster, open }) => {
     reducedMotion: 'reduce',
   });
   const { page } = chat;
+  await expect(page.getByRole('list', { name: 'New' })).toContainText('Priya Nair');
+  await page.mouse.move(0, 0);
+  await picture(page, 'web-app-activity');
   await chat.room('operations').click();
   await chat.attach({ name: 'load.png', mimeType: 'image/png', buffer: await chart(page) });
   await goOn(chat, 'Still here, and nothing is missing.');
+  await chat
+    .log()
+    .getByRole('button', { name: /3 replies/ })
+    .click();
+  await expect(page.getByRole('region', { name: 'Thread' })).toContainText('Unplugging it now');
+  await expect(chat.room('operations')).not.toHaveAccessibleName(/unread|mention/);
   await page.mouse.move(0, 0);
   await picture(page, 'web-app-light');
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   await picture(page, 'web-app-dark');
+  await page.keyboard.press('Escape');
 
   const phone = await open({
     as: people.lena,
@@ -115,7 +152,7 @@ test('screenshots', async ({ cluster, open }) => {
   await picture(phone.page, 'web-app-phone-list');
   await phone.room('operations').click();
   await expect(phone.message('Still here, and nothing is missing.')).toBeInViewport();
-  await expect(phone.log().locator('img')).toBeVisible();
+  await expect(phone.log().locator('img').last()).toBeVisible();
   await picture(phone.page, 'web-app-phone');
   await phone.page.context().close();
 

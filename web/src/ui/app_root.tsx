@@ -1,86 +1,30 @@
-// The root component. It shows the login screen or the chat's three panes, and handles the global shortcuts,
-// the tab title and the theme.
+// The root component. It shows the login screen or the chat's panes, and keeps the tab's title and the theme
+// up to date.
 import { useComputed, useSignalEffect } from '@preact/signals';
-import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { App } from '../model/contract/app';
-import { LoginScreen, AccountLinkDialog } from './account/login_screen';
-import { ProfileDialog } from './account/profile_form';
-import { SettingsDialog } from './account/settings_dialog';
-import { AdminDialog } from './admin/admin_dialog';
-import { ClusterPane } from './cluster/cluster_view';
-import { Banner } from './connection_banner';
-import { isComposingInput, isLetter, isQuestionMark, isTextInput } from './controls/keyboard';
-import { MainPane } from './conversation_pane';
-import { filesOf } from './files/file_chooser';
-import { HelpDialog } from './help_dialog';
-import { NewRoom, RoomBrowser } from './rooms/room_browser';
-import { Search } from './search/search_and_pins';
-import { Sidebar } from './sidebar';
-import { startClock } from './state/clock';
-import { tabTitle } from './text/labels';
-import { nextUnread } from './text/name_matching';
 import './styles/index.css';
+import { LoginScreen } from './account/login_screen';
+import { ActivityScreen } from './activity/activity_screen';
+import { Banner } from './connection_banner';
+import { IconButton } from './controls/form_controls';
+import { BackIcon, CloseIcon } from './controls/icons';
 import { Tooltip } from './controls/tooltip';
-import { QuickSwitcher } from './search/quick_switcher';
+import { filesOf } from './files/file_chooser';
+import { GlobalDialog } from './global_dialog';
+import { MessageLink } from './message_link';
+import { handleKey } from './shortcuts';
+import { Sidebar } from './sidebar/sidebar';
+import { startClock } from './state/clock';
+import { lazyComponent, preloadWithoutServiceWorker } from './state/on_demand';
 import { pollPresence, TeamContext, useTeam } from './state/team_context';
 import { createView, useView, ViewContext, type View } from './state/view_state';
+import { showInTab } from './tab_badge';
 
-function isTyping(target: EventTarget | null): boolean {
-  return (
-    target instanceof HTMLElement &&
-    (target.isContentEditable || target.matches('input:not([type=checkbox], [type=radio]), textarea, select'))
-  );
-}
-
-// Escape closes the cluster view. If nothing is open, it jumps to the newest message and focuses the
-// composer.
-function escape(view: View): void {
-  if (document.querySelector('dialog[open]') !== null) return;
-  if (view.clusterShown.peek()) {
-    view.toggleCluster(false);
-    return;
-  }
-  document.querySelector<HTMLButtonElement>('.to-newest')?.click();
-  document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
-}
-
-function stepUnread(view: View, step: 1 | -1): void {
-  const rows = view.app.conversations.peek();
-  const row = nextUnread(
-    rows,
-    rows.findIndex((candidate) => view.isOpen(candidate)),
-    step,
-  );
-  if (row === null) view.showToast('No unread messages.');
-  else view.openRow(row);
-}
-
-function handleKey(view: View, event: KeyboardEvent): void {
-  const modal = document.querySelector('dialog[open]') !== null;
-  if ((event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && isLetter(event, 'k')) {
-    event.preventDefault();
-    view.dialog.value = view.dialog.peek() === 'switcher' ? null : 'switcher';
-  } else if ((event.ctrlKey || event.metaKey) && !event.altKey && event.shiftKey && isLetter(event, 'f')) {
-    event.preventDefault();
-    view.dialog.value = 'search';
-  } else if (
-    event.altKey &&
-    event.shiftKey &&
-    (event.key === 'ArrowUp' || event.key === 'ArrowDown') &&
-    !modal
-  ) {
-    event.preventDefault();
-    stepUnread(view, event.key === 'ArrowUp' ? -1 : 1);
-  } else if (event.key === 'Escape' && !isComposingInput(event)) {
-    escape(view);
-  } else if (isQuestionMark(event) && !modal && !isTyping(event.target)) {
-    event.preventDefault();
-    view.dialog.value = 'help';
-  } else if (!modal && !isTyping(event.target) && isTextInput(event)) {
-    // The browser then types the character into the composer.
-    document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
-  }
-}
+const MainPane = lazyComponent(async () => (await import('./conversation_pane')).MainPane);
+const SavedScreen = lazyComponent(async () => (await import('./activity/saved_screen')).SavedScreen);
+const SearchPanel = lazyComponent(async () => (await import('./search/search_panel')).SearchPanel);
+const ClusterPane = lazyComponent(async () => (await import('./cluster/cluster_view')).ClusterPane);
 
 // Rejects dropped or pasted files that no composer accepted. The browser would otherwise open them in place
 // of the web app.
@@ -106,48 +50,37 @@ function fitKeyboard(): () => void {
   };
 }
 
-function GlobalDialog() {
+function MainArea() {
   const view = useView();
-  if (view.accountLink.value !== null) return <AccountLinkDialog accountLink={view.accountLink.value} />;
-  switch (view.dialog.value) {
-    case 'switcher':
-      return <QuickSwitcher />;
-    case 'settings':
-      return <SettingsDialog />;
-    case 'help':
-      return <HelpDialog />;
-    case 'invitations':
-    case 'people':
-    case 'log':
-      return <AdminDialog tab={view.dialog.value} />;
-    case 'profile':
-      return <ProfileDialog />;
-    case 'search':
-      return <Search />;
-    case 'rooms':
-      return <RoomBrowser />;
-    case 'new_room':
-      return <NewRoom />;
-    case 'room': // The open conversation renders these four dialogs.
-    case 'add_people':
-    case 'pins':
-    case 'files':
-    case null:
-      return null;
-  }
+  const hasConversation = useComputed(() => view.opened.value !== null).value;
+  const messageId = view.linkedMessage.value;
+  if (hasConversation) return <MainPane />;
+  if (messageId !== null) return <MessageLink key={messageId} messageId={messageId} />;
+  return view.screen.value === 'saved' ? <SavedScreen /> : <ActivityScreen />;
 }
 
-function Shell() {
+// A narrow window shows either the search results or a hit. This bar leads from the hit back to the results.
+function SearchReturn() {
+  const { searchPanel } = useView();
+  const set = (state: typeof searchPanel.value) => (): void => {
+    searchPanel.value = state;
+  };
+  return (
+    <div class="search-return">
+      <button type="button" class="text-button" onClick={set('front')}>
+        <BackIcon />
+        Back to search results
+      </button>
+      <IconButton label="Close search" click={set('closed')}>
+        <CloseIcon />
+      </IconButton>
+    </div>
+  );
+}
+
+function useWindowEvents(): void {
   const view = useView();
   const team = useTeam();
-  const { people } = team;
-  useEffect(() => pollPresence(people), [people]);
-  // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
-  // the kind.
-  const isLive = useComputed(() => view.app.connection.value.kind === 'live');
-  useSignalEffect(() => {
-    if (isLive.value) void view.app.access.refreshAdminStatus();
-  });
   useEffect(() => {
     const keys = (event: KeyboardEvent): void => {
       handleKey(view, event);
@@ -173,17 +106,39 @@ function Shell() {
       lifetime.abort();
     };
   }, [view, team]);
+}
+
+function Shell() {
+  const view = useView();
+  const { people } = useTeam();
+  useEffect(() => pollPresence(people), [people]);
+  // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
+  // the kind.
+  const isLive = useComputed(() => view.app.connection.value.kind === 'live');
+  useSignalEffect(() => {
+    if (isLive.value) void view.app.access.refreshAdminStatus();
+  });
+  useWindowEvents();
+  useEffect(preloadWithoutServiceWorker, []);
+  // Nearly every visit opens a conversation, so its code is fetched as soon as the first view is shown.
+  useEffect(() => MainPane.preload(), []);
+  const hasConversation = useComputed(() => view.opened.value !== null).value;
+  const search = view.searchPanel.value;
   return (
     <div
       class="shell"
       data-at={view.at.value}
-      data-both={view.clusterShown.value && view.opened.value !== null}
+      data-both={view.clusterShown.value && hasConversation}
+      data-search={search !== 'closed' && !view.clusterShown.value}
+      data-start={!hasConversation && view.screen.value === null && view.linkedMessage.value === null}
     >
       <main class="panes">
         <h1 class="vh">Parley</h1>
         <Banner />
         <Sidebar />
-        <MainPane />
+        {search !== 'closed' && <SearchPanel />}
+        {search === 'behind' && <SearchReturn />}
+        <MainArea />
       </main>
       {view.clusterShown.value && <ClusterPane />}
       <GlobalDialog />
@@ -200,10 +155,15 @@ function Screens() {
     else document.documentElement.dataset['theme'] = theme;
   });
   useSignalEffect(() => {
-    document.title = tabTitle(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0);
+    showInTab(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0, app.access.chatName.value);
   });
+  // A visitor who is not logged in yet keeps the URL, so that a link opens after the login. A notice means
+  // that the session ended without the user's doing.
+  const wasSignedIn = useRef(false);
   useSignalEffect(() => {
-    if (app.session.value.kind === 'signed_out') view.reset();
+    const now = app.session.value;
+    if (now.kind === 'signed_out' && wasSignedIn.current) view.reset(now.notice !== undefined);
+    wasSignedIn.current = now.kind === 'signed_in';
   });
   const session = app.session.value;
   const team = app.team.value;

@@ -9,29 +9,59 @@ import { statusDescription } from './text/labels';
 const keys: readonly { readonly keys: readonly string[]; readonly description: string }[] = [
   { keys: [kCommandKey, 'K'], description: 'Jump to a room or person' },
   { keys: [kCommandKey, 'Shift', 'F'], description: 'Search messages' },
+  { keys: [kCommandKey, 'Shift', 'M'], description: 'Open Activity' },
   { keys: ['Alt', 'Shift', '↑'], description: 'Previous unread conversation' },
   { keys: ['Alt', 'Shift', '↓'], description: 'Next unread conversation' },
-  { keys: ['Enter'], description: 'Send' },
+  { keys: ['Enter'], description: 'Send (inside a code block: new line)' },
   { keys: ['Shift', 'Enter'], description: 'New line' },
-  { keys: ['Ctrl', 'Enter'], description: 'Send on a tablet, where Enter adds a new line' },
+  { keys: ['Ctrl', 'Enter'], description: 'Send where Enter adds a new line, such as on a tablet' },
   { keys: ['↑'], description: 'Edit your last message (when the message box is empty)' },
   { keys: ['↑', '↓'], description: 'Move between messages, then press Tab for their buttons' },
   { keys: [kCommandKey, 'V'], description: 'Attach a copied screenshot or file' },
   { keys: ['←', '→'], description: 'Previous or next picture in the viewer' },
-  { keys: ['Esc'], description: 'Close a dialog, or jump to the newest message' },
+  { keys: ['Esc'], description: 'Close a dialog or a thread, or jump to the newest message' },
   { keys: ['?'], description: 'Show this help' },
 ];
 const formats: readonly (readonly [typed: string, gives: string])[] = [
   ['*word*', 'Italic'],
   ['**word**', 'Bold'],
+  ['~~word~~', 'Strikethrough'],
   ['`word`', 'Inline code'],
-  ['```', 'Code block (put this on the lines before and after it)'],
-  ['- item\n1. item', 'List (two or more lines)'],
-  ['@name\n@all', 'Mention a room member, or everyone (owners only)'],
+  ['```python\ncode\n```', 'Code block (the language is optional)'],
+  ['- item\n1. item', 'List'],
   ['> words', 'Quote'],
+  ['## words', 'Heading'],
+  ['| a | b |\n|---|---|\n| 1 | 2 |', 'Table (or paste cells from a spreadsheet)'],
   ['[name](https://…)', 'Link (its domain is shown too)'],
+  [':tada:', 'Emoji'],
+  ['#room', 'Link to a room'],
+  ['@name', 'Mention a room member'],
+  ['@here', 'Mention the members who are online'],
+  ['@all', 'Mention everyone (room owners only)'],
 ];
 const statuses: readonly DeliveryStatus[] = ['queued', 'committed', 'read', 'failed'];
+
+function Basics() {
+  return (
+    <>
+      <section class="section with-touch">
+        <h3>Messages</h3>
+        <p>
+          Press and hold a message to react, start a thread, edit, save or delete. Swipe a message to reply to
+          it.
+        </p>
+      </section>
+      <section class="section">
+        <h3>Keeping up</h3>
+        <p>
+          Activity collects your mentions, the replies to you, the threads that you follow, and your unread
+          direct messages. The bell above a conversation sets which of its messages notify you. A message's
+          menu lets you copy its link, mark it as unread, or save it for later.
+        </p>
+      </section>
+    </>
+  );
+}
 
 export function HelpDialog() {
   const view = useView();
@@ -43,10 +73,7 @@ export function HelpDialog() {
       }}
     >
       <div class="dialog-body" tabIndex={0} role="group" aria-label="Help">
-        <section class="section with-touch">
-          <h3>Messages</h3>
-          <p>Tap a message, then the three dots, to react, reply, edit, pin or delete.</p>
-        </section>
+        <Basics />
         <section class="section with-keys">
           <h3>Keyboard shortcuts</h3>
           <dl class="keys">
@@ -90,6 +117,9 @@ export function HelpDialog() {
             ))}
           </dl>
         </section>
+        <a class="field-hint" href="licenses.txt" target="_blank" rel="noopener">
+          Third-party licenses
+        </a>
       </div>
     </Dialog>
   );

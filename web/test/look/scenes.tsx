@@ -24,6 +24,7 @@ const lines = [
 
 function rows(): ConversationRow[] {
   const ages = [2, 14, 47, 190, 1_500, 1_600, 3_100, 6_000, 7_900, 12_000, 40_000, 90_000, 700_000];
+  const unread = [0, 3, 0, 1, 0, 0, 128];
   return people.map((peer, index) => ({
     key: peer,
     id: BigInt(100 + index),
@@ -33,7 +34,11 @@ function rows(): ConversationRow[] {
     lastLine: lines[index] ?? '',
     lastAt: new Date(now.getTime() - (ages[index] ?? 0) * 60_000),
     lastMine: index % 3 === 2,
-    unread: [0, 3, 0, 1, 0, 0, 128, 0, 0, 0, 0, 0, 0][index] ?? 0,
+    unread: unread[index] ?? 0,
+    forMe: unread[index] ?? 0,
+    hasDraft: index === 2,
+    favorite: index === 4,
+    level: index === 5 ? 'nothing' : 'all',
     queued: 0,
   }));
 }

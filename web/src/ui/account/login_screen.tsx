@@ -1,138 +1,15 @@
 // The login screen: logging in, creating an account, and following an invitation or password reset link.
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Link, Registration } from '../../model/contract/accounts';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import type { ChatInfo, Link, Registration } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
 import { Dialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
 import { Logo } from '../controls/icons';
-import { Field } from '../controls/text_field';
 import { useQuery } from '../state/query_hooks';
 import type { AccountLink } from '../state/routes';
 import { useView } from '../state/view_state';
-import { kNameRule, kPasswordRule, normalizeName, nameProblem, passwordProblem } from './account_validation';
-
-interface Problems {
-  readonly name?: string;
-  readonly password?: string;
-  readonly form?: string;
-}
-
-function problemsOf(outcome: Extract<Outcome, { ok: false }>): Problems {
-  if (outcome.reason === 'ALREADY_EXISTS' || outcome.field === 'name') return { name: outcome.message };
-  if (outcome.field === 'password' || outcome.field === 'new_password') return { password: outcome.message };
-  return { form: outcome.message };
-}
-
-interface Credentials {
-  readonly name: string;
-  readonly password: string;
-}
-
-const kForms = {
-  log_in: { title: 'Log in', action: 'Log in', busyLabel: 'Logging in…' },
-  create: { title: 'Create an account', action: 'Create account', busyLabel: 'Creating…' },
-  reset: { title: 'Choose a new password', action: 'Save and log in', busyLabel: 'Saving…' },
-};
-
-interface LoginFormProps {
-  readonly mode: keyof typeof kForms;
-  readonly intro: string | undefined;
-  readonly typed: Credentials; // Owned by the parent, so that it survives a switch between the forms.
-  readonly change: (typed: Partial<Credentials>) => void;
-  readonly onSubmit: (name: string, password: string) => Promise<Outcome>;
-}
-
-function validate({ name, password }: Credentials, isNew: boolean): Problems {
-  const nameError = nameProblem(name);
-  const passwordError = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
-  return {
-    ...(nameError !== null && { name: nameError }),
-    ...(passwordError !== null && { password: passwordError }),
-  };
-}
-
-// Validates and submits the form. `attempts` counts the failures, each of which moves the focus to a field.
-function useLoginSubmit({ typed, onSubmit }: Pick<LoginFormProps, 'typed' | 'onSubmit'>, isNew: boolean) {
-  const [problems, setProblems] = useState<Problems>({});
-  const [busy, setBusy] = useState(false);
-  const [attempts, setAttempts] = useState(0);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (busy) return;
-    let found = validate(typed, isNew);
-    if (Object.keys(found).length === 0) {
-      setBusy(true);
-      const outcome = await onSubmit(normalizeName(typed.name), typed.password);
-      setBusy(false);
-      if (outcome.ok) return;
-      found = problemsOf(outcome);
-    }
-    setProblems(found);
-    setAttempts((count) => count + 1);
-  };
-  return { problems, setProblems, busy, attempts, submit };
-}
-
-function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
-  const { title, action, busyLabel } = kForms[mode];
-  const isNew = mode !== 'log_in'; // Whether the user is choosing a new password.
-  const { name, password } = typed;
-  const form = useRef<HTMLFormElement>(null);
-  // Do not take the focus on a phone, where the keyboard would cover half of the page.
-  useEffect(() => {
-    if (matchMedia('(hover: hover)').matches)
-      form.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
-  }, []);
-  const { problems, setProblems, busy, attempts, submit } = useLoginSubmit({ typed, onSubmit }, isNew);
-  return (
-    <form
-      ref={form}
-      onSubmit={(event) => {
-        void submit(event);
-      }}
-      noValidate
-    >
-      <h1>{title}</h1>
-      {intro !== undefined && <p>{intro}</p>}
-      <ErrorNotice text={problems.form} />
-      {mode === 'reset' ? (
-        // The hidden name is for password managers.
-        <input hidden readOnly name="username" autocomplete="username" value={name} />
-      ) : (
-        <Field
-          label="Name"
-          name="username"
-          value={name}
-          autocomplete="username"
-          error={problems.name}
-          {...(isNew && { hint: kNameRule })}
-          focusRequest={problems.name !== undefined ? attempts : 0}
-          change={(value) => {
-            change({ name: value });
-            setProblems({});
-          }}
-        />
-      )}
-      <Field
-        label={mode === 'reset' ? 'New password' : 'Password'}
-        name="password"
-        type="password"
-        value={password}
-        autocomplete={isNew ? 'new-password' : 'current-password'}
-        error={problems.password}
-        {...(isNew && { hint: kPasswordRule })}
-        focusRequest={problems.name === undefined && problems.password !== undefined ? attempts : 0}
-        change={(value) => {
-          change({ password: value });
-          setProblems({});
-        }}
-      />
-      <button type="submit" class="button button-main" disabled={busy}>
-        {busy ? busyLabel : action}
-      </button>
-    </form>
-  );
-}
+import { kFirstAccountIntro, useFirstSetup, Welcome } from './first_visitor';
+import { LoginForm, type Credentials, type LoginFormProps } from './login_form';
 
 // Illustrates what "sent" means: three of five nodes have stored the message.
 function QuorumFigure() {
@@ -202,28 +79,37 @@ function FormLink({
 }
 
 interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> {
-  readonly registration: Registration;
+  readonly chat: ChatInfo;
 }
 
-function LoginOrRegister({ registration, ...form }: FormProps) {
+function LoginOrRegister({ chat, ...form }: FormProps) {
   const { app } = useView();
   const [creating, setCreating] = useState(false);
   const [forgot, setForgot] = useState(false);
-  const registrationHint = kRegistrationHints[registration];
+  const registrationHint = kRegistrationHints[chat.registration];
   const mode = creating ? 'create' : 'log_in';
+  const setup = useFirstSetup(chat);
+  if (chat.hasNoAccounts && !creating)
+    return <Welcome registration={chat.registration} start={() => setCreating(true)} />;
   return (
     <>
       <LoginForm
         key={mode}
         mode={mode}
-        intro={creating ? registrationHint : undefined}
+        intro={
+          creating ? (registrationHint ?? (chat.hasNoAccounts ? kFirstAccountIntro : undefined)) : undefined
+        }
         {...form}
-        onSubmit={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))}
-      />
+        onSubmit={(name, password) => (creating ? setup.register(name, password) : app.logIn(name, password))}
+      >
+        {setup.fields}
+      </LoginForm>
       {creating ? (
-        <FormLink before="Have an account?" click={() => setCreating(false)}>
-          Log in
-        </FormLink>
+        !chat.hasNoAccounts && (
+          <FormLink before="Have an account?" click={() => setCreating(false)}>
+            Log in
+          </FormLink>
+        )
       ) : (
         <div class="login-links">
           {registrationHint === undefined ? (
@@ -243,23 +129,25 @@ function LoginOrRegister({ registration, ...form }: FormProps) {
   );
 }
 
-function introFor(link: Link | undefined): string {
+function introFor(link: Link | undefined, chat: ChatInfo): string {
   if (link?.resetsAccount)
     return `For ${link.resetsAccount}. Saving a new password logs you out on all other devices.`;
-  return link?.createdBy
-    ? `${link.createdBy} invited you to this chat.`
-    : "You've been invited to this chat.";
+  if (chat.hasNoAccounts) return kFirstAccountIntro;
+  const inviter = link?.createdBy ? `${link.createdBy} invited you` : "You've been invited";
+  const rooms = link?.rooms?.map((name) => `#${name}`).join(', ');
+  return `${inviter} to this chat.${rooms ? ` You'll join ${rooms}.` : ''}`;
 }
 
 // `leave` returns to the ordinary login form, optionally with a message to show there.
 function AccountLinkForm({
   accountLink,
   leave,
-  registration,
+  chat,
   typed,
   change,
 }: FormProps & { readonly accountLink: AccountLink; readonly leave: (notice?: string) => void }) {
   const { app } = useView();
+  const setup = useFirstSetup(chat);
   const [tries, setTries] = useState(0);
   const lookup = useQuery(() => app.access.link(accountLink.code), [tries]);
   useEffect(() => {
@@ -270,7 +158,7 @@ function AccountLinkForm({
   const onSubmit = async (name: string, password: string): Promise<Outcome> => {
     const outcome = await (resets
       ? app.access.resetPassword(accountLink.code, password)
-      : app.register(name, password, accountLink.code));
+      : setup.register(name, password, accountLink.code));
     if (!outcome.ok) return outcome;
     const isLoggedIn = !resets || (await app.logIn(name, password)).ok;
     change({ name });
@@ -282,11 +170,13 @@ function AccountLinkForm({
       {link !== undefined || !resets ? (
         <LoginForm
           mode={resets ? 'reset' : 'create'}
-          intro={!resets && registration === 'closed' ? kRegistrationHints.closed : introFor(link)}
+          intro={!resets && chat.registration === 'closed' ? kRegistrationHints.closed : introFor(link, chat)}
           typed={{ ...typed, name: link?.resetsAccount || typed.name }}
           change={change}
           onSubmit={onSubmit}
-        />
+        >
+          {setup.fields}
+        </LoginForm>
       ) : lookup?.ok === false ? (
         <>
           <ErrorNotice text={lookup.message} />
@@ -339,19 +229,38 @@ export function AccountLinkDialog({ accountLink }: { readonly accountLink: Accou
   );
 }
 
+const kEmptyChatPoll_ms = 3_000;
+
+// An empty chat has no login form, so it is polled until somebody has created an account.
+function useChatInfo(accountLink: AccountLink | null): ChatInfo {
+  const { access } = useView().app;
+  const [polls, setPolls] = useState(0);
+  const chat = useQuery(() => access.chatInfo(), [accountLink, polls]);
+  useEffect(() => {
+    if (!chat?.hasNoAccounts) return undefined;
+    const timer = setTimeout(() => setPolls((count) => count + 1), kEmptyChatPoll_ms);
+    return () => clearTimeout(timer);
+  }, [chat]);
+  return chat ?? { registration: 'open', hasNoAccounts: false, name: '' };
+}
+
 export function LoginScreen() {
   const view = useView();
   const session = view.app.session.value;
   const accountLink = view.accountLink.value;
   const [typed, setTyped] = useState<Credentials>({ name: '', password: '' });
   const [leaveNotice, setLeaveNotice] = useState<string>();
-  const registration = useQuery(() => view.app.access.registration(), [accountLink]) ?? 'open';
+  const chat = useChatInfo(accountLink);
   const formProps: FormProps = {
-    registration,
+    chat,
     typed,
     change: (part) => setTyped((before) => ({ ...before, ...part })),
   };
-  const notice = leaveNotice ?? (session.kind === 'signed_out' ? session.notice : undefined);
+  const isFollowingLink = !chat.hasNoAccounts && (view.opened.value ?? view.linkedMessage.value) !== null;
+  const notice =
+    leaveNotice ??
+    (session.kind === 'signed_out' ? session.notice : undefined) ??
+    (isFollowingLink ? 'The link will open once you are logged in.' : undefined);
   // Clear the password when a link is opened, so that text typed earlier cannot become the new password
   // unnoticed.
   useLayoutEffect(() => {
@@ -368,10 +277,11 @@ export function LoginScreen() {
         </p>
       </section>
       <main class="login-form">
-        <div class="login-card">
+        {/* "door-card" is the class name of earlier releases, which browser scripts still select. */}
+        <div class="login-card door-card">
           <div class="login-brand">
             <Logo size={30} />
-            Parley
+            <bdi>{view.app.access.chatName.value || 'Parley'}</bdi>
           </div>
           {accountLink === null && notice !== undefined && (
             <div class="notice" role="status">

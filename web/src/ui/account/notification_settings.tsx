@@ -1,8 +1,12 @@
-// The prompt to enable notifications, and the notification settings. The browser's permission is requested
-// only after a click on one of these.
-import type { App, Permission } from '../../model/contract/app';
-import { SmallButton, Switch } from '../controls/form_controls';
+// The notification settings: the browser's notifications, the sound, and quiet hours.
+import { useState } from 'preact/hooks';
+import type { QuietHours } from '../../model/contract/activity';
+import type { Permission } from '../../model/contract/app';
+import { ErrorNotice, Switch } from '../controls/form_controls';
+import { useAction } from '../state/query_hooks';
+import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { setNotifications } from './notification_prompt';
 
 const kBlockedReasons: Partial<Record<Permission, string>> = {
   denied: 'Your browser is blocking notifications. Allow them in its settings for this site.',
@@ -10,53 +14,99 @@ const kBlockedReasons: Partial<Record<Permission, string>> = {
   unsupported: "This browser doesn't support notifications.",
 };
 
-async function setNotifications({ notifications, settings }: App, on: boolean): Promise<void> {
-  settings.notify.value = on;
-  if (!on) return;
-  await notifications.requestPermission();
-  // If the user dismisses the browser's prompt, do not ask again.
-  if (notifications.permission.peek() === 'default') settings.notify.value = false;
+const localTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+interface TimeFieldProps {
+  readonly label: string;
+  readonly minute: number; // Counted from midnight.
+  readonly change: (minute: number) => void;
 }
 
-// Appears once the user has a conversation.
-export function NotificationPrompt() {
-  const { app } = useView();
-  if (
-    app.notifications.permission.value !== 'default' ||
-    !app.settings.notify.value ||
-    app.conversations.value.length === 0
-  )
-    return null;
+function TimeField({ label, minute, change }: TimeFieldProps) {
   return (
-    <div class="sidebar-prompt">
-      <p>Get notified about new messages?</p>
-      <SmallButton
-        click={() => {
-          void setNotifications(app, true);
+    <label>
+      {label}
+      <input
+        type="time"
+        required
+        value={new Date(minute * 60_000).toISOString().slice(11, 16)}
+        onChange={({ currentTarget: { valueAsNumber } }) => {
+          if (!Number.isNaN(valueAsNumber)) change(Math.floor(valueAsNumber / 60_000));
         }}
-      >
-        Notify me
-      </SmallButton>
-      <SmallButton
-        click={() => {
-          void setNotifications(app, false);
-        }}
-      >
-        No thanks
-      </SmallButton>
-    </div>
+      />
+    </label>
+  );
+}
+
+function QuietHoursSetting() {
+  const { preferences } = useTeam();
+  const { run, problem } = useAction();
+  const [edited, setEdited] = useState<QuietHours>();
+  // The switch's new position, while the cluster stores it.
+  const [pending, setPending] = useState<boolean>();
+  const hours = edited ?? preferences.quietHours.value;
+  const store = (next: QuietHours | undefined): void => {
+    run(
+      () => {
+        setPending(next !== undefined);
+        return preferences.setQuietHours(next).finally(() => setPending(undefined));
+      },
+      () => setEdited(undefined),
+    );
+  };
+  const isEmpty = hours !== undefined && hours.startMinute === hours.endMinute;
+  return (
+    <>
+      <Switch
+        label="Quiet hours"
+        hint="No notifications or sounds during these hours, on all your devices."
+        on={pending ?? hours !== undefined}
+        change={(on) =>
+          store(on ? { startMinute: 22 * 60, endMinute: 8 * 60, timeZone: localTimeZone() } : undefined)
+        }
+      />
+      {hours && (
+        <>
+          <div class="buttons invite">
+            <TimeField
+              label="From"
+              minute={hours.startMinute}
+              change={(startMinute) => setEdited({ ...hours, startMinute, timeZone: localTimeZone() })}
+            />
+            <TimeField
+              label="Until"
+              minute={hours.endMinute}
+              change={(endMinute) => setEdited({ ...hours, endMinute, timeZone: localTimeZone() })}
+            />
+            <button type="button" class="button" disabled={!edited || isEmpty} onClick={() => store(hours)}>
+              Save hours
+            </button>
+          </div>
+          <p role="status">
+            {isEmpty
+              ? 'The start and the end must be different times.'
+              : `Time zone: ${hours.timeZone || localTimeZone()}`}
+          </p>
+        </>
+      )}
+      <ErrorNotice text={problem} />
+    </>
   );
 }
 
 export function NotificationSettings() {
   const { app } = useView();
+  const { activity } = useTeam();
   const { notify, sound } = app.settings;
   const permission = app.notifications.permission.value;
   const blockedReason = kBlockedReasons[permission];
   return (
     <section class="section">
       <h3>Notifications</h3>
-      <p>Get notified about new messages while Parley is open in the background.</p>
+      <p>
+        Get notified about new messages while Parley is open in the background. The bell above each
+        conversation sets which of its messages notify you.
+      </p>
       <Switch
         label="Show notifications"
         hint={blockedReason ?? ''}
@@ -74,6 +124,7 @@ export function NotificationSettings() {
           if (on) app.notifications.playSound();
         }}
       />
+      {activity.isAvailable.value && <QuietHoursSetting />}
     </section>
   );
 }

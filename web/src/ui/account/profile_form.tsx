@@ -77,18 +77,3 @@ export function ProfileDialog() {
     </Dialog>
   );
 }
-
-export function AddNamePrompt() {
-  const { dialog } = useView();
-  return useProfile(useTeam().me)?.displayName === '' ? (
-    <button
-      type="button"
-      class="text-button name-prompt"
-      onClick={() => {
-        dialog.value = 'profile';
-      }}
-    >
-      Add your name
-    </button>
-  ) : null;
-}

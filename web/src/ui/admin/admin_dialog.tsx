@@ -1,15 +1,16 @@
-// The admin dialog, with tabs for invitations, users and the audit log.
+// The admin dialog, with tabs for the chat's name and default rooms, invitations, users and the audit log.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
 import { Dialog } from '../controls/dialog';
-import { RadioGroup, SmallButton, Switch } from '../controls/form_controls';
+import { RadioGroup, Switch } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
+import { General } from './general_tab';
 import { Invitations } from './invitations_tab';
 import { People } from './people_tab';
 
-const kTabs = { invitations: 'Invitations', people: 'People', log: 'Audit log' };
+const kTabs = { chat: 'General', invitations: 'Invitations', people: 'People', log: 'Audit log' };
 
 function AuditLog({ admin }: { readonly admin: Admin }) {
   const [adminsOnly, setAdminsOnly] = useState(false);
@@ -37,7 +38,7 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
     void access.refreshAdminStatus();
   }, [access, tab]);
   const admin = access.admin.value;
-  const Tab = { invitations: Invitations, people: People, log: AuditLog }[tab];
+  const Tab = { chat: General, invitations: Invitations, people: People, log: AuditLog }[tab];
   return (
     <Dialog
       title="Manage this chat"
@@ -58,28 +59,5 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
         {admin ? <Tab admin={admin} /> : <p>You're no longer an admin.</p>}
       </div>
     </Dialog>
-  );
-}
-
-// The admin's buttons below the conversation list.
-export function AdminButtons() {
-  const { app, dialog } = useView();
-  return app.access.admin.value === undefined ? null : (
-    <div class="sidebar-prompt">
-      <SmallButton
-        click={() => {
-          dialog.value = 'invitations';
-        }}
-      >
-        Invite people
-      </SmallButton>
-      <SmallButton
-        click={() => {
-          dialog.value = 'people';
-        }}
-      >
-        Manage
-      </SmallButton>
-    </div>
   );
 }

@@ -6,14 +6,19 @@ import { RadioGroup, ErrorNotice, SmallButton } from '../controls/form_controls'
 import { Entry, PagedList } from '../controls/paged_list';
 import { useAction, useQuery } from '../state/query_hooks';
 import { isThisMachine, appUrl } from '../state/routes';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
 import { plural } from '../text/labels';
 import { dateTimeLabel } from '../text/time_format';
+import { RoomChecklist } from './room_checklist';
 
 const kRegistrationDescriptions: Readonly<Record<Registration, string>> = {
   open: 'Anyone who can reach this site can create an account without an invitation.',
   invitation: 'People can create an account only with an invitation link.',
   closed: "No one can create an account. Existing invitations won't work, and you can't create new ones.",
 };
+
+const kMaxInvitationRooms = 20;
 
 const people = (count: number): string => plural(count, 'person', 'people');
 const titleOf = ({ resetsAccount, usesLeft }: Link): string =>
@@ -86,6 +91,7 @@ function LinkEntry({ link, revoke }: { readonly link: Link; readonly revoke: (id
       title={titleOf(link)}
       details={[
         `Link ${String(link.id)} by ${link.createdBy || 'the operator'}`,
+        link.rooms?.map((name) => `#${name}`).join(', '),
         link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`,
       ]}
     >
@@ -128,10 +134,59 @@ function useRegistrationPolicy(admin: Admin) {
   return { registration, section };
 }
 
+interface InvitationRoomsProps {
+  readonly chosen: readonly bigint[];
+  readonly change: (chosen: readonly bigint[]) => void;
+}
+
+// Names the default rooms, and lets the admin choose further rooms for an invitation.
+function InvitationRooms({ chosen, change }: InvitationRoomsProps) {
+  const { dialog } = useView();
+  const { rooms } = useTeam();
+  const all = useQuery(() => rooms.browse(), []);
+  const usable = (all?.ok ? all.value : []).filter(({ group, archived }) => !group && !archived);
+  const defaults = usable.filter(({ isDefault }) => isDefault);
+  if (usable.length === 0) return null;
+  return (
+    <>
+      <p>
+        {defaults.length === 0
+          ? 'New people start in no room. '
+          : `Everyone joins ${defaults.map(({ name }) => `#${name}`).join(', ')}. `}
+        <button
+          type="button"
+          class="text-button"
+          onClick={() => {
+            dialog.value = 'chat';
+          }}
+        >
+          Choose default rooms
+        </button>
+      </p>
+      {usable.length > defaults.length && (
+        <details>
+          <summary>
+            Rooms for this invitation
+            {chosen.length > 0 && ` (${chosen.length} of at most ${kMaxInvitationRooms})`}
+          </summary>
+          <RoomChecklist
+            rooms={usable.filter(({ isDefault }) => !isDefault)}
+            isChecked={({ id }) => chosen.includes(id)}
+            isFull={chosen.length >= kMaxInvitationRooms}
+            change={({ id }, isOn) => change(isOn ? [...chosen, id] : chosen.filter((each) => each !== id))}
+          />
+        </details>
+      )}
+    </>
+  );
+}
+
 export function Invitations({ admin }: { readonly admin: Admin }) {
   const [inviting, revoking] = [useAction(), useAction()];
   const [uses, setUses] = useState(1);
   const [days, setDays] = useState(7);
+  const [roomIds, setRoomIds] = useState<readonly bigint[]>([]);
+  const { activity } = useTeam();
   const [createdLink, setCreatedLink] = useState<NewLink>();
   const policy = useRegistrationPolicy(admin);
   const revoke = (id: bigint): void => {
@@ -147,6 +202,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
       {policy.section}
       <section class="section">
         <h3>Invite people</h3>
+        {activity.isAvailable.value && <InvitationRooms chosen={roomIds} change={setRoomIds} />}
         <div class="buttons invite">
           <CountSelect
             label="For"
@@ -166,7 +222,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
             type="button"
             class={createdLink ? 'button' : 'button button-main'}
             disabled={policy.registration === 'closed'}
-            onClick={() => inviting.run(() => admin.invite(uses, days), setCreatedLink)}
+            onClick={() => inviting.run(() => admin.invite(uses, days, roomIds), setCreatedLink)}
           >
             Create link
           </button>

@@ -1,21 +1,21 @@
 // The avatar and the name of a user or a room.
 import { useRef } from 'preact/hooks';
 import { isRoom } from '../../model/common/names';
-import type { Room } from '../../model/contract/team';
+import type { Profile, Room } from '../../model/contract/team';
 import { useIsNear, usePicture } from '../state/picture_hooks';
-import { useProfile } from '../state/team_context';
+import { useProfile, useProfiles, useTeam } from '../state/team_context';
 import { colorOf, initialsOf } from './avatar_initials';
-import { LockIcon } from './icons';
+import { LockIcon, PeopleIcon } from './icons';
 
 interface Named {
   readonly name: string;
   readonly id?: bigint | undefined;
+  readonly room?: Room | undefined;
 }
 
 interface AvatarProps extends Named {
   readonly size: number;
   readonly gone?: boolean;
-  readonly room?: Room | undefined;
 }
 
 // The avatar is decorative, because the name is always shown beside it. CSS draws the initials, so that they
@@ -42,7 +42,7 @@ export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
         aria-hidden="true"
       >
         {picture}
-        {locked && <LockIcon />}
+        {room?.group ? <PeopleIcon /> : locked && <LockIcon />}
       </span>
     );
   const state = gone ? ' avatar-gone' : profile?.online ? ' avatar-online' : '';
@@ -59,9 +59,28 @@ export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
   );
 }
 
+export const groupTitle = (members: readonly Profile[]): string =>
+  members
+    .map(({ displayName, name }) => displayName || name)
+    .sort((a, b) => a.localeCompare(b))
+    .join(', ') || 'Group';
+
+// Returns "#name" for a room, the other members' names for a group, and an empty string without a room.
+export function useRoomTitle(room: Room | undefined): string {
+  const { me } = useTeam();
+  const members = useProfiles(room?.groupAccountIds?.filter((id) => id !== me) ?? []);
+  if (room?.group) return groupTitle(members);
+  return room ? `#${room.name}` : '';
+}
+
+function GroupName({ room }: { readonly room: Room }) {
+  return <bdi>{useRoomTitle(room)}</bdi>;
+}
+
 // Display names are not unique. So the account name is shown too, and is the last part to be truncated.
-export function Name({ name, id }: Named) {
+export function Name({ name, id, room }: Named) {
   const displayName = useProfile(id)?.displayName;
+  if (room?.group) return <GroupName room={room} />;
   if (isRoom(name))
     return (
       <>

@@ -21,7 +21,7 @@ function copySelection(text: string): boolean {
   box.readOnly = true; // Keeps a phone's keyboard from opening.
   box.className = 'vh';
   // Elements behind a modal dialog cannot be selected.
-  (document.querySelector('dialog[open]') ?? document.body).append(box);
+  (document.querySelector('dialog:modal') ?? document.body).append(box);
   box.select();
   try {
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- There is no alternative without HTTPS.

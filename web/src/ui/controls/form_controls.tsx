@@ -31,7 +31,7 @@ export function Switch({ label, hint, on, disabled = false, change }: SwitchProp
 
 interface RadioGroupProps<T extends string> {
   readonly label: string;
-  readonly options: Readonly<Record<T, string>>; // The labels by value. The style sheet expects exactly three.
+  readonly options: Readonly<Record<T, string>>; // The labels by value.
   readonly chosen: T | undefined;
   readonly choose: (value: T) => void;
 }

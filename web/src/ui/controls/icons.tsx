@@ -8,7 +8,7 @@ interface StrokeProps {
   readonly children: ComponentChildren;
 }
 
-function Stroke({ size = 20, class: name, children }: StrokeProps) {
+export function Stroke({ size = 20, class: name, children }: StrokeProps) {
   return (
     <svg
       class={name}
@@ -194,6 +194,30 @@ export const ZoomIcon = () => (
 export const DownloadIcon = () => (
   <Stroke size={18}>
     <path d="M10 3v10M6 9l4 4 4-4M4 16.5h12" />
+  </Stroke>
+);
+export const BellIcon = ({ isOff = false }: { readonly isOff?: boolean }) => (
+  <Stroke size={18}>
+    <path d="M3.5 14.5h13L15 12V8a5 5 0 0 0-10 0v4ZM8.5 17.2h3" />
+    {isOff && <path d="m3 2.5 14 15" />}
+  </Stroke>
+);
+export const StarIcon = ({ isFilled = false }: { readonly isFilled?: boolean }) => (
+  <Stroke size={18}>
+    <path
+      fill={isFilled ? 'currentColor' : 'none'}
+      d="m10 2.8 2.2 4.7 5.1.7-3.7 3.5.9 5.1-4.5-2.5-4.5 2.5.9-5.1-3.7-3.5 5.1-.7Z"
+    />
+  </Stroke>
+);
+export const BookmarkIcon = () => (
+  <Stroke size={18}>
+    <path d="M5 3h10v14l-5-3.5L5 17Z" />
+  </Stroke>
+);
+export const InboxIcon = () => (
+  <Stroke size={18}>
+    <path d="M2.5 11 5 4h10l2.5 7v5h-15ZM2.5 11H7l1 2h4l1-2h4.5" />
   </Stroke>
 );
 export const MoreIcon = () => (

@@ -13,6 +13,7 @@ export interface FieldProps {
   // Natural language in any script: enables spell checking and automatic text direction.
   readonly isProse?: boolean;
   readonly first?: boolean;
+  readonly maxLength?: number;
   readonly focusRequest?: number; // The input takes the focus whenever this number increases.
   readonly change: (value: string) => void;
 }
@@ -36,6 +37,7 @@ export function Field({
   autocomplete,
   isProse = false,
   first = false,
+  maxLength,
   focusRequest = 0,
   change,
 }: FieldProps) {
@@ -64,6 +66,7 @@ export function Field({
           name={name}
           type={isShown ? 'text' : type}
           value={value}
+          maxLength={maxLength}
           autocomplete={autocomplete}
           autocapitalize="none"
           autocorrect="off"

@@ -1,13 +1,13 @@
-// The ways to enter a room: browsing all rooms, creating one, or opening its URL.
-import { useEffect, useRef, useState } from 'preact/hooks';
+// The dialogs for browsing all rooms and for creating one.
+import { useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
 import { Avatar } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
-import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
+import { ErrorNotice, Switch } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
 import { useAction, useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
-import { peerOfRoom, useView, type Peer } from '../state/view_state';
+import { peerOfRoom, useView } from '../state/view_state';
 import { roomSummary } from '../text/labels';
 import { patternTest } from '../text/name_matching';
 
@@ -40,6 +40,11 @@ function RoomEntry({ room }: { readonly room: Room }) {
         </p>
         <ErrorNotice text={problem} />
       </div>
+      {!isMember && (
+        <button type="button" class="button button-small" aria-label={`Preview ${room.name}`} onClick={open}>
+          Preview
+        </button>
+      )}
       <button
         type="button"
         class={isMember ? 'button button-small' : 'button button-small button-main'}
@@ -62,7 +67,7 @@ export function RoomBrowser() {
   const all = useQuery(() => rooms.browse(), []);
   const matches = patternTest(typed.trim());
   const found = (all?.ok ? all.value : [])
-    .filter(({ name, topic }) => matches(name) || matches(topic))
+    .filter(({ name, topic, group }) => !group && (matches(name) || matches(topic)))
     .sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
   return (
     <Dialog
@@ -152,9 +157,16 @@ export function RoomFields({
 
 export function NewRoom() {
   const view = useView();
-  const { rooms } = useTeam();
+  const { rooms, activity } = useTeam();
+  const [isDefault, setDefault] = useState(false);
   const [room, setRoom] = useState({ name: '', topic: '', byInvitation: false, hidesPast: false });
   const { run, problem } = useAction();
+  const admin = activity.isAvailable.value && !room.byInvitation ? view.app.access.admin.value : undefined;
+  const opened = async (id: bigint): Promise<void> => {
+    view.open(peerOfRoom({ ...room, id }));
+    const outcome = isDefault ? await admin?.setDefaultRoom(id, true) : undefined;
+    if (outcome?.ok === false) view.showToast(outcome.message);
+  };
   return (
     <Dialog
       title="Create a room"
@@ -168,7 +180,7 @@ export function NewRoom() {
           event.preventDefault();
           run(
             () => rooms.create(room),
-            (id) => view.open(peerOfRoom({ ...room, id })),
+            (id) => void opened(id),
           );
         }}
       >
@@ -179,6 +191,14 @@ export function NewRoom() {
           on={room.hidesPast}
           change={(hidesPast) => setRoom({ ...room, hidesPast })}
         />
+        {admin && (
+          <Switch
+            label="Default room"
+            hint="Everyone joins it now, and so does everyone who creates an account later."
+            on={isDefault}
+            change={setDefault}
+          />
+        )}
         <ErrorNotice text={problem} />
         <div class="dialog-actions">
           <button type="submit" class="button button-main" disabled={room.name.trim() === ''}>
@@ -187,41 +207,5 @@ export function NewRoom() {
         </div>
       </form>
     </Dialog>
-  );
-}
-
-// Shown instead of the conversation if the user is not a member of the room.
-export function RoomPreview({ peer }: { readonly peer: Peer }) {
-  const view = useView();
-  const { rooms } = useTeam();
-  const isLoaded = rooms.isLoaded.value;
-  const found = useQuery(
-    () => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined),
-    [isLoaded, view.app.connection.value.kind],
-  );
-  useEffect(() => {
-    if (found?.ok) view.setConversationId(found.value.id);
-  }, [found]);
-  // Focus the heading and not the Join button. A user who is removed while typing would otherwise press Join
-  // by accident.
-  const heading = useRef<HTMLHeadingElement>(null);
-  useEffect(() => {
-    if (found) heading.current?.focus();
-  }, [found === undefined, view.composerFocus.value]);
-  return (
-    <div class="empty">
-      <h2 ref={heading} tabIndex={-1}>
-        {found ? "You're not in this room" : 'Loading…'}
-      </h2>
-      {found &&
-        (found.ok ? (
-          <ul class="entries steps">
-            <RoomEntry room={found.value} />
-          </ul>
-        ) : (
-          <p>{found.message}</p>
-        ))}
-      <SmallButton click={() => view.closeConversation()}>Back to conversations</SmallButton>
-    </div>
   );
 }

@@ -1,9 +1,11 @@
 // The room details dialog: the members, the user's own settings, and the owners' settings.
 import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
-import { Avatar } from '../controls/avatar';
+import { Avatar, useRoomTitle } from '../controls/avatar';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
+import { CopyLinkButton } from '../controls/copy_link_button';
+import { LinkedText } from '../controls/linked_text';
 import { AvatarPicker } from '../files/avatar_picker';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
@@ -51,17 +53,59 @@ function OwnerSettings({ room }: { readonly room: Room }) {
   );
 }
 
-function leavingText({ byInvitation, hidesPast, memberCount }: Room): string {
+function leavingText({ byInvitation, hidesPast, memberCount, group }: Room): string {
+  if (group) return 'You return to the group when one of its people starts the same group again.';
   if (byInvitation && memberCount === 1)
     return "You're the last member. No one will be able to read this room again.";
   return `${byInvitation ? 'Only an owner can add you again.' : 'You can join again at any time.'}${hidesPast ? " You'll lose access to its earlier messages." : ''}`;
+}
+
+function About({ room, leave }: { readonly room: Room; readonly leave: () => void }) {
+  const { rooms } = useTeam();
+  const { run, problem } = useAction();
+  if (room.group)
+    return (
+      <section class="section">
+        <div class="entry">
+          <div>
+            <p>Only these people can see this group. To include someone else, start a new group.</p>
+          </div>
+          <SmallButton click={leave}>Leave group</SmallButton>
+        </div>
+      </section>
+    );
+  return (
+    <section class="section">
+      {room.topic !== '' && (
+        <div dir="auto">
+          <LinkedText text={room.topic} />
+        </div>
+      )}
+      <p>
+        {room.byInvitation ? 'Private: only members can see this room.' : 'Public: anyone can join.'}{' '}
+        {room.isDefault && 'Every new account joins it. '}
+        {room.hidesPast && "New members don't see earlier messages."}
+      </p>
+      <div class="buttons">
+        <SmallButton click={leave}>Leave room</SmallButton>
+        <CopyLinkButton route={{ peer: `#${room.name}`, conversationId: room.id }} />
+      </div>
+      <Switch
+        label="Mute"
+        hint="Hide the unread count, and notify me only when I'm mentioned by name."
+        on={room.muted}
+        change={(on) => run(() => rooms.mute(room.id, on))}
+      />
+      <ErrorNotice text={problem} />
+    </section>
+  );
 }
 
 export function RoomDetails({ room }: { readonly room: Room }) {
   const view = useView();
   const { rooms } = useTeam();
   const [isLeaving, setLeaving] = useState(false);
-  const { run, problem } = useAction();
+  const title = useRoomTitle(room);
   useEffect(() => {
     void rooms.refresh();
   }, [rooms, room.memberCount]);
@@ -69,46 +113,28 @@ export function RoomDetails({ room }: { readonly room: Room }) {
     view.closeConversation();
     void rooms
       .leave(room.id)
-      .then((outcome) => view.showToast(outcome.ok ? `You left #${room.name}.` : outcome.message));
+      .then((outcome) =>
+        view.showToast(outcome.ok ? `You left ${room.group ? 'the group' : title}.` : outcome.message),
+      );
   };
   return (
     <>
       <Dialog
-        title={`#${room.name}`}
+        title={title}
         class="tall"
         close={() => {
           view.dialog.value = null;
         }}
       >
         <div class="dialog-body">
-          <section class="section">
-            {room.topic !== '' && <div dir="auto">{room.topic}</div>}
-            <div class="entry">
-              <div>
-                <p>
-                  {room.byInvitation
-                    ? 'Private: only members can see this room.'
-                    : 'Public: anyone can join.'}{' '}
-                  {room.hidesPast && "New members don't see earlier messages."}
-                </p>
-              </div>
-              <SmallButton click={() => setLeaving(true)}>Leave room</SmallButton>
-            </div>
-            <Switch
-              label="Mute"
-              hint="Hide the unread count, and notify me only when I'm mentioned by name."
-              on={room.muted}
-              change={(on) => run(() => rooms.mute(room.id, on))}
-            />
-            <ErrorNotice text={problem} />
-          </section>
+          <About room={room} leave={() => setLeaving(true)} />
           <Members room={room} />
           {room.owner && <OwnerSettings room={room} />}
         </div>
       </Dialog>
       {isLeaving && (
         <ConfirmDialog
-          title="Leave this room?"
+          title={room.group ? 'Leave this group?' : 'Leave this room?'}
           action="Leave"
           text={leavingText(room)}
           confirm={leave}

@@ -3,12 +3,12 @@
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Person } from '../../model/contract/common';
-import { Avatar, Name } from '../controls/avatar';
+import { Avatar, groupTitle, Name } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
 import { CloseIcon, SearchIcon } from '../controls/icons';
 import { isComposingInput } from '../controls/keyboard';
 import { useQuery } from '../state/query_hooks';
-import { useTeam } from '../state/team_context';
+import { useProfiles, useTeam } from '../state/team_context';
 import { peerOfRoom, peerOfRow, useView, type Peer } from '../state/view_state';
 import { badgeText } from '../text/labels';
 import { selectedIndex, matchingRows, patternTest } from '../text/name_matching';
@@ -92,7 +92,12 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   const known = useQuery(() => rooms.browse(), []);
   const used_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? (row.room ? 0 : Date.now());
   const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
-  const rows = matchingRows(own, pattern);
+  const members = useProfiles([...new Set(own.flatMap(({ group = [] }) => group))]);
+  // A group is found by its members' names, because its own name is generated.
+  const named = own.map((row) =>
+    row.group ? { ...row, peer: groupTitle(members.filter(({ id }) => row.group?.includes(id))) } : row,
+  );
+  const rows = matchingRows(named, pattern).flatMap(({ key }) => own.find((row) => row.key === key) ?? []);
   const choices: Choice[] = rows.map((row) => ({
     key: `row-${row.key}`,
     group: 'Conversations',
@@ -118,7 +123,9 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   }
   const toJoin =
     known?.ok && pattern !== ''
-      ? known.value.filter((room) => matches(room.name) && !own.some((row) => row.id === room.id))
+      ? known.value.filter(
+          (room) => !room.group && matches(room.name) && !own.some((row) => row.id === room.id),
+        )
       : [];
   for (const room of toJoin.slice(0, kMaxRoomsToJoin))
     choices.push({
@@ -183,7 +190,7 @@ function OptionRow({
     >
       <Avatar {...choice.peer} room={choice.room} size={32} gone={choice.gone} />
       <span class="option-name">
-        <Name {...choice.peer} />
+        <Name {...choice.peer} room={choice.room} />
       </span>
       {choice.note !== '' && <span class="option-note">{choice.note}</span>}
       {choice.unread > 0 && (

@@ -1,39 +1,72 @@
-// Converts between routes and URL fragments, such as "#/with/bob/123", "#/with/bob", "#/cluster",
-// "#/with/bob/123/cluster" and "#/room/general/45".
+// Converts between routes and URL fragments:
+//   #/                             the start screen
+//   #/activity, #/saved            the Activity and Saved screens
+//   #/with/bob, #/with/bob/123     a direct conversation, by name and then by conversation id
+//   #/room/general/45              a room. The id is optional, and takes precedence over the name.
+//   #/room/general/45/thread/67    a conversation with an open thread
+//   #/message/89                   the permanent link to a message
+//   #/message/89/activity          the same from a notification, which marks its activity item as read
+// Any of them, except the last two, may end in "/cluster".
 import { pathOf } from '../../model/common/names';
 
+export type Screen = 'activity' | 'saved';
+
 export interface Route {
+  readonly screen?: Screen;
   readonly peer?: string;
   readonly conversationId?: bigint;
+  readonly threadId?: bigint;
+  readonly messageId?: bigint; // Zero if the link's id is malformed.
+  readonly isActivity?: boolean;
   readonly cluster: boolean;
 }
 
 export function fragmentOf(route: Route): string {
+  if (route.messageId !== undefined) return `#/message/${String(route.messageId)}`;
   const parts: string[] = [];
   if (route.peer !== undefined) {
     parts.push(pathOf(route.peer));
     if (route.conversationId !== undefined) parts.push(String(route.conversationId));
+    if (route.threadId !== undefined) parts.push('thread', String(route.threadId));
+  } else if (route.screen !== undefined) {
+    parts.push(route.screen);
   }
   if (route.cluster) parts.push('cluster');
   return `#/${parts.join('/')}`;
 }
 
-// Ignores the parts that it cannot parse, so an invalid URL shows the conversation list.
+// Ignores trailing punctuation, which other programs often include in a link.
+function parseId(part: string | undefined): bigint | undefined {
+  const digits = /^([1-9][0-9]{0,19})\p{P}*$/u.exec(part ?? '')?.[1];
+  return digits !== undefined && BigInt(digits) < 2n ** 64n ? BigInt(digits) : undefined;
+}
+
+// Ignores the parts that it cannot parse, so an invalid URL shows the start screen.
 export function parseRoute(fragment: string): Route {
-  const parts = fragment.replace(/^#\/?/u, '').split('/');
-  const cluster = parts.at(-1) === 'cluster' && parts.length !== 2;
-  if ((parts[0] !== 'with' && parts[0] !== 'room') || parts[1] === undefined || parts[1] === '')
-    return { cluster };
+  const [kind, name, ...rest] = fragment.replace(/^#\/?/u, '').split('/');
+  if (kind === 'message')
+    return {
+      messageId: parseId(name) ?? 0n,
+      ...(rest[0] === 'activity' && { isActivity: true }),
+      cluster: false,
+    };
+  if (kind === 'activity' || kind === 'saved') return { screen: kind, cluster: name === 'cluster' };
+  const cluster = (name === undefined ? kind : rest.at(-1)) === 'cluster';
+  if ((kind !== 'with' && kind !== 'room') || name === undefined || name === '') return { cluster };
   let peer: string;
   try {
-    peer = (parts[0] === 'room' ? '#' : '') + decodeURIComponent(parts[1]);
+    peer = (kind === 'room' ? '#' : '') + decodeURIComponent(name);
   } catch {
     return { cluster: false };
   }
-  const id = parts[2];
-  return id !== undefined && /^[1-9][0-9]{0,19}$/u.test(id)
-    ? { peer, conversationId: BigInt(id), cluster }
-    : { peer, cluster };
+  const conversationId = parseId(rest[0]);
+  const threadId = rest.includes('thread') ? parseId(rest[rest.indexOf('thread') + 1]) : undefined;
+  return {
+    peer,
+    ...(conversationId !== undefined && { conversationId }),
+    ...(threadId !== undefined && { threadId }),
+    cluster,
+  };
 }
 
 // An invitation link ("#/invite/CODE") or a password reset link ("#/reset/CODE").
@@ -50,5 +83,8 @@ export function parseAccountLink(fragment: string): AccountLink | null {
 }
 
 export const appUrl = (): string => location.href.replace(/[?#].*/u, '');
+
+// Returns the permanent link to a message.
+export const linkTo = (messageId: bigint): string => appUrl() + fragmentOf({ messageId, cluster: false });
 
 export const isThisMachine = (): boolean => /^(?:localhost|127\..*|\[::1\])$/u.test(location.hostname);

@@ -1,100 +1,103 @@
-// The state of the user interface: the open conversation, the open dialog and the toast. It is mirrored in
-// the URL fragment, so that Back, Forward and reload work. The fragment holds names and conversation ids, or
-// a link's code until the link has been used.
+// The state of the user interface: the open conversation or screen, the open dialog or panel, and the toast.
 import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import type { App, ConversationRow } from '../../model/contract/app';
-import { fragmentOf, parseRoute, parseAccountLink, type Route, type AccountLink } from './routes';
+import { isRoom } from '../../model/common/names';
+import type { App, ConversationRow, Peer } from '../../model/contract/app';
+import { Router, samePeer, type OpenConversation, type Place } from './router';
+import type { AccountLink, Screen } from './routes';
+
+export type { OpenConversation, Peer };
 
 export type DialogName =
   | 'switcher'
   | 'settings'
   | 'help'
+  | 'chat'
   | 'invitations'
   | 'people'
   | 'log'
   | 'profile'
-  | 'search'
   | 'rooms'
   | 'new_room'
+  | 'new_group'
   | 'room'
   | 'add_people'
   | 'pins'
   | 'files';
 
-export interface Peer {
-  readonly name: string;
-  readonly id?: bigint;
-  readonly conversationId?: bigint;
-}
+export type ActivityFilter = 'all' | 'unread' | 'mentions' | 'threads';
 
-// `visit` identifies one opening of a conversation. The conversation's components are recreated only when it
-// changes.
-export interface OpenConversation {
-  readonly visit: number;
+// A message and where it is shown.
+export interface MessagePlace {
   readonly peer: Peer;
+  readonly messageId: bigint;
+  readonly threadId?: bigint | undefined; // Set it to show the message in this thread's panel.
+  readonly isActivity?: boolean; // The user chose the message in Activity.
 }
 
-export interface View {
-  readonly app: App;
-  readonly opened: ReadonlySignal<OpenConversation | null>;
-  readonly clusterShown: ReadonlySignal<boolean>;
+export interface ShownProfile {
+  readonly person: { readonly name: string; readonly id?: bigint | undefined };
+  readonly near: DOMRect | undefined;
+}
+
+// The actions that change what the main pane shows. Each adds an entry to the browser's history.
+interface Navigation {
+  open(peer: Peer, messageId?: bigint): void;
+  openRow(row: ConversationRow): void;
+  openRoom(name: string): void; // Takes a current or former name, without the #.
+  openMessage(place: MessagePlace): void;
+  openMessageById(id: bigint): void; // Looks up the message's conversation first.
+  openThread(threadId: bigint, replyId?: bigint): void; // Opens a thread of the open conversation.
+  closeThread(): void;
+  openScreen(screen: Screen): void;
+  closeConversation(): void; // Returns to the start screen, which is the conversation list on a phone.
+  toggleCluster(shown?: boolean): void;
+}
+
+// The state that the URL does not hold.
+interface Transient {
   readonly dialog: Signal<DialogName | null>;
-  readonly toast: ReadonlySignal<string>;
+  readonly profileCard: Signal<ShownProfile | null>;
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
+  readonly threadJumpTarget: Signal<bigint | null>; // The reply that the open thread should jump to.
+  readonly jumpIsActivity: Signal<boolean>; // Whether those targets were chosen in Activity.
+  readonly activityFilter: Signal<ActivityFilter>;
   readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.
-  readonly at: ReadonlySignal<'list' | 'conversation' | 'cluster'>;
+  // 'behind' means that the user is visiting a hit. A narrow window then shows the conversation instead.
+  readonly searchPanel: Signal<'closed' | 'front' | 'behind'>;
+  readonly searchFocus: Signal<number>; // Increases whenever the search field should take the focus.
+}
+
+export interface View extends Navigation, Transient {
+  readonly app: App;
+  readonly opened: ReadonlySignal<OpenConversation | null>;
+  readonly thread: ReadonlySignal<bigint | null>; // The id of the open thread's first message.
+  readonly screen: ReadonlySignal<Screen | null>;
+  readonly linkedMessage: ReadonlySignal<bigint | null>; // Set while a message link is being looked up.
+  readonly clusterShown: ReadonlySignal<boolean>;
+  readonly toast: ReadonlySignal<string>;
+  // The pane that a narrow window shows.
+  readonly at: ReadonlySignal<'list' | 'conversation' | 'search' | 'cluster'>;
   readonly accountLink: ReadonlySignal<AccountLink | null>;
   // Removes the link's code from the URL, once the link has been used or declined.
   readonly dropAccountLink: () => void;
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;
-  open(peer: Peer, messageId?: bigint): void;
-  openRow(row: ConversationRow): void;
-  setConversationId(id: bigint): void; // Adds the open conversation's id to the URL, once the id is known.
-  closeConversation(): void;
-  toggleCluster(shown?: boolean): void;
+  // Adds the open conversation's id to the URL once the id is known, and corrects an outdated name.
+  setConversationId(id: bigint, name?: string): void;
+  showProfile(person: ShownProfile['person'], anchor?: Element | DOMRect | null): void;
+  showSearch(): void;
   showToast(text: string): void;
   syncFromUrl(): void;
-  reset(): void; // Closes everything at logout, so that the next user does not see it.
+  // Closes everything at logout, so that the next user does not see it. With `keepsLink`, a room or a linked
+  // message stays in the URL, and opens after the next login.
+  reset(keepsLink: boolean): void;
 }
 
 const kToast_ms = 2_600;
-
-function peerOf(route: Route): Peer | null {
-  if (route.peer === undefined) return null;
-  return route.conversationId === undefined
-    ? { name: route.peer }
-    : { name: route.peer, conversationId: route.conversationId };
-}
-
-function samePeer(left: Peer | undefined, right: Peer): boolean {
-  if (left?.conversationId !== undefined && right.conversationId !== undefined)
-    return left.conversationId === right.conversationId;
-  if (left?.id !== undefined && right.id !== undefined) return left.id === right.id;
-  return left?.name === right.name;
-}
-
-// Adds the ids that the conversation list has for this peer. Messages are loaded by conversation id and sent
-// to an account id.
-function withDetails(app: App, peer: Peer): Peer {
-  const row = app.conversations
-    .peek()
-    .find((candidate) =>
-      peer.conversationId !== undefined
-        ? candidate.id === peer.conversationId
-        : peer.id !== undefined
-          ? candidate.peerId === peer.id
-          : candidate.peer === peer.name && !candidate.peerGone,
-    );
-  return {
-    ...peer,
-    ...(row?.id !== undefined && { conversationId: row.id }),
-    ...(row?.peerId !== undefined && { id: row.peerId }),
-  };
-}
+const kToastPerChar_ms = 60;
 
 export const peerOfRoom = ({ name, id }: { readonly name: string; readonly id: bigint }): Peer => ({
   name: `#${name}`,
@@ -109,127 +112,147 @@ export function peerOfRow(row: ConversationRow): Peer {
   };
 }
 
-function createToast(): {
-  readonly toast: ReadonlySignal<string>;
-  readonly showToast: (text: string) => void;
-} {
+function createToast(): Pick<View, 'toast' | 'showToast'> {
   const toast = signal('');
   let timer = 0;
   const showToast = (text: string): void => {
     toast.value = text;
     clearTimeout(timer);
-    timer = window.setTimeout(() => {
-      toast.value = '';
-    }, kToast_ms);
+    timer = window.setTimeout(
+      () => {
+        toast.value = '';
+      },
+      Math.max(kToast_ms, text.length * kToastPerChar_ms),
+    );
   };
   return { toast, showToast };
 }
 
-function addressOf(peer: Peer | undefined, cluster: boolean): string {
-  return fragmentOf({
-    cluster,
-    ...(peer && { peer: peer.name }),
-    ...(peer?.conversationId !== undefined && { conversationId: peer.conversationId }),
-  });
+const createTransient = (): Transient => ({
+  dialog: signal(null),
+  profileCard: signal(null),
+  composerFocus: signal(0),
+  jumpTarget: signal(null),
+  threadJumpTarget: signal(null),
+  jumpIsActivity: signal(false),
+  activityFilter: signal('all'),
+  query: signal(''),
+  searchPanel: signal('closed'),
+  searchFocus: signal(0),
+});
+
+function createNavigation(router: Router, state: Transient): Navigation {
+  const go = (place: Place, jump?: bigint, threadJump?: bigint, isActivity = false): void => {
+    // A message link is replaced by its target, or Back would return to the link and move forward again.
+    const isRedirect = router.linkedMessage.peek() !== null;
+    batch(() => {
+      router.show(place);
+      state.dialog.value = null;
+      state.profileCard.value = null;
+      state.jumpTarget.value = jump ?? null;
+      state.threadJumpTarget.value = threadJump ?? null;
+      state.jumpIsActivity.value = isActivity;
+      if (place.peer && jump === undefined) state.composerFocus.value += 1;
+      if (state.searchPanel.peek() === 'front') state.searchPanel.value = 'behind';
+      // If the window is too narrow for both, the conversation replaces the cluster view.
+      if (!matchMedia('(min-width: 78em)').matches) router.clusterShown.value = false;
+    });
+    if (isRedirect) router.replaceUrl();
+    else router.pushUrl();
+  };
+  const setThread = (threadId: bigint | null, replyId: bigint | null): void => {
+    batch(() => {
+      router.thread.value = threadId;
+      state.threadJumpTarget.value = replyId;
+      state.jumpIsActivity.value = false;
+    });
+    router.pushUrl();
+  };
+  return {
+    open: (peer, messageId) => go({ peer }, messageId),
+    openRow: (row) => go({ peer: peerOfRow(row) }),
+    openRoom: (name) => go({ peer: { name: `#${name}` } }),
+    openMessage: ({ peer, messageId, threadId, isActivity }) => {
+      const replyId = threadId === undefined || threadId === messageId ? undefined : messageId;
+      go({ peer, threadId }, threadId ?? messageId, replyId, isActivity);
+    },
+    openMessageById: (messageId) => go({ messageId }),
+    openThread: (threadId, replyId) => setThread(threadId, replyId ?? null),
+    closeThread: () => setThread(null, null),
+    openScreen: (screen) => go({ screen }),
+    closeConversation: () => {
+      router.show({});
+      router.pushUrl();
+    },
+    toggleCluster: (shown) => {
+      router.clusterShown.value = shown ?? !router.clusterShown.peek();
+      router.pushUrl();
+    },
+  };
 }
 
-// The part of the state that is mirrored in the URL, with the functions that update the URL.
-function createRouter(app: App) {
-  const start = parseRoute(location.hash);
-  const startPeer = peerOf(start);
-  let visits = 1;
-  const opened = signal<OpenConversation | null>(
-    startPeer === null ? null : { visit: visits, peer: startPeer },
-  );
-  const clusterShown = signal(start.cluster);
-  const accountLink = signal(parseAccountLink(location.hash));
-
-  const address = (): string => addressOf(opened.peek()?.peer, clusterShown.peek());
-  const pushUrl = (): void => {
-    if (address() !== (location.hash === '' ? '#/' : location.hash)) history.pushState(null, '', address());
-  };
-  const replaceUrl = (): void => history.replaceState(null, '', address());
-  const show = (peer: Peer | null): void => {
-    if (peer === null) opened.value = null;
-    else if (!samePeer(opened.peek()?.peer, peer)) opened.value = { visit: ++visits, peer };
-  };
-  const syncFromUrl = (): void => {
-    const route = parseRoute(location.hash);
-    const peer = peerOf(route);
-    batch(() => {
-      show(peer === null ? null : withDetails(app, peer));
-      clusterShown.value = route.cluster;
-      accountLink.value = parseAccountLink(location.hash);
-    });
-  };
-  return { opened, clusterShown, accountLink, pushUrl, replaceUrl, show, syncFromUrl };
+function reset(router: Router, state: Transient, keepsLink: boolean): void {
+  const peer = router.opened.peek()?.peer;
+  batch(() => {
+    // Another account cannot open this account's direct conversation.
+    if (!keepsLink || (peer && !isRoom(peer.name))) router.show({});
+    router.clusterShown.value = false;
+    state.query.value = '';
+    state.activityFilter.value = 'all';
+    state.searchPanel.value = 'closed';
+    state.dialog.value = null;
+    state.profileCard.value = null;
+  });
+  if (router.accountLink.peek() === null) router.replaceUrl();
 }
 
 export function createView(app: App): View {
-  const { opened, clusterShown, accountLink, pushUrl, replaceUrl, show, syncFromUrl } = createRouter(app);
-  const dialog = signal<DialogName | null>(null);
-  const { toast, showToast } = createToast();
-  const composerFocus = signal(0);
-  const jumpTarget = signal<bigint | null>(null);
-  const query = signal('');
-
-  const open = (peer: Peer, messageId?: bigint): void => {
-    batch(() => {
-      show(withDetails(app, peer));
-      dialog.value = null;
-      jumpTarget.value = messageId ?? null;
-      if (messageId === undefined) composerFocus.value += 1;
-      // If the window is too narrow for both, the conversation replaces the cluster view.
-      if (!matchMedia('(min-width: 78em)').matches) clusterShown.value = false;
-    });
-    pushUrl();
-  };
-
+  const router = new Router(app);
+  const { opened, thread, screen, linkedMessage, clusterShown, accountLink } = router;
+  const state = createTransient();
   return {
+    ...state,
+    ...createNavigation(router, state),
+    ...createToast(),
     app,
     opened,
+    thread,
+    screen,
+    linkedMessage,
     clusterShown,
-    dialog,
-    toast,
-    composerFocus,
-    open,
-    showToast,
     accountLink,
-    jumpTarget,
-    query,
     dropAccountLink: () => {
       accountLink.value = null;
-      replaceUrl();
+      router.replaceUrl();
     },
-    at: computed(() => (clusterShown.value ? 'cluster' : opened.value === null ? 'list' : 'conversation')),
+    at: computed(() => {
+      if (clusterShown.value) return 'cluster';
+      if (state.searchPanel.value === 'front') return 'search';
+      return (opened.value ?? screen.value ?? linkedMessage.value) === null ? 'list' : 'conversation';
+    }),
     isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,
-    openRow: (row) => open(peerOfRow(row)),
-    setConversationId: (id) => {
+    setConversationId: (conversationId, newName) => {
       const now = opened.peek();
-      if (now === null || now.peer.conversationId === id) return;
-      opened.value = { visit: now.visit, peer: { ...now.peer, conversationId: id } };
-      replaceUrl();
+      if (now === null) return;
+      const name = newName ?? now.peer.name;
+      if (now.peer.conversationId === conversationId && now.peer.name === name) return;
+      opened.value = { visit: now.visit, peer: { ...now.peer, name, conversationId } };
+      router.replaceUrl();
     },
-    closeConversation: () => {
-      opened.value = null;
-      pushUrl();
+    showProfile: (person, anchor) => {
+      const near = anchor instanceof Element ? anchor.getBoundingClientRect() : anchor;
+      state.profileCard.value = { person, near: near ?? undefined };
     },
-    toggleCluster: (shown) => {
-      clusterShown.value = shown ?? !clusterShown.peek();
-      pushUrl();
-    },
-    reset: () => {
-      query.value = '';
-      if (opened.peek() === null && !clusterShown.peek() && dialog.peek() === null) return;
+    showSearch: () => {
       batch(() => {
-        opened.value = null;
-        clusterShown.value = false;
-        dialog.value = null;
+        state.dialog.value = null;
+        state.searchPanel.value = 'front';
+        state.searchFocus.value += 1;
       });
-      if (accountLink.peek() === null) replaceUrl();
     },
-    syncFromUrl,
+    reset: (keepsLink) => reset(router, state, keepsLink),
+    syncFromUrl: () => router.syncFromUrl(),
   };
 }
 

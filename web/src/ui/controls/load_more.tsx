@@ -1,0 +1,24 @@
+// The end of a list that has more pages. Give it a new key after each page, so that it asks again.
+import { useEffect, useRef } from 'preact/hooks';
+
+export function LoadMore({ load }: { readonly load: () => Promise<void> }) {
+  const end = useRef<HTMLParagraphElement>(null);
+  useEffect(() => {
+    if (end.current === null) return;
+    const observer = new IntersectionObserver(
+      (entries) => {
+        if (entries.some((entry) => entry.isIntersecting)) void load();
+      },
+      { rootMargin: '400px' },
+    );
+    observer.observe(end.current);
+    return () => {
+      observer.disconnect();
+    };
+  }, []);
+  return (
+    <p ref={end} class="list-note">
+      Loading more…
+    </p>
+  );
+}

@@ -1,0 +1,58 @@
+// Shows the open dialog or profile card. Each is downloaded when it is first needed.
+import { AccountLinkDialog } from './account/login_screen';
+// The switcher is not loaded on demand, because people type into it right after pressing its shortcut.
+import { QuickSwitcher } from './search/quick_switcher';
+import { lazyComponent } from './state/on_demand';
+import { useView } from './state/view_state';
+
+const Settings = lazyComponent(async () => (await import('./account/settings_dialog')).SettingsDialog);
+const ProfileDialog = lazyComponent(async () => (await import('./account/profile_form')).ProfileDialog);
+const ProfileCard = lazyComponent(async () => (await import('./account/profile_card')).ProfileCard);
+const Help = lazyComponent(async () => (await import('./help_dialog')).HelpDialog);
+const AdminDialog = lazyComponent(async () => (await import('./admin/admin_dialog')).AdminDialog);
+const RoomBrowser = lazyComponent(async () => (await import('./rooms/room_browser')).RoomBrowser);
+const NewRoom = lazyComponent(async () => (await import('./rooms/room_browser')).NewRoom);
+const NewConversation = lazyComponent(async () => (await import('./rooms/new_conversation')).NewConversation);
+
+function NamedDialog() {
+  const name = useView().dialog.value;
+  switch (name) {
+    case 'switcher':
+      return <QuickSwitcher />;
+    case 'settings':
+      return <Settings />;
+    case 'help':
+      return <Help />;
+    case 'chat':
+    case 'invitations':
+    case 'people':
+    case 'log':
+      return <AdminDialog tab={name} />;
+    case 'profile':
+      return <ProfileDialog />;
+    case 'rooms':
+      return <RoomBrowser />;
+    case 'new_room':
+      return <NewRoom />;
+    case 'new_group':
+      return <NewConversation />;
+    case 'room': // The open conversation renders these four dialogs.
+    case 'add_people':
+    case 'pins':
+    case 'files':
+    case null:
+      return null;
+  }
+}
+
+export function GlobalDialog() {
+  const view = useView();
+  const card = view.profileCard.value;
+  if (view.accountLink.value !== null) return <AccountLinkDialog accountLink={view.accountLink.value} />;
+  return (
+    <>
+      <NamedDialog />
+      {card && <ProfileCard key={card.person.name} {...card} />}
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+// The user's own preferences for a conversation: the favorite mark and the notification level.
+import { useComputed } from '@preact/signals';
+import { useId, useState } from 'preact/hooks';
+import type { NotificationLevel } from '../../model/contract/activity';
+import type { ConversationRow } from '../../model/contract/app';
+import type { Outcome } from '../../model/contract/common';
+import { Dialog } from '../controls/dialog';
+import { ErrorNotice } from '../controls/form_controls';
+import { BellIcon, StarIcon } from '../controls/icons';
+import { useAction } from '../state/query_hooks';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint: string]>> = {
+  all: ['All messages', 'Notify me of every new message.'],
+  mentions: ['Mentions', 'Notify me of mentions, replies to me, and threads that I follow.'],
+  nothing: ['Nothing', 'Silence this conversation. It still appears in Activity.'],
+};
+
+function LevelChoice({ id, row }: { readonly id: bigint; readonly row: ConversationRow }) {
+  const { preferences } = useTeam();
+  const { run, problem } = useAction();
+  const name = useId();
+  // Shows the user's choice while the cluster stores it.
+  const [pending, setPending] = useState<NotificationLevel>();
+  const levels: NotificationLevel[] = row.room ? ['all', 'mentions', 'nothing'] : ['all', 'nothing'];
+  const choose = (level: NotificationLevel): void => {
+    run(() => {
+      setPending(level);
+      return preferences.setLevel(id, level).finally(() => setPending(undefined));
+    });
+  };
+  return (
+    <div class="levels" role="radiogroup" aria-label="Notifications">
+      {levels.map((level) => (
+        <label key={level} class="switch">
+          <input
+            type="radio"
+            name={name}
+            checked={level === (pending ?? row.level)}
+            data-first-focus={level === row.level || undefined}
+            aria-label={kLevels[level][0]}
+            aria-describedby={`${name}-${level}`}
+            onChange={() => choose(level)}
+          />
+          <span>{kLevels[level][0]}</span>
+          <span class="field-hint" id={`${name}-${level}`}>
+            {kLevels[level][1]}
+          </span>
+        </label>
+      ))}
+      <ErrorNotice text={problem} />
+    </div>
+  );
+}
+
+// The buttons in a conversation's header. A phone has no space for the star, and shows it in the bell's menu.
+export function ConversationControls({ conversationId }: { readonly conversationId: bigint | undefined }) {
+  const { isAvailable } = useTeam().activity;
+  return conversationId !== undefined && isAvailable.value ? (
+    <Controls key={String(conversationId)} id={conversationId} />
+  ) : null;
+}
+
+function Controls({ id }: { readonly id: bigint }) {
+  const view = useView();
+  const { preferences } = useTeam();
+  const row = useComputed(() => view.app.conversations.value.find((each) => each.id === id)).value;
+  const [menu, setMenu] = useState<DOMRect>();
+  if (!row) return null;
+  const report = (outcome: Outcome): void => {
+    if (!outcome.ok) view.showToast(outcome.message);
+  };
+  const toggleFavorite = (): void => void preferences.setFavorite(id, !row.favorite).then(report);
+  const favoriteAction = row.favorite ? 'Remove from favorites' : 'Add to favorites';
+  return (
+    <>
+      <button
+        type="button"
+        class="icon-button only-wide"
+        aria-label={favoriteAction}
+        data-tip={favoriteAction}
+        onClick={toggleFavorite}
+      >
+        <StarIcon isFilled={row.favorite} />
+      </button>
+      <button
+        type="button"
+        class="icon-button"
+        aria-label={`Notifications: ${kLevels[row.level][0]}`}
+        aria-haspopup="dialog"
+        data-tip={`Notifications: ${kLevels[row.level][0]}`}
+        onClick={(event) => setMenu(event.currentTarget.getBoundingClientRect())}
+      >
+        <BellIcon isOff={row.level === 'nothing'} />
+      </button>
+      {menu && (
+        <Dialog title="Notifications" class="menu popover-card" near={menu} close={() => setMenu(undefined)}>
+          <div class="dialog-body">
+            <LevelChoice id={id} row={row} />
+            <button type="button" class="button only-narrow" onClick={toggleFavorite}>
+              {favoriteAction}
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

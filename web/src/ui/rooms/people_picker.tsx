@@ -1,0 +1,99 @@
+// A searchable list of people with a checkbox each.
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Person } from '../../model/contract/common';
+import { Avatar, Name } from '../controls/avatar';
+import { SmallButton } from '../controls/form_controls';
+import { Field } from '../controls/text_field';
+import { useUserSearch } from '../search/quick_switcher';
+import { useView } from '../state/view_state';
+
+// After "Select all", further selected people are counted but not listed.
+const kMaxExtraRows = 200;
+
+function without(people: readonly Person[], removed: readonly Person[]): Person[] {
+  const ids = new Set(removed.map(({ id }) => id));
+  return people.filter(({ id }) => !ids.has(id));
+}
+
+// Tracks the search and the selection. `excluded` is undefined while it is being loaded.
+export function usePeoplePicker(excluded: readonly Person[] | undefined) {
+  const { app } = useView();
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState<readonly Person[]>([]);
+  const [isSelectingAll, setSelectingAll] = useState(false);
+  const [problem, setProblem] = useState<string>();
+  const isClosed = useRef(false);
+  useEffect(() => () => void (isClosed.current = true), []);
+  const pattern = typed.trim().toLowerCase();
+  const found = useUserSearch(pattern);
+  const candidates = excluded ? without(found.people, excluded) : [];
+  const choose = (people: readonly Person[]): void => {
+    setChosen((before) => [...before, ...without(people, before)]);
+  };
+  // Selects every match, including those on pages that the list has not loaded.
+  const selectAll = async (): Promise<void> => {
+    const search = app.searchPeople(pattern);
+    setSelectingAll(true);
+    setProblem(undefined);
+    while (search.hasMore && !isClosed.current) {
+      const page = await search.loadMore();
+      if (!page.ok) {
+        setProblem(`Not everyone could be selected. ${page.message}`);
+        break;
+      }
+      choose(without(page.value, excluded ?? []));
+    }
+    search.stop();
+    setSelectingAll(false);
+  };
+  const toggle = (person: Person, isChecked: boolean): void => {
+    if (isChecked) choose([person]);
+    else setChosen(without(chosen, [person]));
+  };
+  const isLoaded = excluded !== undefined;
+  return { typed, setTyped, found, candidates, chosen, toggle, selectAll, isSelectingAll, isLoaded, problem };
+}
+
+interface PeoplePickerProps {
+  readonly picker: ReturnType<typeof usePeoplePicker>;
+  readonly emptyText: string; // Shown if there is nobody to choose, even without a search.
+}
+
+export function PeoplePicker({ picker, emptyText }: PeoplePickerProps) {
+  const { typed, setTyped, found, candidates, chosen, toggle, isLoaded } = picker;
+  const chosenIds = new Set(chosen.map(({ id }) => id));
+  // Selected people stay in the list even if they no longer match the search.
+  const offered = [...candidates, ...without(chosen, candidates).slice(0, kMaxExtraRows)];
+  // Pages that hold only excluded people would leave the list empty.
+  useEffect(() => {
+    if (isLoaded && found.hasMore && found.people.length > 0 && candidates.length === 0) found.more();
+  }, [isLoaded, found.people, candidates.length]);
+  return (
+    <>
+      <Field label="Search by name" name="person" autocomplete="off" first value={typed} change={setTyped} />
+      <ul class="entries">
+        {offered.map((person) => (
+          <li key={person.id}>
+            <label class="entry">
+              <input
+                type="checkbox"
+                checked={chosenIds.has(person.id)}
+                onChange={(event) => toggle(person, event.currentTarget.checked)}
+              />
+              <Avatar {...person} size={32} />
+              <div>
+                <b>
+                  <Name {...person} />
+                </b>
+              </div>
+            </label>
+          </li>
+        ))}
+      </ul>
+      {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
+      {isLoaded && !found.hasMore && candidates.length === 0 && (
+        <p role="status">{found.error || (typed === '' ? emptyText : 'No matching people to add.')}</p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+// Shown instead of the conversation if the user is not a member of the room: an open room's messages with a
+// button to join it, or the reason why the room cannot be shown.
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+import type { Room } from '../../model/contract/team';
+import { Avatar, Name } from '../controls/avatar';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
+import { PaneHeader } from '../controls/pane_header';
+import { PreviewList } from '../messages/preview_list';
+import { useAction, useQuery } from '../state/query_hooks';
+import { useTeam } from '../state/team_context';
+import { peerOfRoom, useView, type Peer } from '../state/view_state';
+import { roomSummary } from '../text/labels';
+
+// Takes the focus, so that the Join button does not. A user who is removed while typing would otherwise press
+// Join by accident.
+function NotMemberHeading() {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => heading.current?.focus(), [useView().composerFocus.value]);
+  return (
+    <h2 ref={heading} tabIndex={-1}>
+      You're not in this room
+    </h2>
+  );
+}
+
+function Messages({ room }: { readonly room: Room }) {
+  const { app, jumpTarget } = useView();
+  const at = jumpTarget.value;
+  const timeline = useMemo(
+    () => app.open(peerOfRoom(room), { isPreview: true, ...(at !== null && { at }) }),
+    [app, room.id, at],
+  );
+  useEffect(() => () => timeline.close(), [timeline]);
+  return <PreviewList key={String(at)} timeline={timeline} room={room} />;
+}
+
+function Preview({ room }: { readonly room: Room }) {
+  const view = useView();
+  const { rooms, activity } = useTeam();
+  const { run, problem } = useAction();
+  const join = (): void => {
+    run(
+      () => rooms.join(room.id),
+      () => view.open(peerOfRoom(room)),
+    );
+  };
+  return (
+    <>
+      <PaneHeader
+        icon={<Avatar name="#" room={room} size={32} />}
+        title={<Name name={`#${room.name}`} room={room} />}
+        subtitle={
+          <>
+            {roomSummary(room)}
+            {room.topic !== '' && ' · '}
+            <bdi>{room.topic}</bdi>
+          </>
+        }
+      />
+      {room.hidesPast || room.byInvitation || !activity.isAvailable.value ? (
+        <div class="empty">
+          <p>Only members can read the messages in this room.</p>
+        </div>
+      ) : (
+        <Messages room={room} />
+      )}
+      <div class="join-bar">
+        <NotMemberHeading />
+        <button type="button" class="button button-main" aria-label={`Join ${room.name}`} onClick={join}>
+          Join room
+        </button>
+        <ErrorNotice text={problem} />
+      </div>
+    </>
+  );
+}
+
+export function RoomPreview({ peer }: { readonly peer: Peer }) {
+  const view = useView();
+  const { rooms } = useTeam();
+  const isLoaded = rooms.isLoaded.value;
+  const found = useQuery(
+    () => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined),
+    [isLoaded, view.app.connection.value.kind],
+  );
+  useEffect(() => {
+    if (found?.ok) view.setConversationId(found.value.id, `#${found.value.name}`);
+  }, [found]);
+  // A link without an id also leads a member here, until the id is known.
+  const isMember = found?.ok && view.app.conversations.value.some(({ id }) => id === found.value.id);
+  if (found?.ok && !isMember) return <Preview room={found.value} />;
+  return (
+    <div class="empty">
+      {found?.ok === false ? (
+        <>
+          <NotMemberHeading />
+          <p>
+            {found.reason === 'ROOM_NOT_FOUND'
+              ? "The room doesn't exist, or it is private. To get into a private room, ask one of its owners to add you."
+              : found.message}
+          </p>
+        </>
+      ) : (
+        <h2>Loading…</h2>
+      )}
+      <SmallButton click={() => view.closeConversation()}>Back to conversations</SmallButton>
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+// Decides in which section of the sidebar each conversation appears, and in which order.
+import type { ConversationRow } from '../../model/contract/app';
+
+export const kSections = ['unread', 'favorites', 'rooms', 'direct'] as const;
+export type SectionName = (typeof kSections)[number];
+
+export interface PlacedRow {
+  readonly row: ConversationRow;
+  readonly section: SectionName;
+  readonly staysVisible: boolean; // The row is shown even if its section is collapsed.
+}
+
+// A list of up to this many rows fits on the screen, so its unread rows need no section of their own.
+const kShortList = 10;
+
+export const isUnread = (row: ConversationRow): boolean => row.unread > 0 || row.forMe > 0;
+export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
+
+const homeOf = (row: ConversationRow): SectionName =>
+  row.favorite ? 'favorites' : isDirect(row) ? 'direct' : 'rooms';
+
+// A conversation without a committed message has no time, and is the newest.
+const time_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? Number.MAX_SAFE_INTEGER;
+
+// Rooms that compare as equal keep the model's order, which is by name.
+function compare({ row: a, section }: PlacedRow, { row: b }: PlacedRow): number {
+  return (
+    Number(isDirect(b)) - Number(isDirect(a)) ||
+    (isDirect(a) ? time_ms(b) - time_ms(a) : 0) ||
+    (section === 'unread' ? Number(b.forMe > 0) - Number(a.forMe > 0) : 0) ||
+    Number(a.room?.archived ?? false) - Number(b.room?.archived ?? false)
+  );
+}
+
+// The open conversation neither enters nor leaves the Unread section, so that reading does not move its row.
+export function arrange(
+  rows: readonly ConversationRow[],
+  openKey: string | undefined,
+  before: readonly PlacedRow[],
+): PlacedRow[] {
+  const wasOpenUnread = before.some(({ row, section }) => row.key === openKey && section === 'unread');
+  const placed = rows.map((row): PlacedRow => {
+    const isOpen = row.key === openKey;
+    const movesUp = isOpen ? wasOpenUnread : rows.length > kShortList && isUnread(row);
+    return { row, section: movesUp ? 'unread' : homeOf(row), staysVisible: isOpen || isUnread(row) };
+  });
+  return kSections.flatMap((name) => placed.filter(({ section }) => section === name).sort(compare));
+}
+
+// Updates the rows of `before` without moving or hiding any. New rows are added at the very end.
+export function keepPlaces(rows: readonly ConversationRow[], before: readonly PlacedRow[]): PlacedRow[] {
+  const current = new Map(rows.map((row) => [row.key, row]));
+  const kept = before.flatMap((placed) => {
+    const row = current.get(placed.row.key);
+    current.delete(placed.row.key);
+    return row ? [{ ...placed, row }] : [];
+  });
+  const added = [...current.values()].map(
+    (row): PlacedRow => ({ row, section: isDirect(row) ? 'direct' : 'rooms', staysVisible: isUnread(row) }),
+  );
+  return [...kept, ...added];
+}

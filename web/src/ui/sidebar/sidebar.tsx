@@ -1,0 +1,189 @@
+// The sidebar: the chat's name, the links to Activity and Saved, the conversations, and the user's own status.
+import { useComputed } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { NotificationPrompt } from '../account/notification_prompt';
+import { Avatar } from '../controls/avatar';
+import { IconButton, SmallButton } from '../controls/form_controls';
+import {
+  BookmarkIcon,
+  HelpIcon,
+  InboxIcon,
+  Logo,
+  PeopleIcon,
+  SearchIcon,
+  SettingsIcon,
+} from '../controls/icons';
+import { kCommandKey } from '../controls/keyboard';
+import type { Screen } from '../state/routes';
+import { useProfile, useTeam } from '../state/team_context';
+import { useView, type DialogName } from '../state/view_state';
+import { badgeText } from '../text/labels';
+import { ConversationList } from './conversation_list';
+import { onPlainClick } from './conversation_row';
+import { isDirect } from './sections';
+
+function useDialogOpener(): (name: DialogName) => () => void {
+  const { dialog } = useView();
+  return (name) => () => {
+    dialog.value = name;
+  };
+}
+
+function ScreenLink({ screen, children }: { readonly screen: Screen; readonly children: ComponentChildren }) {
+  const view = useView();
+  const isCurrent = useComputed(() => view.screen.value === screen);
+  return (
+    <a
+      class={`screen-link screen-link-${screen}`}
+      href={`#/${screen}`}
+      aria-current={isCurrent.value ? 'page' : undefined}
+      onClick={onPlainClick(() => view.openScreen(screen))}
+    >
+      {children}
+    </a>
+  );
+}
+
+// Counts the unread entries of the Activity screen: its items, and the unread direct conversations.
+function ActivityBadge() {
+  const { app } = useView();
+  const { activity } = useTeam();
+  const count = useComputed(
+    () =>
+      activity.unreadCount.value +
+      app.conversations.value.filter((row) => row.forMe > 0 && (isDirect(row) || !activity.isAvailable.value))
+        .length,
+  ).value;
+  return count === 0 ? null : (
+    <span class="badge badge-for-me">
+      {badgeText(count)}
+      <span class="vh"> new</span>
+    </span>
+  );
+}
+
+function AdminButtons() {
+  const show = useDialogOpener();
+  return useView().app.access.admin.value === undefined ? null : (
+    <div class="sidebar-prompt">
+      <SmallButton click={show('invitations')}>Invite people</SmallButton>
+      <SmallButton click={show('people')}>Manage</SmallButton>
+    </div>
+  );
+}
+
+function ConnectionIndicator() {
+  const view = useView();
+  const connection = view.app.connection.value;
+  const label = {
+    connecting: 'Connecting…',
+    reconnecting: 'Reconnecting…',
+    read_only: "Can't send right now",
+    offline: 'Offline',
+    live: 'Connected',
+  }[connection.kind];
+  const statusDot =
+    connection.kind === 'live'
+      ? 'status-dot status-dot-live'
+      : connection.kind === 'connecting'
+        ? 'status-dot'
+        : 'status-dot status-dot-warning';
+  return (
+    <button
+      type="button"
+      class="pulse"
+      aria-label={`${label}. Show cluster status`}
+      aria-pressed={view.clusterShown.value}
+      onClick={() => view.toggleCluster()}
+    >
+      <span class={statusDot} />
+      <span>{label}</span>
+    </button>
+  );
+}
+
+function Footer() {
+  const show = useDialogOpener();
+  const { me } = useTeam();
+  const profile = useProfile(me);
+  const session = useView().app.session.value;
+  const name = session.kind === 'signed_in' ? session.name : '';
+  return (
+    <div class="foot">
+      <button
+        type="button"
+        class="me"
+        aria-label="Your profile"
+        data-tip="Your profile"
+        onClick={show('profile')}
+      >
+        <Avatar name={name} id={me} size={32} />
+        <span class="me-text">
+          <bdi>{profile?.displayName || name}</bdi>
+          {profile?.about && <bdi class="me-about">{profile.about}</bdi>}
+        </span>
+      </button>
+      <ConnectionIndicator />
+      {profile?.displayName === '' && (
+        <button type="button" class="text-button name-prompt" onClick={show('profile')}>
+          Add your name
+        </button>
+      )}
+    </div>
+  );
+}
+
+export function Sidebar() {
+  const view = useView();
+  const show = useDialogOpener();
+  const { activity } = useTeam();
+  return (
+    <nav class="list-pane" aria-label="Conversations">
+      <div class="list-head">
+        <div class="brand">
+          <Logo size={22} />
+          <bdi>{view.app.access.chatName.value || 'Parley'}</bdi>
+        </div>
+        <IconButton label="Search messages" click={() => view.showSearch()}>
+          <SearchIcon />
+        </IconButton>
+        <button
+          type="button"
+          class="icon-button"
+          aria-label="Help"
+          data-tip="Help and shortcuts (?)"
+          onClick={show('help')}
+        >
+          <HelpIcon />
+        </button>
+        <IconButton label="Settings" click={show('settings')}>
+          <SettingsIcon />
+        </IconButton>
+      </div>
+      <button type="button" class="find" onClick={show('switcher')}>
+        <PeopleIcon />
+        <span>Find people or rooms</span>
+        <kbd class="kbd with-keys" aria-hidden="true">
+          {kCommandKey} K
+        </kbd>
+      </button>
+      <div class="screen-links">
+        <ScreenLink screen="activity">
+          <InboxIcon />
+          <span>Activity</span>
+          <ActivityBadge />
+        </ScreenLink>
+        {activity.isAvailable.value && (
+          <ScreenLink screen="saved">
+            <BookmarkIcon />
+            <span>Saved</span>
+          </ScreenLink>
+        )}
+      </div>
+      <ConversationList />
+      <NotificationPrompt />
+      <AdminButtons />
+      <Footer />
+    </nav>
+  );
+}

@@ -1,0 +1,27 @@
+// Shows the number of messages that are meant for the user in the tab's title and icon, and on the installed
+// app's icon.
+import { tabTitle } from './text/labels';
+
+const iconLink = (): HTMLLinkElement | null => document.querySelector('link[rel=icon]');
+
+// The shapes of public/icon.svg, with the count in a red circle.
+function iconWith(count: number): string {
+  const svg =
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 64 64">' +
+    '<rect width="64" height="64" rx="14" fill="#24447f"/>' +
+    '<path d="M15 34 27.5 46.5 49 18" fill="none" stroke="#fff" stroke-width="7" stroke-linecap="round"/>' +
+    '<circle cx="42" cy="22" r="22" fill="#d92d20"/>' +
+    `<text x="42" y="34" fill="#fff" font-family="sans-serif" font-size="33" font-weight="700" text-anchor="middle">${count > 9 ? '9+' : count}</text></svg>`;
+  return `data:image/svg+xml,${encodeURIComponent(svg)}`;
+}
+
+export function showInTab(count: number, chatName: string): void {
+  document.title = tabTitle(count, chatName || 'Parley');
+  const link = iconLink();
+  if (link) {
+    const plain = (link.dataset['plain'] ??= link.href);
+    const wanted = count === 0 ? plain : iconWith(count);
+    if (link.href !== wanted) link.href = wanted;
+  }
+  (navigator as Partial<Navigator>).setAppBadge?.(count).catch(() => undefined);
+}
