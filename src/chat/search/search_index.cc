@@ -19,6 +19,7 @@
 #include "chat/query/reader_state.h"
 #include "chat/search/search_shards.h"
 #include "chat/search/search_words.h"
+#include "chat/search/word_forms.h"
 
 namespace parley::chat {
 namespace {
@@ -32,6 +33,8 @@ constexpr std::size_t kRowsPerClear = 1'000;
 constexpr std::size_t kMaxExactCandidates = 5'000;   // Candidates that the exact query checks for one page.
 constexpr std::size_t kMaxUnscopedCandidates = 300;  // The same limit for the unscoped query.
 constexpr std::size_t kShortWordBytes = 3;           // Examples of short words are "the" and "会".
+constexpr std::size_t kMaxSenderCandidates = 2'000;  // Profiles that a from: filter examines.
+constexpr std::size_t kMaxSenders = 50;
 constexpr std::int32_t kMaxHits = 50;
 constexpr std::chrono::seconds kMaxSearchTime{2};
 constexpr int kDeadlineCheckInterval = 100;  // In instructions of SQLite's virtual machine.
@@ -87,19 +90,88 @@ std::string short_word_pairs(const std::vector<std::string_view>& words) {
   return pairs;
 }
 
+// Extends the FTS5 expression in `expression` with `operand`.
+void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand) {
+  if (!expression.empty()) {
+    expression.append(" ").append(fts_operator).append(" ");
+  }
+  expression.append(operand);
+}
+
 // Returns the FTS5 expression that matches `phrase`.
 std::string to_fts_query(const SearchQuery::Phrase& phrase) {
   if (phrase.is_prefix) {
-    return '"' + phrase.words + "\"* ";
+    return '"' + phrase.words + "\"*";
   }
   const auto words = split_words(phrase.words);
-  return '"' +
-         (words.size() > 1 && std::ranges::all_of(words, is_short) ? short_word_pairs(words) : phrase.words) +
-         "\" ";
+  if (words.size() > 1 || phrase.is_exact) {
+    const bool has_pairs = words.size() > 1 && std::ranges::all_of(words, is_short);
+    return '"' + (has_pairs ? short_word_pairs(words) : phrase.words) + '"';
+  }
+  std::string forms;
+  for (const std::string& form : word_forms(phrase.words)) {
+    append_operand(forms, "OR", '"' + form + '"');
+  }
+  return '(' + forms + ')';
 }
 
 std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
   return store.accounts.find_alive(fold_name(input.substr(input.starts_with('@') ? 1 : 0)));
+}
+
+// Returns the accounts whose display name is `name` or, if there are none, contains the words of `name`.
+std::vector<AccountId> find_by_display_name(Store& store, std::string_view name) {
+  const std::string key = display_name_key(name);
+  if (key.empty()) {
+    return {};
+  }
+  const std::string words = ' ' + search_words(name) + ' ';
+  std::vector<AccountId> equal;
+  std::vector<AccountId> containing;
+  for (const AccountId account : store.profiles.matching(key, {}, kMaxSenderCandidates)) {
+    if (const ProfileRow profile = store.profiles.find(account); profile.key == key) {
+      equal.push_back(account);
+    } else if ((' ' + search_words(profile.display_name) + ' ').contains(words)) {
+      containing.push_back(account);
+    }
+  }
+  return equal.empty() ? containing : equal;
+}
+
+// Returns the FTS5 expression that limits a search to the senders that `from` names. An account name takes
+// precedence, because anyone can choose any display name.
+base::Result<std::string> sender_filter(Store& store, AccountId caller, const std::string& from) {
+  if (const auto sender = find_account_by_name(store, from); sender || fold_name(from) == "me") {
+    return make_tag('s', sender ? sender->id : caller);
+  }
+  const std::vector<AccountId> senders = find_by_display_name(store, from);
+  if (senders.empty()) {
+    return std::unexpected(
+        invalid_search("from:" + from + " does not match any account name or display name."));
+  }
+  if (senders.size() > kMaxSenders) {
+    return std::unexpected(invalid_search("from:" + from + " matches too many people. Use an account name."));
+  }
+  std::string tags;
+  for (const AccountId sender : senders) {
+    append_operand(tags, "OR", make_tag('s', sender));
+  }
+  return '(' + tags + ')';
+}
+
+// Returns the caller's room whose name differs from `name` only in quotation marks, or none. A query loses
+// the marks of a name unless it escapes them.
+RoomId find_room_ignoring_quotes(Store& store, AccountId caller, std::string_view name) {
+  const auto key_of = [](std::string_view text) {
+    return check_room_name(without_quotation_marks(text)).value_or(NormalizedName()).key;
+  };
+  const std::string key = key_of(name);
+  for (const RoomMembership& membership : store.rooms.memberships_of(caller, {}, kNoRowLimit)) {
+    if (const auto room = store.rooms.find(membership.room); room && key_of(room->name) == key) {
+      return room->id;
+    }
+  }
+  return {};
 }
 
 // Returns the FTS5 expression that limits a search to the conversation named by `in` or, if `in` is empty, to
@@ -119,6 +191,9 @@ base::Result<std::string> conversation_filter(Store& store, AccountId caller, co
   if (const auto peer = find_account_by_name(store, in)) {
     return make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));
   }
+  if (const RoomId room = find_room_ignoring_quotes(store, caller, in); !room.is_none()) {
+    return make_tag('c', room);
+  }
   return std::unexpected(
       invalid_search("in:" + in + " matches neither one of your rooms nor an account name."));
 }
@@ -135,14 +210,14 @@ struct FtsQueries {
 base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const SearchQuery& query) {
   std::string match;
   for (const SearchQuery::Phrase& phrase : query.phrases) {
-    match += to_fts_query(phrase);
+    append_operand(match, "AND", to_fts_query(phrase));
   }
   if (!query.from.empty()) {
-    const auto sender = find_account_by_name(store, query.from);
-    if (!sender && fold_name(query.from) != "me") {
-      return std::unexpected(invalid_search("from:" + query.from + " does not match any account name."));
+    const auto senders = sender_filter(store, caller, query.from);
+    if (!senders) {
+      return std::unexpected(senders.error());
     }
-    match += make_tag('s', sender ? sender->id : caller);
+    append_operand(match, "AND", *senders);
   }
   auto filter = conversation_filter(store, caller, query.in);
   if (!filter) {
@@ -171,7 +246,7 @@ MessageId last_sent_before(Store& store, std::int64_t unix_ms) {
 Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bool is_before) {
   LaneMerge merge(store.messages, is_before, place.id);
   if (const auto membership = store.rooms.find_membership(place.conversation, caller)) {
-    merge.add(membership->room, {kRoomLane}, membership->visible_after);
+    merge.add(membership->room, room_lanes(), membership->visible_after);
   } else if (const auto pair = store.conversations.members(place.conversation)) {
     merge.add(place.conversation, visible_lanes(store, caller, *pair));
   }
@@ -182,7 +257,7 @@ Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bo
 // account is deleted, which is before a sweep removes its row.
 bool is_readable(Store& store, const MessageLocation& place) {
   Event event;
-  return place.lane == kRoomLane || set_event_audience(event, store, place);
+  return is_room_lane(place.lane) || set_event_audience(event, store, place);
 }
 
 // Returns the index entry for a message, or nullopt if search must not find the message.
@@ -192,7 +267,7 @@ std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) 
     return std::nullopt;
   }
   std::string tags = make_tag('c', row.location.conversation) + ' ' + make_tag('s', row.sender);
-  if (row.location.lane != kRoomLane) {
+  if (!is_room_lane(row.location.lane)) {
     const AccountPair pair = store.conversations.members(row.location.conversation).value_or(AccountPair());
     tags += ' ' + make_tag('p', pair.low) + ' ' + make_tag('p', pair.high);
   }

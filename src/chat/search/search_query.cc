@@ -1,5 +1,6 @@
 #include "chat/search/search_query.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -14,34 +15,69 @@ namespace {
 
 constexpr std::size_t kMinPrefixBytes = 3;  // A shorter prefix would match too many words.
 
-// Replaces typographic quotes, which phones insert, and the special whitespace of pasted text with their
-// ASCII equivalents.
-std::string normalize_quotes_and_spaces(std::string_view input) {
+// Phones insert typographic quotation marks in place of the ASCII one.
+constexpr auto kQuotationMarks = std::to_array<std::string_view>({"\"", "“", "”", "„", "«", "»"});
+
+// Returns the length in bytes of the quotation mark at the start of `text`, or 0 if there is none.
+std::size_t quotation_mark_length(std::string_view text) {
+  const auto* const mark =
+      std::ranges::find_if(kQuotationMarks, [text](std::string_view each) { return text.starts_with(each); });
+  return mark == kQuotationMarks.end() ? 0 : mark->size();
+}
+
+// Replaces the special whitespace of pasted text with spaces.
+std::string normalize_spaces(std::string_view input) {
   std::string text(input);
-  const auto replace = [&text](std::initializer_list<std::string_view> characters, const char* replacement) {
-    for (const std::string_view character : characters) {
-      for (std::size_t at = text.find(character); at != std::string::npos; at = text.find(character, at)) {
-        text.replace(at, character.size(), replacement);
-      }
+  for (const std::string_view space : {"\t", "\r", "\n", "\u00a0", "\u3000"}) {
+    for (std::size_t at = text.find(space); at != std::string::npos; at = text.find(space, at)) {
+      text.replace(at, space.size(), " ");
     }
-  };
-  replace({"“", "”", "„", "«", "»"}, "\"");
-  replace({"\t", "\r", "\n", "\u00a0", "\u3000"}, " ");
+  }
   return text;
 }
 
-// Removes the next term from `rest` and returns it without quotes. A term ends at the first unquoted space.
-std::string take_term(std::string_view& rest) {
-  std::string term;
-  for (bool is_quoted = false; !rest.empty() && (is_quoted || rest.front() != ' '); rest.remove_prefix(1)) {
-    if (rest.front() == '"') {
-      is_quoted = !is_quoted;
-    } else {
-      term.push_back(rest.front());
-    }
-  }
+void skip_spaces(std::string_view& rest) {
   rest.remove_prefix(std::min(rest.size(), rest.find_first_not_of(' ')));
+}
+
+struct QueryTerm {
+  std::string text;  // Without quotation marks.
+  bool was_quoted = false;
+};
+
+// Removes the next term from `rest`. A term ends at the first unquoted space.
+QueryTerm take_term(std::string_view& rest) {
+  QueryTerm term;
+  for (bool is_in_quotes = false; !rest.empty() && (is_in_quotes || rest.front() != ' ');) {
+    const std::size_t mark_length = quotation_mark_length(rest);
+    if (mark_length > 0) {
+      is_in_quotes = !is_in_quotes;
+      term.was_quoted = true;
+    } else {
+      term.text.push_back(rest.front());
+    }
+    rest.remove_prefix(std::max(mark_length, 1UZ));
+  }
+  skip_spaces(rest);
   return term;
+}
+
+// Removes the value of a filter from `rest`. A value between two ASCII quotation marks is taken literally,
+// except for the escapes \" and \\, so it can be any name. Every other value is an ordinary term.
+std::string take_filter_value(std::string_view& rest) {
+  skip_spaces(rest);  // Allows "from: ann".
+  std::string value;
+  for (std::size_t at = 1; rest.starts_with('"') && at < rest.size(); ++at) {
+    const std::string_view ahead = rest.substr(at);
+    if (ahead == "\"" || ahead.starts_with("\" ")) {
+      rest.remove_prefix(at + 1);
+      skip_spaces(rest);
+      return value;
+    }
+    at += ahead.starts_with("\\\"") || ahead.starts_with("\\\\") ? 1 : 0;
+    value.push_back(rest[at]);
+  }
+  return take_term(rest).text;
 }
 
 std::optional<std::chrono::sys_days> parse_day(std::string_view text) {
@@ -59,6 +95,16 @@ std::optional<std::chrono::sys_days> parse_day(std::string_view text) {
 
 }  // namespace
 
+std::string without_quotation_marks(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    const std::size_t mark_length = quotation_mark_length(text);
+    plain.append(text.substr(0, mark_length == 0 ? 1 : 0));
+    text.remove_prefix(std::max(mark_length, 1UZ));
+  }
+  return plain;
+}
+
 base::Error invalid_search(std::string message) {
   auto error = base::refused(base::Code::invalid_argument, "INVALID_QUERY", std::move(message));
   error.field = "query";
@@ -66,29 +112,28 @@ base::Error invalid_search(std::string message) {
 }
 
 base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_offset_minutes) {
-  const auto line =
-      check_line(input.size() <= 4 * base::kMaxLineChars ? normalize_quotes_and_spaces(input) : input,
-                 "query", base::kMaxLineChars);
+  const auto line = check_line(input.size() <= 4 * base::kMaxLineChars ? normalize_spaces(input) : input,
+                               "query", base::kMaxLineChars);
   if (!line) {
     return std::unexpected(line.error());
   }
   SearchQuery query;
   for (std::string_view rest = *line; !rest.empty();) {
     const std::string keyword = fold_name(rest.substr(0, rest.find(':') + 1));
-    std::string term = take_term(rest);
     const bool is_day = keyword == "before:" || keyword == "after:";
     if (!is_day && keyword != "from:" && keyword != "in:") {
-      if (std::string words = search_words(term); !words.empty()) {
+      const QueryTerm term = take_term(rest);
+      if (std::string words = search_words(term.text); !words.empty()) {
         const bool is_long = words.size() - (words.rfind(' ') + 1) >= kMinPrefixBytes;
-        query.phrases.push_back({std::move(words), is_long && term.ends_with('*')});
+        query.phrases.push_back({std::move(words), is_long && term.text.ends_with('*'), term.was_quoted});
       }
       continue;
     }
-    term =
-        term.size() == keyword.size() ? take_term(rest) : term.substr(keyword.size());  // Allows "from: ann".
+    rest.remove_prefix(keyword.size());
+    const std::string value = take_filter_value(rest);
     if (!is_day) {
-      (keyword == "in:" ? query.in : query.from) = term;
-    } else if (const auto day = parse_day(term)) {
+      (keyword == "in:" ? query.in : query.from) = value;
+    } else if (const auto day = parse_day(value)) {
       const bool is_after = keyword == "after:";
       const std::chrono::milliseconds at = day->time_since_epoch() + std::chrono::days(is_after ? 1 : 0) -
                                            std::chrono::minutes(utc_offset_minutes);

@@ -16,10 +16,11 @@ struct SearchQuery {
   struct Phrase {
     std::string words;       // The output of search_words(), which contains no FTS5 operators.
     bool is_prefix = false;  // The last word also matches longer words, as in "plan*".
+    bool is_exact = false;   // The phrase was quoted, so a single word does not match its other forms.
     bool operator==(const Phrase&) const = default;
   };
   std::vector<Phrase> phrases;
-  std::string from;  // The sender's account name; empty for any sender.
+  std::string from;  // The sender's account name or display name; empty for any sender.
   std::string in;    // "#room" or "@name", where the sign is optional; empty for all conversations.
   std::optional<std::int64_t> before_unix_ms;
   std::optional<std::int64_t> since_unix_ms;
@@ -28,6 +29,8 @@ struct SearchQuery {
 
 // `utc_offset_minutes` is the user's time zone. It determines when the days in before: and after: begin.
 [[nodiscard]] base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_offset_minutes);
+// Returns `text` without the quotation marks that parse_search() recognizes.
+[[nodiscard]] std::string without_quotation_marks(std::string_view text);
 [[nodiscard]] base::Error invalid_search(std::string message);
 
 }  // namespace parley::chat

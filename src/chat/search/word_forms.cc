@@ -1,0 +1,111 @@
+#include "chat/search/word_forms.h"
+
+#include <libstemmer.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include "base/ensure.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::size_t kMinRootLetters = 2;
+
+struct Ending {
+  std::string_view letters;
+  bool may_double = false;  // The ending can double the root's last letter, as in "planned".
+};
+constexpr auto kEndings = std::to_array<Ending>({{""},
+                                                 {"e"},
+                                                 {"s"},
+                                                 {"es"},
+                                                 {"y"},
+                                                 {"ie"},
+                                                 {"ies"},
+                                                 {"ied"},
+                                                 {"ying"},
+                                                 {"ed", true},
+                                                 {"ing", true},
+                                                 {"ings", true}});
+
+bool ends_in_double_letter(std::string_view word) {
+  return word.size() > kMinRootLetters && word.back() == word[word.size() - 2];
+}
+
+// Snowball's stemmer for English.
+class EnglishStemmer {
+ public:
+  EnglishStemmer() { base::ensure(stemmer_ != nullptr, "libstemmer must support English"); }
+
+  std::string stem(std::string_view word) {
+    const sb_symbol* const letters = sb_stemmer_stem(
+        stemmer_.get(), reinterpret_cast<const sb_symbol*>(word.data()), static_cast<int>(word.size()));
+    base::ensure(letters != nullptr, "libstemmer must have enough memory for a word");
+    std::string result(letters, letters + sb_stemmer_length(stemmer_.get()));
+    // Snowball 2 reduces "added" to "ad", but leaves "add" as it is.
+    if (result.size() == 3 && ends_in_double_letter(result)) {
+      result.pop_back();
+    }
+    return result;
+  }
+
+ private:
+  std::unique_ptr<sb_stemmer, decltype(&sb_stemmer_delete)> stemmer_{sb_stemmer_new("english", nullptr),
+                                                                     &sb_stemmer_delete};
+};
+
+// Returns what can remain of `word` without an ending.
+std::set<std::string> possible_roots(std::string_view word) {
+  std::set<std::string> roots;
+  for (const Ending& ending : kEndings) {
+    // A root of one letter is allowed before the longer endings, as in "ties" and "tying".
+    if (word.size() > std::max(ending.letters.size(), kMinRootLetters - 1) &&
+        word.ends_with(ending.letters)) {
+      const std::string_view root = word.substr(0, word.size() - ending.letters.size());
+      roots.emplace(root);
+      if (ending.may_double && ends_in_double_letter(root)) {
+        roots.emplace(root.substr(0, root.size() - 1));
+      }
+    }
+  }
+  return roots;
+}
+
+// Snowball takes the "s" of "alias" or "bus" for a plural ending, so it misses their real plurals.
+bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) {
+  return singular.size() > kMinRootLetters && singular.ends_with('s') && plural.starts_with(singular) &&
+         plural.substr(singular.size()) == "es";
+}
+
+}  // namespace
+
+// Combines each possible root with each ending, and keeps the combinations that have the word's stem. The
+// stemmer rejects look-alikes such as "news" for "new". The endings leave out the words that share a stem but
+// not a meaning, such as "universe" and "university".
+std::set<std::string> word_forms(std::string_view word) {
+  std::set<std::string> forms = {std::string(word)};
+  if (!std::ranges::all_of(word, [](char c) { return c >= 'a' && c <= 'z'; })) {
+    return forms;
+  }
+  EnglishStemmer stemmer;
+  const std::string stem = stemmer.stem(word);
+  const auto consider = [&](std::string form) {
+    if (stemmer.stem(form) == stem || is_plural_of_word_in_s(form, word) ||
+        is_plural_of_word_in_s(word, form)) {
+      forms.insert(std::move(form));
+    }
+  };
+  for (const std::string& root : possible_roots(word)) {
+    for (const Ending& ending : kEndings) {
+      consider(std::string(root).append(ending.letters));
+      if (ending.may_double) {
+        consider((root + root.back()).append(ending.letters));
+      }
+    }
+  }
+  return forms;
+}
+
+}  // namespace parley::chat
