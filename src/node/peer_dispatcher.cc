@@ -29,7 +29,16 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
       parts_.presence.update(from.member.id, std::move(*presence), std::chrono::steady_clock::now());
     } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {
       parts_.blobs.on_message(from.member.id, std::move(*blob));
+    } else if (auto* const typing = std::get_if<TypingNotice>(&message)) {
+      parts_.hub.publish_typing(std::move(*typing));
     }
+  }
+  // Typing notices must not use up the core loop's permits, or make a former leader look active.
+  const auto is_typing = [](const PeerMessage& message) {
+    return std::holds_alternative<TypingNotice>(message);
+  };
+  if (std::erase_if(messages, is_typing) > 0 && messages.empty()) {
+    return;
   }
   parts_.intake.deliver_messages(from.member, std::move(messages));
 }

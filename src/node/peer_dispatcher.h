@@ -1,6 +1,6 @@
 // PeerDispatcher receives the transport's events for a replica. It checks each Hello with Admission, and
-// passes the peers' messages on to the core loop, the blob thread and the presence board. Called on the
-// transport's threads.
+// passes the peers' messages on to the core loop, the blob thread, the presence board and the watch hub.
+// Called on the transport's threads.
 #pragma once
 
 #include <expected>
@@ -14,6 +14,7 @@
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
 #include "node/request_intake.h"
+#include "node/watch/watch_hub.h"
 
 namespace parley::node {
 
@@ -23,6 +24,7 @@ class PeerDispatcher final : public PeerHandler {
     Admission& admission;
     PeerFormats& formats;
     PresenceBoard& presence;
+    WatchHub& hub;
     BlobThread& blobs;
     RequestIntake& intake;
     CoreInbox& inbox;

@@ -50,6 +50,7 @@ class RunningReplica final : public Replica {
   [[nodiscard]] bool is_online(chat::AccountId account) const override {
     return components_.presence().is_online(account, std::chrono::steady_clock::now());
   }
+  void publish_typing(const TypingNotice& notice) override { components_.publish_typing(notice); }
   [[nodiscard]] BlobAccess& blobs() override { return components_.blobs(); }
   void call_leader(CallToLeader call, ApiCallback done) override {
     components_.intake().call_leader(std::move(call), std::move(done));

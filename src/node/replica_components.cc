@@ -150,6 +150,14 @@ NodeStatus ReplicaComponents::status() const {
   return status;
 }
 
+void ReplicaComponents::publish_typing(const TypingNotice& notice) {
+  for (const base::NodeId peer : formats_.peers_supporting(chat::StateFormat::fifth)) {
+    [[maybe_unused]] const bool sent = transport_.send(peer, notice);
+  }
+  transport_.flush();
+  hub_.publish_typing(notice);
+}
+
 // ---- Construction ----
 
 ReplicaWatchPorts::Parts ReplicaComponents::watch_parts() {
@@ -197,6 +205,7 @@ PeerDispatcher::Parts ReplicaComponents::dispatcher_parts() {
   return {.admission = admission_,
           .formats = formats_,
           .presence = presence_,
+          .hub = hub_,
           .blobs = blobs_,
           .intake = intake_,
           .inbox = inbox_};

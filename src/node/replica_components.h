@@ -50,6 +50,9 @@ class ReplicaComponents {
   // Returns the core loop's last published status, with the current values of the other components.
   [[nodiscard]] NodeStatus status() const;
 
+  // Sends the notice to this node's watch hub, and to the peers whose release knows the message.
+  void publish_typing(const TypingNotice& notice);
+
   // These are the components that accept requests.
   [[nodiscard]] RequestIntake& intake() { return intake_; }
   [[nodiscard]] CoreInbox& inbox() { return inbox_; }

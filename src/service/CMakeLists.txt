@@ -1,3 +1,5 @@
+pkg_check_modules(md4c REQUIRED IMPORTED_TARGET GLOBAL md4c)
+
 parley_library(parley_service
   SOURCES
     call.cc common_errors.cc forwarded_call_handler.cc password_pool.cc service.cc status_ticker.cc stream.cc
@@ -9,7 +11,9 @@ parley_library(parley_service
     handlers/file_metadata_handlers.cc handlers/link_handlers.cc handlers/media_types.cc
     handlers/message_handlers.cc handlers/profile_handlers.cc handlers/room_handlers.cc
     handlers/session_handlers.cc handlers/status_and_backup_handlers.cc handlers/upload_download_handlers.cc
-    handlers/watch_handler.cc
-    limits/barrier_reads.cc limits/read_throttle.cc
+    handlers/activity_handlers.cc handlers/mention_resolver.cc handlers/preference_handlers.cc
+    handlers/typing_handler.cc handlers/watch_handler.cc
+    limits/barrier_reads.cc limits/read_throttle.cc limits/session_job_queue.cc
+    markdown/chat_dialect.cc markdown/mentions.cc
     sessions/call_origin.cc sessions/session_renewer.cc
-  DEPENDS parley_node parley_chat parley_proto PkgConfig::sodium ${zxcvbn_library})
+  DEPENDS parley_node parley_chat parley_proto PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})

@@ -29,6 +29,8 @@ void set_registration(const CallPtr<v1::SetRegistrationRequest, v1::SetRegistrat
 void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& call);
 void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>& call);
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
+void set_chat_name(const CallPtr<v1::SetChatNameRequest, v1::SetChatNameResponse>& call);
+void set_default_room(const CallPtr<v1::SetDefaultRoomRequest, v1::SetDefaultRoomResponse>& call);
 // Defined in link_handlers.cc.
 void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvitationResponse>& call);
 void create_reset_link(const CallPtr<v1::CreateResetLinkRequest, v1::CreateResetLinkResponse>& call);
@@ -57,6 +59,8 @@ void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>
 void retract_message(const CallPtr<v1::RetractMessageRequest, v1::RetractMessageResponse>& call);
 void react(const CallPtr<v1::ReactRequest, v1::ReactResponse>& call);
 void pin_message(const CallPtr<v1::PinMessageRequest, v1::PinMessageResponse>& call);
+// Defined in typing_handler.cc.
+void send_typing(const CallPtr<v1::SendTypingRequest, v1::SendTypingResponse>& call);
 // Defined in profile_handlers.cc.
 void set_profile(const CallPtr<v1::SetProfileRequest, v1::SetProfileResponse>& call);
 void get_profiles(const CallPtr<v1::GetProfilesRequest, v1::GetProfilesResponse>& call);
@@ -72,6 +76,21 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
 void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call);
 void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call);
 void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call);
+void open_group(const CallPtr<v1::OpenGroupRequest, v1::OpenGroupResponse>& call);
+// Defined in activity_handlers.cc.
+void list_activity(const CallPtr<v1::ListActivityRequest, v1::ListActivityResponse>& call);
+void mark_activity_read(const CallPtr<v1::MarkActivityReadRequest, v1::MarkActivityReadResponse>& call);
+void mark_unread(const CallPtr<v1::MarkUnreadRequest, v1::MarkUnreadResponse>& call);
+void get_thread(const CallPtr<v1::GetThreadRequest, v1::GetThreadResponse>& call);
+void follow_thread(const CallPtr<v1::FollowThreadRequest, v1::FollowThreadResponse>& call);
+void mark_thread_read(const CallPtr<v1::MarkThreadReadRequest, v1::MarkThreadReadResponse>& call);
+void save_message(const CallPtr<v1::SaveMessageRequest, v1::SaveMessageResponse>& call);
+void list_saved_messages(const CallPtr<v1::ListSavedMessagesRequest, v1::ListSavedMessagesResponse>& call);
+// Defined in preference_handlers.cc.
+void get_preferences(const CallPtr<v1::GetPreferencesRequest, v1::GetPreferencesResponse>& call);
+void set_conversation_preference(
+    const CallPtr<v1::SetConversationPreferenceRequest, v1::SetConversationPreferenceResponse>& call);
+void set_quiet_hours(const CallPtr<v1::SetQuietHoursRequest, v1::SetQuietHoursResponse>& call);
 // Defined in file_metadata_handlers.cc.
 void create_file(const CallPtr<v1::CreateFileRequest, v1::CreateFileResponse>& call);
 void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call);

@@ -1,12 +1,14 @@
 // Helpers that all handlers use to validate request fields and to build commands. Internal to src/service.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/error.h"
 #include "base/limits.h"
@@ -87,6 +89,29 @@ template <class Command>
   error.field = field;
   error.limit = allowed;
   return std::unexpected(std::move(error));
+}
+
+// Returns the distinct ids of a repeated field in ascending order, so that the content digest does not depend
+// on their order. Rejects an invalid id, and a number of ids outside the given range.
+template <class Id>
+[[nodiscard]] base::Result<std::vector<Id>> check_id_set(
+    const std::string& field, const google::protobuf::RepeatedField<std::uint64_t>& values,
+    std::size_t min_count, std::size_t max_count) {
+  std::vector<Id> ids;
+  const bool is_short = std::cmp_less_equal(values.size(), max_count);
+  if (is_short) {
+    ids = std::vector<Id>(values.begin(), values.end());
+    std::ranges::sort(ids);
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  }
+  const bool are_ids = ids.empty() || (!ids.front().is_none() && check_id(field, ids.back().value()));
+  if (auto error = first_error(
+          check_field(is_short && ids.size() >= min_count, field,
+                      std::to_string(min_count) + " to " + std::to_string(max_count) + " distinct ids"),
+          check_field(are_ids, field, "ids from 1 to 2^63 - 1"))) {
+    return std::unexpected(*std::move(error));
+  }
+  return ids;
 }
 
 // Rejects a page size that is out of range. The queries in src/chat would silently reduce it to the maximum.

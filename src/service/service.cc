@@ -76,13 +76,15 @@ constexpr std::string_view kMessages = "parley.v1.MessageService";
 constexpr std::string_view kCluster = "parley.v1.ClusterService";
 constexpr std::string_view kAdmins = "parley.v1.AdminService";
 constexpr std::string_view kRooms = "parley.v1.RoomService";
+constexpr std::string_view kActivity = "parley.v1.ActivityService";
 constexpr std::string_view kFiles = "parley.v1.FileService";
 
 template <auto Handler>
 constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
   return {{service, name, MethodKind::unary, is_write, service == kCluster, false,
-           service == kAccounts || service == kAdmins || name == "GetFileLimits"},
+           service == kAccounts || service == kAdmins || name == "GetFileLimits" || name == "GetRoom" ||
+               name == "ListRooms"},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
           nullptr};
 }
@@ -137,6 +139,7 @@ constexpr std::array kMethodTable = {
     unary<&react>(kMessages, "React", kWrites),
     unary<&pin_message>(kMessages, "PinMessage", kWrites),
     unary<&search_messages>(kMessages, "SearchMessages", kReads),
+    unary<&send_typing>(kMessages, "SendTyping", kReads),
     unary<&get_status>(kCluster, "GetStatus", kReads),
     stream<&watch_status>(kCluster, "WatchStatus"),
     admin_operation<&add_node>("AddNode"),
@@ -158,6 +161,8 @@ constexpr std::array kMethodTable = {
     unary<&list_file_usage>(kAdmins, "ListFileUsage", kReads),
     unary<&list_account_files>(kAdmins, "ListAccountFiles", kReads),
     unary<&delete_account_files>(kAdmins, "DeleteAccountFiles", kWrites),
+    unary<&set_chat_name>(kAdmins, "SetChatName", kWrites),
+    unary<&set_default_room>(kAdmins, "SetDefaultRoom", kWrites),
     unary<&create_room>(kRooms, "CreateRoom", kWrites),
     unary<&update_room>(kRooms, "UpdateRoom", kWrites),
     unary<&get_room>(kRooms, "GetRoom", kReads),
@@ -168,6 +173,18 @@ constexpr std::array kMethodTable = {
     unary<&list_members>(kRooms, "ListMembers", kReads),
     unary<&mark_room_read>(kRooms, "MarkRoomRead", kWrites),
     unary<&mute_room>(kRooms, "MuteRoom", kWrites),
+    unary<&open_group>(kRooms, "OpenGroup", kWrites),
+    unary<&list_activity>(kActivity, "ListActivity", kReads),
+    unary<&mark_activity_read>(kActivity, "MarkActivityRead", kWrites),
+    unary<&mark_unread>(kActivity, "MarkUnread", kWrites),
+    unary<&get_thread>(kActivity, "GetThread", kReads),
+    unary<&follow_thread>(kActivity, "FollowThread", kWrites),
+    unary<&mark_thread_read>(kActivity, "MarkThreadRead", kWrites),
+    unary<&save_message>(kActivity, "SaveMessage", kWrites),
+    unary<&list_saved_messages>(kActivity, "ListSavedMessages", kReads),
+    unary<&get_preferences>(kActivity, "GetPreferences", kReads),
+    unary<&set_conversation_preference>(kActivity, "SetConversationPreference", kWrites),
+    unary<&set_quiet_hours>(kActivity, "SetQuietHours", kWrites),
     unary<&create_file>(kFiles, "CreateFile", kWrites),
     unary<&write_file>(kFiles, "WriteFile", kWrites),
     unary<&get_file>(kFiles, "GetFile", kReads),
@@ -257,6 +274,7 @@ Service::~Service() {
   begin_shutdown();
   state_->status_ticker.stop();
   state_->password_pool.stop();
+  state_->mention_jobs->stop();
 }
 
 void dispatch_call(const StatePtr& state, MethodId method, std::string_view request, CallContext context,

@@ -58,7 +58,7 @@ class ReplyStream {
   // Called before any other method. An implementation that can queue much data must charge it to this budget.
   virtual void use_budget(std::shared_ptr<ResponseBudget> /*budget*/) {}
   // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
-  // stream. The service then calls finish().
+  // stream. The service then calls finish(), unless the response is one that may be lost.
   [[nodiscard]] virtual bool send(std::string message) = 0;
   // Returns the number of queued responses, so that a producer that is able to pause can apply backpressure.
   [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }

@@ -14,6 +14,8 @@
 #include "service/limits/read_throttle.h"
 #include "service/limits/recent_callers.h"
 #include "service/limits/response_budget.h"
+#include "service/limits/session_job_queue.h"
+#include "service/limits/typing_limiter.h"
 #include "service/password_pool.h"
 #include "service/service.h"
 #include "service/sessions/session_cache.h"
@@ -49,6 +51,8 @@ struct Service::State {
   EventViewCache event_views;
   RecentCallers recent_callers;
   const std::shared_ptr<ReadThrottle> read_throttle = std::make_shared<ReadThrottle>();
+  const std::shared_ptr<SessionJobQueue> mention_jobs = std::make_shared<SessionJobQueue>();
+  TypingLimiter typing_limiter;
 
   std::atomic<std::size_t> calls_in_flight{0};
   std::atomic<std::size_t> request_bytes_in_flight{0};

@@ -31,6 +31,17 @@ bool Stream::send(std::string message) {
   return false;
 }
 
+void Stream::send_unless_backlogged(std::string message) {
+  constexpr std::size_t kBacklogMessages = 16;  // Far below the size of a transport's queue.
+  if (is_closed_) {
+    return;
+  }
+  const std::scoped_lock lock(mutex_);
+  if (out_ && out_->waiting_messages() < kBacklogMessages) {
+    [[maybe_unused]] const bool was_queued = out_->send(std::move(message));
+  }
+}
+
 std::size_t Stream::waiting_messages() {
   const std::scoped_lock lock(mutex_);
   return out_ ? out_->waiting_messages() : 0;

@@ -11,9 +11,12 @@
 #include "base/text/percent_encoding.h"
 #include "base/text/trim_and_split.h"
 #include "chat/model/file_types.h"
+#include "chat/model/request_validation.h"
 
 namespace parley::gateway {
 namespace {
+
+constexpr const char* kUtf8Text = "text/plain; charset=utf-8";
 
 // The formats that at least one browser plays. A browser saves a format that it cannot play.
 constexpr auto kPlayableTypes = std::to_array<std::string_view>(
@@ -61,7 +64,19 @@ std::string inline_content_type(const std::string& type) {
   }
   const bool is_text = type == "application/json" ||
                        (type.starts_with("text/") && !type.contains("html") && !type.contains("xml"));
-  return is_text ? "text/plain; charset=utf-8" : "";
+  return is_text ? kUtf8Text : "";
+}
+
+// Examines only a sample, because this runs on the network thread.
+bool starts_as_utf8(std::string_view text) {
+  constexpr std::size_t kSampleBytes = 64UL * 1024;
+  constexpr std::size_t kMaxContinuationBytes = 3;
+  std::size_t end = std::min(text.size(), kSampleBytes);
+  const auto is_inside_character = [&] { return (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80; };
+  while (end < text.size() && end < kSampleBytes + kMaxContinuationBytes && is_inside_character()) {
+    ++end;
+  }
+  return chat::is_utf8(text.substr(0, end));
 }
 
 // Returns the fallback file name for clients that do not support RFC 8187.
@@ -178,6 +193,14 @@ DownloadHead make_download_head(const DownloadRequest& download, const chat::Fil
                          file.size_bytes));
   }
   return {std::move(head), begin};
+}
+
+void correct_charset(Response& head, std::string_view first_bytes) {
+  for (auto& [name, value] : head.headers) {
+    if (name == "Content-Type" && value == kUtf8Text && !starts_as_utf8(first_bytes)) {
+      value = "text/plain";
+    }
+  }
 }
 
 }  // namespace parley::gateway

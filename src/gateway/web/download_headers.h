@@ -34,5 +34,8 @@ struct DownloadHead {
 };
 [[nodiscard]] DownloadHead make_download_head(const DownloadRequest& download,
                                               const chat::FileMetadata& file);
+// Removes the charset from the Content-Type of a text file that is not UTF-8, so that the browser detects the
+// encoding. `first_bytes` is the start of the file.
+void correct_charset(Response& head, std::string_view first_bytes);
 
 }  // namespace parley::gateway

@@ -92,6 +92,9 @@ class Download : public std::enable_shared_from_this<Download> {
     // The response starts only after the first chunk was read, so that an unavailable file still gets an HTTP
     // error status.
     if (!outbox_) {
+      if (head_.offset_bytes == 0) {
+        correct_charset(head_.response, reply.data());
+      }
       begin_stream(exchange);
     }
     std::string& data = *reply.mutable_data();

@@ -24,6 +24,7 @@
 #include "chat/search/search_index.h"
 #include "node/api/admin_operation.h"
 #include "node/api/api_call.h"
+#include "node/api/typing_notice.h"
 
 namespace parley::node {
 
@@ -60,6 +61,8 @@ class WatchSink {
   [[nodiscard]] virtual bool on_heartbeat(base::Position position, const AsOf& as_of, bool writable) = 0;
   // Reports that the missed events cannot be replayed, so the client must reload its data.
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
+  // Called only for a watch that has caught up. The sink must drop the notice if its client is slow.
+  virtual void on_typing(const TypingNotice& /*notice*/) {}
   // The last call. The watch ends because the session ended, the watcher is too slow or the node shuts down.
   virtual void on_end(const base::Error& error) = 0;
 };
@@ -227,6 +230,8 @@ class ChatNode {
   }
   // Returns true if the account has an open watch at any node.
   [[nodiscard]] virtual bool is_online(chat::AccountId /*account*/) const { return false; }
+  // Passes the notice to its recipients' watches at all nodes. It may be lost.
+  virtual void publish_typing(const TypingNotice& /*notice*/) {}
   [[nodiscard]] virtual BlobAccess& blobs() = 0;
 
   // Forwards a call to the leader's service, following changes of leader until the deadline. Fails with

@@ -554,6 +554,7 @@ void Applier::publish_progress() {
     ports_.on_blobs_changed(state_->applied());
   }
   progress_.format.store(state_->format(), std::memory_order_relaxed);
+  progress_.has_urgent_sweep_work.store(state_->has_urgent_sweep_work(), std::memory_order_relaxed);
   progress_.has_sweep_work.store(state_->has_sweep_work(), std::memory_order_relaxed);
   progress_.next_expiry_ms.store(state_->next_expiry_cluster_time_ms().value_or(INT64_MAX),
                                  std::memory_order_relaxed);

@@ -20,7 +20,10 @@ void MaintenanceProposer::tick(const LogStatus& status, bool has_batched_writes,
   }
   in_flight_.reset();
   const bool is_idle = writes_.is_idle() && !has_batched_writes;
-  if (!log_.status().can_commit || !health_.can_apply() || !throttle_.may_propose(is_idle, now)) {
+  const bool is_urgent = progress_.has_urgent_sweep_work.load(std::memory_order_relaxed);
+  const bool is_allowed =
+      throttle_.may_propose(is_idle, now) || (is_urgent && throttle_.may_propose_urgent(now));
+  if (!log_.status().can_commit || !health_.can_apply() || !is_allowed) {
     return;
   }
   in_flight_ = propose_next(now);

@@ -344,6 +344,8 @@ void put(const chat::CommandResult& result, wire::PeerCommandResult& out) {
     out.add_message_ids(id.value());
   }
   out.set_server_time_unix_ms(result.server_time_unix_ms);
+  out.set_room(result.room.value());
+  out.set_has_more(result.has_more);
 }
 chat::CommandResult get(wire::PeerCommandResult& in) {
   require(in.verdict() <= static_cast<std::uint32_t>(chat::kNewestVerdict), "unknown verdict");
@@ -361,6 +363,8 @@ chat::CommandResult get(wire::PeerCommandResult& in) {
     result.message_ids.emplace_back(id);
   }
   result.server_time_unix_ms = in.server_time_unix_ms();
+  result.room = chat::RoomId(in.room());
+  result.has_more = in.has_more();
   return result;
 }
 
@@ -594,6 +598,23 @@ blobs::Message get(wire::BlobMessage& in) {
   throw BadFrame{"unknown kind of blob message"};
 }
 
+void put(const TypingNotice& notice, wire::TypingNotice& out) {
+  out.set_conversation(notice.conversation.value());
+  out.set_thread(notice.thread.value());
+  out.set_account(notice.account.value());
+  for (const chat::AccountId recipient : notice.recipients) {
+    out.add_recipients(recipient.value());
+  }
+}
+TypingNotice get(const wire::TypingNotice& in) {
+  require(std::cmp_less_equal(in.recipients_size(), kMaxTypingRecipients),
+          "typing notice has too many recipients");
+  return {.conversation = chat::ConversationId(in.conversation()),
+          .thread = chat::MessageId(in.thread()),
+          .account = chat::AccountId(in.account()),
+          .recipients = std::vector<chat::AccountId>(in.recipients().begin(), in.recipients().end())};
+}
+
 void put(const PeerMessage& message, wire::PeerMessage& out) {
   std::visit(Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
                         [&](const RaftMessage& m) { put(m, *out.mutable_raft()); },
@@ -624,6 +645,7 @@ void put(const PeerMessage& message, wire::PeerMessage& out) {
                         },
                         [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
                         [&](const blobs::Message& m) { put(m, *out.mutable_blob()); },
+                        [&](const TypingNotice& m) { put(m, *out.mutable_typing()); },
                         [&](const Presence& m) {
                           wire::Presence& w = *out.mutable_presence();
                           std::ranges::for_each(m.accounts,
@@ -680,29 +702,12 @@ PeerMessage get(wire::PeerMessage& in) {
           std::vector<chat::AccountId>(in.presence().accounts().begin(), in.presence().accounts().end())};
     case wire::PeerMessage::kBlob:
       return get(*in.mutable_blob());
+    case wire::PeerMessage::kTyping:
+      return get(in.typing());
     case wire::PeerMessage::KIND_NOT_SET:
       break;
   }
   throw BadFrame{"unknown kind of peer message"};
-}
-
-std::size_t payload_bytes(const chat::CommandResult& result) {
-  return result.account_name.size() + result.message.body.size() + result.message.sender_name.size() +
-         result.message.recipient_name.size() + result.message.request_id.size() +
-         10 * result.message_ids.size();
-}
-
-std::size_t payload_bytes(const Hello& hello) {
-  std::size_t bytes = hello.peer_address.size();
-  for (const ListedNode& listed : hello.cluster_list) {
-    bytes += 40 + listed.peer_address.size();
-  }
-  return bytes;
-}
-
-std::size_t payload_bytes(const base::Error& error) {
-  return error.message.size() + error.reason.size() + error.field.size() + error.limit.size() +
-         10 * error.message_ids.size();
 }
 
 // The largest messages must fit into a frame, including their encoding overhead.
@@ -711,52 +716,6 @@ static_assert(kMaxResponseBytes + 1024 < kMaxFrame_bytes);
 static_assert(kSnapshotPieceBytes + 4096 < kMaxFrame_bytes);
 
 }  // namespace
-
-std::size_t estimated_size_bytes(const PeerMessage& message) {
-  constexpr std::size_t kFixed_bytes = 64;
-  constexpr std::size_t kPerItem_bytes = 40;
-  std::size_t bytes = kFixed_bytes;
-  if (const auto* raft_message = std::get_if<RaftMessage>(&message)) {
-    if (const auto* append = std::get_if<raft::AppendRequest>(&raft_message->message.body)) {
-      for (const raft::Entry& entry : append->entries) {
-        bytes += kPerItem_bytes + entry.data.size_bytes();
-      }
-    }
-  } else if (const auto* forward = std::get_if<ForwardWrite>(&message)) {
-    bytes += forward->command.size_bytes();
-  } else if (const auto* reply = std::get_if<ForwardReply>(&message)) {
-    if (const auto* result = std::get_if<chat::CommandResult>(&reply->answer)) {
-      bytes += payload_bytes(*result);
-    }
-    if (const auto* error = std::get_if<base::Error>(&reply->answer)) {
-      bytes += payload_bytes(*error);
-    }
-  } else if (const auto* call = std::get_if<ForwardCall>(&message)) {
-    bytes += call->call.method.size() + call->call.request.size_bytes() + call->call.authorization.size() +
-             call->call.address.size() + call->call.user_agent.size();
-  } else if (const auto* answer = std::get_if<CallReply>(&message)) {
-    if (const auto* response = std::get_if<base::Payload>(&answer->answer)) {
-      bytes += response->size_bytes();
-    }
-    if (const auto* error = std::get_if<base::Error>(&answer->answer)) {
-      bytes += payload_bytes(*error);
-    }
-  } else if (const auto* piece = std::get_if<SnapshotPiece>(&message)) {
-    bytes += piece->data.size_bytes();
-  } else if (const auto* blob = std::get_if<blobs::Message>(&message)) {
-    bytes += sizeof(base::BlobHash) + blob->data_bytes();
-  } else if (const auto* presence = std::get_if<Presence>(&message)) {
-    bytes += 10 * presence->accounts.size();
-  } else if (const auto* hello = std::get_if<Hello>(&message)) {
-    bytes += payload_bytes(*hello);
-  } else if (const auto* request = std::get_if<JoinRequest>(&message)) {
-    bytes += payload_bytes(request->hello);
-  } else if (const auto* offer = std::get_if<BootstrapOffer>(&message)) {
-    bytes += offer->record.state_seed.size() + kPerItem_bytes * (offer->record.configuration.voters.size() +
-                                                                 offer->record.configuration.learners.size());
-  }
-  return bytes;
-}
 
 std::string encode_frame(std::span<const PeerMessage> messages) {
   wire::PeerFrame frame;

@@ -15,6 +15,7 @@
 #include "chat/state_machine.h"
 #include "node/api/api_call.h"
 #include "node/api/disk_space_level.h"
+#include "node/api/typing_notice.h"
 #include "raft/message.h"
 #include "raft/policy/durable_positions.h"
 #include "raft/types.h"
@@ -200,6 +201,6 @@ struct Presence {
 
 using PeerMessage = std::variant<Hello, RaftMessage, BootstrapOffer, ForwardWrite, ForwardReply, ForwardCall,
                                  CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, RemovalMessage,
-                                 PeerGossip, StateReport, Presence, blobs::Message>;
+                                 PeerGossip, StateReport, Presence, blobs::Message, TypingNotice>;
 
 }  // namespace parley::node

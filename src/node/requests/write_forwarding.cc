@@ -37,6 +37,9 @@ bool frees_space(std::string_view bytes) {
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
     return failed_login->is_for_deletion;  // Rule 18: a wrong password must be treated like the right one.
   }
+  if (const auto* const changed = command ? std::get_if<chat::ChangeMessage>(&*command) : nullptr) {
+    return changed->change == chat::MessageChange::retract;
+  }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteFile>(*command) ||
                      std::holds_alternative<chat::DeleteAccountFiles>(*command) ||

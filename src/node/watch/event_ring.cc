@@ -50,7 +50,7 @@ auto* message_in(auto& event) {
   return sent != nullptr ? &sent->message : changed != nullptr ? &changed->message : nullptr;
 }
 
-// Calls `visit` with the id of the message that `event` changes, and of the message that it quotes.
+// Calls `visit` with the id of the message that `event` changes, and of the messages that it quotes.
 void for_each_reference(const chat::Event& event, const auto& visit) {
   const chat::Message* const message = message_in(event);
   if (message == nullptr) {
@@ -62,6 +62,20 @@ void for_each_reference(const chat::Event& event, const auto& visit) {
   if (message->details && !message->details->reply_to.id.is_none()) {
     visit(message->details->reply_to.id);
   }
+  if (message->details && message->details->thread) {
+    visit(message->details->thread->last_reply.id);
+  }
+}
+
+// Returns `details` with the present text of `quoted` in every quote of that message.
+chat::SharedDetails with_current_quotes(chat::MessageDetails details, const chat::Message& quoted) {
+  for (chat::Quote* const quote :
+       {&details.reply_to, details.thread ? &details.thread->last_reply : nullptr}) {
+    if (quote != nullptr && quote->id == quoted.id) {
+      quote->text = chat::quote_text(quoted.body);
+    }
+  }
+  return chat::SharedDetails(std::move(details));
 }
 
 // Whether the change deletes the message or one of its files.
@@ -162,15 +176,17 @@ void EventRing::replace_copy_at(base::Position position, const chat::Message& cu
       continue;
     }
     if (message->id == current.id) {
-      // A retracted reply no longer quotes anything, so drop_oldest() would not find this entry.
-      if (message->details && (!current.details || current.details->reply_to.id.is_none())) {
-        references_.erase({message->details->reply_to.id, position});
-      }
       *message = current;
-    } else if (message->details && message->details->reply_to.id == current.id) {
-      chat::MessageDetails details = *message->details;
-      details.reply_to.text = chat::quote_text(current.body);
-      message->details = chat::SharedDetails(std::move(details));
+      // The new copy can quote other messages than the old one. The references to `current` itself stay,
+      // because the caller is iterating over them.
+      for_each_reference(*stored, [&](chat::MessageId id) {
+        if (id != current.id) {
+          references_.erase({id, position});
+        }
+      });
+      for_each_reference(event, [&](chat::MessageId id) { references_.emplace(id, position); });
+    } else if (message->details) {
+      message->details = with_current_quotes(*message->details, current);
     }
     bytes_ = bytes_ - size_bytes(*stored) + size_bytes(event);
     stored = std::make_shared<const chat::Event>(std::move(event));

@@ -96,6 +96,17 @@ void WatchHub::skip_to(base::Position position) {
   wake_.notify_one();
 }
 
+void WatchHub::publish_typing(TypingNotice notice) {
+  {
+    const std::scoped_lock lock(mutex_);
+    if (watch_count_ == 0 || typing_notices_.size() >= limits_.waiting_typing_notices) {
+      return;
+    }
+    typing_notices_.push_back(std::move(notice));
+  }
+  wake_.notify_one();
+}
+
 std::unique_ptr<Subscription> WatchHub::watch(const WatchStart& start, std::shared_ptr<WatchSink> sink) {
   auto watch = std::make_shared<Watch>();
   watch->start = start;
@@ -143,6 +154,7 @@ bool WatchHub::run_iteration() {
   std::vector<std::vector<SessionCheck>> checked;
   std::vector<ReplayPage> pages;
   std::vector<chat::SharedEvent> new_events;
+  std::vector<TypingNotice> typing_notices;
   base::Position ring_end;
   bool is_stopping = false;
   bool has_lost_events = false;
@@ -150,13 +162,14 @@ bool WatchHub::run_iteration() {
     std::unique_lock lock(mutex_);
     wake_.wait_until(lock, next_heartbeat_, [this] {
       return stopping_ || !new_watches_.empty() || !finished_checks_.empty() || !finished_pages_.empty() ||
-             (watch_count_ > 0 && ring_.end() > delivered_);
+             !typing_notices_.empty() || (watch_count_ > 0 && ring_.end() > delivered_);
     });
     as_of_ = ports_.as_of();
     is_stopping = stopping_;
     new_watches = std::exchange(new_watches_, {});
     checked = std::exchange(finished_checks_, {});
     pages = std::exchange(finished_pages_, {});
+    typing_notices = std::exchange(typing_notices_, {});
     ring_end = ring_.end();
     has_lost_events = delivered_ < ring_.floor();
     if (!has_lost_events) {
@@ -172,6 +185,7 @@ bool WatchHub::run_iteration() {
   if (has_lost_events) {
     resume_live_watches_from_state();
   }
+  deliver_typing(typing_notices);  // Before the events, because a message ends its author's typing.
   deliver_live(new_events);
   delivered_ = ring_end;
   for (const WatchPtr& watch : new_watches) {
@@ -292,6 +306,20 @@ void WatchHub::deliver_live(const std::vector<chat::SharedEvent>& events) {
         send_event(watch, event);
       }
     });
+  }
+}
+
+void WatchHub::deliver_typing(const std::vector<TypingNotice>& notices) {
+  for (const TypingNotice& notice : notices) {
+    for (const chat::AccountId recipient : notice.recipients) {
+      for (auto [it, end] = watches_.equal_range(recipient); it != end; ++it) {
+        Watch& watch = *it->second;
+        const std::scoped_lock lock(watch.sink_mutex);
+        if (watch.stage == WatchStage::live && !watch.is_closed) {
+          watch.sink->on_typing(notice);
+        }
+      }
+    }
   }
 }
 

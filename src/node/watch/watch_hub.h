@@ -20,7 +20,7 @@
 // The end of a session is never missed. A session check sees every end up to the position of its read
 // snapshot, and later ends arrive as events.
 //
-// The apply thread calls publish() and skip_to(). Any thread may call watch().
+// The apply thread calls publish() and skip_to(). Any thread may call watch() and publish_typing().
 #pragma once
 
 #include <atomic>
@@ -50,6 +50,7 @@ struct WatchLimits {
   // The assumed cost of replaying one account's events individually, in rows of a shared scan.
   std::size_t individual_replay_cost_rows = 2'000;
   std::chrono::milliseconds heartbeat_interval{2000};
+  std::size_t waiting_typing_notices = 256;  // Further notices are dropped.
 };
 
 enum class WatchStage : std::uint8_t;
@@ -80,6 +81,8 @@ class WatchHub {
   // Reports that the state has jumped to `position` without publishing the events in between. Watches replay
   // those events from the state.
   void skip_to(base::Position position);
+  // Passes the notice to the live watches of its recipients. Drops it if too many notices are waiting.
+  void publish_typing(TypingNotice notice);
   [[nodiscard]] std::unique_ptr<Subscription> watch(const WatchStart& start, std::shared_ptr<WatchSink> sink);
   // Returns true if this node has any watch. Thread-safe.
   [[nodiscard]] bool is_watched() const { return watch_count_.load(std::memory_order_relaxed) > 0; }
@@ -97,6 +100,7 @@ class WatchHub {
   [[nodiscard]] bool run_iteration();  // Returns false if the hub is stopping.
   void start_watch(const WatchPtr& watch);
   void deliver_live(const std::vector<chat::SharedEvent>& events);
+  void deliver_typing(const std::vector<TypingNotice>& notices);
   void advance_waiting();
   void catch_up();
   void send_heartbeats();
@@ -135,6 +139,7 @@ class WatchHub {
   std::vector<WatchPtr> new_watches_;                       // Guarded by `mutex_`.
   std::vector<std::vector<SessionCheck>> finished_checks_;  // Guarded by `mutex_`.
   std::vector<ReplayPage> finished_pages_;                  // Guarded by `mutex_`.
+  std::vector<TypingNotice> typing_notices_;                // Guarded by `mutex_`.
   std::atomic<std::size_t> watch_count_{0};                 // Changed only while `mutex_` is held.
   bool stopping_ = false;                                   // Guarded by `mutex_`.
 

@@ -253,9 +253,9 @@ void read_as_admin(const CallBasePtr& call, Query query) {
 
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
-                    WriteCallback on_success) {
+                    WriteCallback on_success, chat::StateFormat format) {
   require_format(
-      call, chat::StateFormat::teams,
+      call, format,
       [call, make_command = std::move(make_command), on_success = std::move(on_success)]() mutable {
         if (call->is_operator()) {
           write_command(call, make_command(std::nullopt), std::move(on_success));

@@ -53,10 +53,10 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Like write_as_session(), but also accepts the operator, whose command has no principal. The state machine
-// checks the rights of a session when it applies the command.
+// checks the rights of a session when it applies the command. `format` is the state format that it needs.
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
-                    WriteCallback on_success);
+                    WriteCallback on_success, chat::StateFormat format = chat::StateFormat::teams);
 
 // Returns the success callback for a write whose response needs only the position.
 template <class Request, class Response>

@@ -6,7 +6,6 @@
 #include "service/request_validation.h"
 
 namespace parley::service {
-namespace {
 
 // If the state is already in this format, all members have supported it. That includes members that are
 // unreachable now and may never return.
@@ -15,7 +14,14 @@ bool is_format_usable(const CallBase& call, chat::StateFormat format) {
          call.node().status().newest_common_command >= chat::newest_command_of(format);
 }
 
-}  // namespace
+base::Result<void> check_format(const CallBase& call, chat::StateFormat format) {
+  if (is_format_usable(call, format)) {
+    return {};
+  }
+  return std::unexpected(base::refused(base::Code::failed_precondition, "UPGRADE_UNFINISHED",
+                                       "This feature becomes available once every node runs this release. "
+                                       "Upgrade, start or remove the remaining nodes."));
+}
 
 void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
                     std::move_only_function<void()> then) {
@@ -23,16 +29,12 @@ void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat for
     then();
     return;
   }
-  read_unauthenticated(
-      call, false, [call, format, then = std::move(then)](chat::Reader&, const node::AsOf&) mutable {
-        if (is_format_usable(*call, format)) {
-          then();
-        } else {
-          call->fail(base::refused(base::Code::failed_precondition, "UPGRADE_UNFINISHED",
-                                   "This feature becomes available once every node runs this release. "
-                                   "Upgrade, start or remove the remaining nodes."));
-        }
-      });
+  read_unauthenticated(call, false,
+                       [call, format, then = std::move(then)](chat::Reader&, const node::AsOf&) mutable {
+                         if (!fail_if_error(*call, check_format(*call, format))) {
+                           then();
+                         }
+                       });
 }
 
 void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
@@ -70,7 +72,8 @@ void write_session_command(const CallBasePtr& call, const std::string& request_i
 
 std::optional<chat::Origin> origin_if_supported(const CallBase& call) {
   chat::Origin origin = call.origin();
-  for (const chat::StateFormat format : {chat::StateFormat::fourth, chat::StateFormat::files}) {
+  for (const chat::StateFormat format :
+       {chat::StateFormat::fifth, chat::StateFormat::fourth, chat::StateFormat::files}) {
     if (is_format_usable(call, format)) {
       origin.format = format;
       return origin;

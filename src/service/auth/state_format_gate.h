@@ -11,6 +11,11 @@
 
 namespace parley::service {
 
+// Returns true if commands of `format` may be proposed, as far as this node knows without reading the state.
+[[nodiscard]] bool is_format_usable(const CallBase& call, chat::StateFormat format);
+// Like is_format_usable(), but returns UPGRADE_UNFINISHED instead of false.
+[[nodiscard]] base::Result<void> check_format(const CallBase& call, chat::StateFormat format);
+
 // Runs `then` if commands of `format` may be proposed. Otherwise fails the call with UPGRADE_UNFINISHED.
 void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
                     std::move_only_function<void()> then);

@@ -47,6 +47,15 @@ void fill_quote(const chat::Quote& quote, v1::Quote& out) {
   }
 }
 
+void fill_thread(const chat::ThreadSummary& thread, v1::Thread& out) {
+  out.set_reply_count(thread.reply_count);
+  add_ids(thread.participants, *out.mutable_participant_ids());
+  out.set_last_reply_id(thread.last_reply.id.value());
+  if (!thread.last_reply.sender.is_none()) {
+    fill_quote(thread.last_reply, *out.mutable_last_reply());
+  }
+}
+
 void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v1::MessageDetails& out) {
   out.set_version(details.version.value());
   if (!details.reply_to.id.is_none()) {
@@ -69,6 +78,12 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
   }
   for (const chat::AccountId account : details.mentioned) {
     account.is_none() ? out.set_mentions_all(true) : out.add_mentioned_ids(account.value());
+  }
+  out.set_mentions_here(details.mentions_here);
+  out.set_thread_id(details.thread_id.value());
+  out.set_thread_only(details.is_thread_only);
+  if (details.thread) {
+    fill_thread(*details.thread, *out.mutable_thread());
   }
 }
 
@@ -190,6 +205,9 @@ void convert(const chat::RoomView& view, v1::Room& out) {
   out.set_archived(view.room.is_archived);
   out.set_member_count(view.room.member_count);
   out.set_picture_id(view.picture.value());
+  out.set_is_default(view.room.is_default);
+  out.set_group(view.room.is_group());
+  add_ids(view.room.group_accounts, *out.mutable_group_account_ids());
   if (!view.membership) {
     return;
   }
@@ -199,9 +217,46 @@ void convert(const chat::RoomView& view, v1::Room& out) {
   seat.set_read_up_to(view.membership->read_up_to.value());
   seat.set_unread_count(view.unread_count);
   seat.set_mention_count(view.mention_count);
+  seat.set_activity_count(view.activity_count);
   if (!view.last_message.id.is_none()) {
     fill_quote(view.last_message, *seat.mutable_last_message());
   }
+}
+
+void convert(const chat::JoinNotice& join, v1::Join& out) {
+  out.set_position(join.position.value());
+  set_time(*out.mutable_at(), join.at_unix_ms);
+  add_ids(join.accounts, *out.mutable_account_ids());
+  out.set_count(join.count);
+}
+
+void convert(const chat::ActivityItem& item, chat::AccountId viewer, v1::ActivityItem& out) {
+  out.set_kind(static_cast<v1::ActivityKind>(item.kind));
+  convert(item.message, viewer, *out.mutable_message());
+  out.set_unread(item.is_unread);
+  out.set_order_id(item.order.value());
+  out.set_unread_replies(item.unread_replies);
+}
+
+void convert(const chat::Preferences& preferences, v1::GetPreferencesResponse& out) {
+  if (const auto& hours = preferences.quiet_hours) {
+    out.mutable_quiet_hours()->set_start_minute(hours->start_minute);
+    out.mutable_quiet_hours()->set_end_minute(hours->end_minute);
+    out.mutable_quiet_hours()->set_time_zone(hours->time_zone);
+  }
+  for (const chat::ConversationPreference& preference : preferences.conversations) {
+    v1::ConversationPreference& item = *out.add_conversations();
+    item.set_conversation_id(preference.conversation.value());
+    item.set_level(static_cast<v1::NotificationLevel>(preference.level));
+    item.set_favorite(preference.is_favorite);
+  }
+  add_ids(preferences.saved_messages, *out.mutable_saved_message_ids());
+}
+
+void convert(const node::TypingNotice& notice, v1::Typing& out) {
+  out.set_conversation_id(notice.conversation.value());
+  out.set_thread_id(notice.thread.value());
+  out.set_account_id(notice.account.value());
 }
 
 void convert(const node::AsOf& as_of, v1::AsOf& out) {
@@ -260,6 +315,11 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
           out.mutable_seat_changed()->set_muted(content.is_muted);
         } else if constexpr (std::is_same_v<Content, chat::ProfileChanged>) {
           convert(content.profile, false, *out.mutable_profile_changed());
+        } else if constexpr (std::is_same_v<Content, chat::PersonalChange>) {
+          v1::PersonalChange& change = *out.mutable_personal_change();
+          change.set_kind(static_cast<v1::PersonalChangeKind>(content.kind));
+          change.set_conversation_id(content.conversation.value());
+          change.set_message_id(content.message.value());
         } else {
           static_assert(std::is_same_v<Content, chat::SessionsEnded>);  // Ends watches, and is never sent.
         }

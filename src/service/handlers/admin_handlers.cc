@@ -1,4 +1,6 @@
-// The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding and ListAuditLog.
+// The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding, ListAuditLog, SetChatName and
+// SetDefaultRoom.
+#include "chat/model/text_normalization.h"
 #include "service/auth/authorization.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
@@ -8,7 +10,11 @@ namespace parley::service {
 
 void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrationResponse>& call) {
   read_unauthenticated(call, call->request().stale(), [call](chat::Reader& reader, const node::AsOf& as_of) {
-    if (const auto mode = reader.registration(); !fail_if_error(*call, mode)) {
+    const auto mode = reader.registration();
+    const auto chat_info = reader.chat_info();
+    if (!fail_if_error(*call, mode, chat_info)) {
+      call->response().set_no_accounts(!chat_info->has_accounts);
+      call->response().set_chat_name(chat_info->name);
       call->response().set_registration(static_cast<v1::Registration>(*mode));
       call->succeed(as_of);
     }
@@ -101,6 +107,35 @@ void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogRespo
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);
   });
+}
+
+void set_chat_name(const CallPtr<v1::SetChatNameRequest, v1::SetChatNameResponse>& call) {
+  const auto name = chat::check_line(call->request().name(), "name", base::kMaxDisplayNameChars);
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, name, request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(chat::SetChatName{{.id = *request_id}, principal, call->origin(), *name});
+      },
+      respond_with_position(call), chat::SetChatName::kSinceFormat);
+}
+
+void set_default_room(const CallPtr<v1::SetDefaultRoomRequest, v1::SetDefaultRoomResponse>& call) {
+  const chat::RoomId room(call->request().room_id());
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, check_id("room_id", room.value()), request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(chat::SetDefaultRoom{
+            {.id = *request_id}, principal, call->origin(), room, call->request().remove()});
+      },
+      respond_with_position(call), chat::SetDefaultRoom::kSinceFormat);
 }
 
 }  // namespace parley::service

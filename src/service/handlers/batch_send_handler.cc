@@ -18,6 +18,7 @@
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
+#include "service/handlers/mention_resolver.h"
 #include "service/request_validation.h"
 
 namespace parley::service {
@@ -159,6 +160,20 @@ void respond_from_stored_results(const BatchSendPtr& batch, const chat::SessionH
   respond_with_results(*batch);
 }
 
+void propose_batch(const BatchSendPtr& batch) {
+  const chat::StateFormat format =
+      std::ranges::max_element(batch->messages, {}, &chat::SendMessage::required_format)->required_format();
+  require_format(batch->call, format, [batch] {
+    authenticate_writer(
+        batch->call,
+        {.on_authenticated = [batch](const chat::Principal& principal) { send_all(batch, principal); },
+         .on_session_ended =
+             [batch](const chat::SessionHash& session, chat::Reader& reader) {
+               respond_from_stored_results(batch, session, reader);
+             }});
+  });
+}
+
 // Validates one message, and generates its request id if it has none. An error names the field with the
 // message's index, as in "messages[3].body".
 base::Result<chat::SendMessage> validate_message(v1::SendMessageRequest& request, const node::ChatNode& node,
@@ -208,17 +223,12 @@ void send_messages(const SendMessagesCall& call) {
     call->fail(base::request_too_large(size_bytes));
     return;
   }
-  const chat::StateFormat format =
-      std::ranges::max_element(messages, {}, &chat::SendMessage::required_format)->required_format();
   const auto batch = std::make_shared<BatchSend>(call, std::move(messages));
-  require_format(call, format, [call, batch] {
-    authenticate_writer(
-        call, {.on_authenticated = [batch](const chat::Principal& principal) { send_all(batch, principal); },
-               .on_session_ended =
-                   [batch](const chat::SessionHash& session, chat::Reader& reader) {
-                     respond_from_stored_results(batch, session, reader);
-                   }});
-  });
+  std::vector<MentionTarget> targets;
+  for (chat::SendMessage& message : batch->messages) {
+    add_mention_target(message, targets);
+  }
+  resolve_mentions(call, std::move(targets), [batch] { propose_batch(batch); });
 }
 
 }  // namespace parley::service

@@ -3,6 +3,7 @@
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
+#include "service/handlers/mention_resolver.h"
 #include "service/request_validation.h"
 
 namespace parley::service {
@@ -21,8 +22,8 @@ void change_message(const auto& call, chat::MessageChange change, std::string te
 void get_message(const CallPtr<v1::GetMessageRequest, v1::GetMessageResponse>& call) {
   read_as_session(
       call, false, [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        const auto message_info =
-            reader.message(caller.account, chat::MessageId(call->request().message_id()));
+        const auto message_info = reader.message(
+            caller.account, chat::MessageId(call->request().message_id()), call->request().preview());
         if (fail_if_error(*call, message_info)) {
           return;
         }
@@ -40,9 +41,19 @@ void get_message(const CallPtr<v1::GetMessageRequest, v1::GetMessageResponse>& c
 }
 
 void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>& call) {
-  if (!fail_if_error(*call, chat::check_body(call->request().body()))) {
-    change_message(call, chat::MessageChange::edit, call->request().body());
+  const auto& request = call->request();
+  if (fail_if_error(*call, chat::check_body(request.body()), check_id("message_id", request.message_id()))) {
+    return;
   }
+  auto edit = std::make_unique<chat::ChangeMessage>(
+      chat::ChangeMessage{.message = chat::MessageId(request.message_id()),
+                          .change = chat::MessageChange::edit,
+                          .text = request.body()});
+  // Even a text without mentions is resolved, because the edit then removes the earlier ones.
+  const MentionTarget target{
+      .body = edit->text, .edited_message = edit->message, .mentions = &edit->mentions};
+  resolve_mentions(call, {target},
+                   [call, edit = std::move(edit)] { write_session_command(call, std::move(*edit)); });
 }
 
 void retract_message(const CallPtr<v1::RetractMessageRequest, v1::RetractMessageResponse>& call) {

@@ -198,8 +198,7 @@ void delete_account_files(
                                                         .file = chat::FileId(request.file_id()),
                                                         .includes_sent = request.include_sent()});
   };
-  require_format(call, chat::StateFormat::fourth,
-                 [call, make_command] { write_as_admin(call, make_command, respond_with_position(call)); });
+  write_as_admin(call, make_command, respond_with_position(call), chat::StateFormat::fourth);
 }
 
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call) {

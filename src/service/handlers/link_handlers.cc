@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "base/hex.h"
+#include "chat/model/format_limits.h"
 #include "service/auth/authorization.h"
 #include "service/auth/new_password.h"
 #include "service/encoding/api_conversion.h"
@@ -21,6 +22,20 @@ void fill_link(const chat::Link& link, v1::Link& out) {
   out.set_created_by(link.created_by);
   set_time(*out.mutable_expires_at(), link.expires_at_unix_ms);
   out.set_uses_left(link.uses_left);
+  out.mutable_rooms()->Add(link.rooms.begin(), link.rooms.end());
+}
+
+// Adds the names of the new link's rooms to the response, and sends it. The response is sent even if the read
+// fails, because it holds the only copy of the link's code.
+void respond_with_room_names(const auto& call, const chat::LinkHash& hash) {
+  call->node().read(
+      node::ReadMode::linearizable, call->deadline(),
+      [call, hash](base::Result<chat::Reader*> reader, const node::AsOf&) {
+        if (const auto link = reader ? (*reader)->link(hash) : std::unexpected(reader.error())) {
+          call->response().mutable_link()->mutable_rooms()->Add(link->rooms.begin(), link->rooms.end());
+        }
+        call->succeed();
+      });
 }
 
 // Generates the link's secret code and returns it to the caller. The log stores only the code's hash.
@@ -42,8 +57,10 @@ void create_link(const auto& call, chat::MakeLink link) {
                    result.account_name, result.session_expires_at_unix_ms, link.uses},
                   *call->response().mutable_link());
         call->response().set_code(code);
-        respond_with_position(call)(result);
-      });
+        call->response().set_position(result.position.value());
+        link.rooms.empty() ? call->succeed() : respond_with_room_names(call, link.hash);
+      },
+      link.required_format());
 }
 
 }  // namespace
@@ -51,11 +68,15 @@ void create_link(const auto& call, chat::MakeLink link) {
 void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvitationResponse>& call) {
   const std::uint32_t uses = call->request().uses();
   const std::uint32_t days = call->request().days();
+  auto rooms =
+      check_id_set<chat::RoomId>("room_ids", call->request().room_ids(), 0, chat::kMaxInvitationRooms);
   if (!fail_if_error(
-          *call,
+          *call, rooms,
           check_field(uses <= base::kMaxLinkUses, "uses", "at most " + std::to_string(base::kMaxLinkUses)),
           check_field(days <= base::kMaxLinkDays, "days", "at most " + std::to_string(base::kMaxLinkDays)))) {
-    create_link(call, {.uses = uses == 0 ? 1 : uses, .days = days == 0 ? kInvitationDays : days});
+    create_link(call, {.uses = uses == 0 ? 1 : uses,
+                       .days = days == 0 ? kInvitationDays : days,
+                       .rooms = *std::move(rooms)});
   }
 }
 

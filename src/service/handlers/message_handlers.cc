@@ -11,6 +11,7 @@
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
+#include "service/handlers/mention_resolver.h"
 #include "service/request_validation.h"
 
 namespace parley::service {
@@ -63,6 +64,38 @@ base::Result<void> check_content(const v1::SendMessageRequest& request, const st
   return chat::check_body(request.body(), prefix + "body");
 }
 
+void propose_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call,
+                     chat::SendMessage&& message) {
+  write_session_command(call, call->request().request_id(), std::move(message),
+                        [call](const chat::CommandResult& result) {
+                          convert(result.message, result.account, *call->response().mutable_message());
+                          call->response().set_position(result.position.value());
+                          call->succeed();
+                        });
+}
+
+// Converts `start_at` to milliseconds. Rounding up keeps the result exact, because send times are whole
+// milliseconds.
+base::Result<std::optional<std::int64_t>> check_start_time(const v1::ListMessagesRequest& request) {
+  if (!request.has_start_at()) {
+    return std::nullopt;
+  }
+  constexpr std::int64_t kYear1_s = -62'135'596'800;
+  constexpr std::int64_t kYear10000_s = 253'402'300'800;
+  constexpr std::int32_t kMillisecond_ns = 1'000'000;
+  const google::protobuf::Timestamp& at = request.start_at();
+  const bool is_time = at.seconds() >= kYear1_s && at.seconds() < kYear10000_s && at.nanos() >= 0 &&
+                       at.nanos() < 1000 * kMillisecond_ns;
+  if (auto error =
+          first_error(check_field(is_time, "start_at", "a time in the years 1 to 9999"),
+                      check_field(!request.peer().empty() || request.conversation_id() != 0, "start_at",
+                                  "absent unless a conversation is specified"),
+                      check_field(request.beyond_id() == 0, "beyond_id", "0 when start_at is set"))) {
+    return std::unexpected(*std::move(error));
+  }
+  return at.seconds() * 1000 + (at.nanos() + kMillisecond_ns - 1) / kMillisecond_ns;
+}
+
 }  // namespace
 
 base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest& request,
@@ -74,7 +107,8 @@ base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest&
                                check_field(!has_both, prefix + "recipient", "empty when room_id is set"),
                                check_id(prefix + "recipient_id", request.recipient_id()),
                                check_id(prefix + "room_id", request.room_id()),
-                               check_id(prefix + "reply_to", request.reply_to()))) {
+                               check_id(prefix + "reply_to", request.reply_to()),
+                               check_id(prefix + "thread_id", request.thread_id()))) {
     return std::unexpected(*std::move(error));
   }
   return chat::SendMessage{
@@ -83,7 +117,9 @@ base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest&
       .body = request.body(),
       .room = chat::RoomId(request.room_id()),
       .reply_to = chat::MessageId(request.reply_to()),
-      .files = std::vector<chat::FileId>(request.file_ids().begin(), request.file_ids().end())};
+      .files = std::vector<chat::FileId>(request.file_ids().begin(), request.file_ids().end()),
+      .thread = chat::MessageId(request.thread_id()),
+      .also_to_room = request.also_to_room() && request.thread_id() != 0};
 }
 
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call) {
@@ -91,30 +127,40 @@ void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>
   if (fail_if_error(*call, message)) {
     return;
   }
-  write_session_command(call, call->request().request_id(), *std::move(message),
-                        [call](const chat::CommandResult& result) {
-                          convert(result.message, result.account, *call->response().mutable_message());
-                          call->response().set_position(result.position.value());
-                          call->succeed();
-                        });
+  if (!may_mention(*message) && call->service().mention_jobs->is_idle()) {  // Fast path for most messages.
+    propose_message(call, *std::move(message));
+    return;
+  }
+  auto pending = std::make_unique<chat::SendMessage>(*std::move(message));
+  std::vector<MentionTarget> targets;
+  add_mention_target(*pending, targets);
+  resolve_mentions(call, std::move(targets),
+                   [call, pending = std::move(pending)] { propose_message(call, std::move(*pending)); });
 }
 
 void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesResponse>& call) {
   auto& request = call->request();
+  const auto start_at_unix_ms = check_start_time(request);
+  const bool is_inbox = request.peer().empty() && request.conversation_id() == 0 && request.thread_id() == 0;
+  if (fail_if_error(*call, check_id("beyond_id", request.beyond_id()),
+                    check_field(!is_inbox || !request.pinned_only(), "pinned_only",
+                                "false unless a conversation is specified"),
+                    check_page_size(request.page_size()),
+                    check_id("conversation_id", request.conversation_id()),
+                    check_id("thread_id", request.thread_id()), start_at_unix_ms)) {
+    return;
+  }
   chat::MessageQuery query{.conversation = chat::ConversationId(request.conversation_id()),
                            .unread_only = request.unread_only(),
                            .newest_first = request.newest_first(),
                            .page = make_page_request(request.page_size(), request.page_token()),
                            .beyond = chat::MessageId(request.beyond_id()),
-                           .pinned_only = request.pinned_only()};
-  const bool is_inbox = request.peer().empty() && request.conversation_id() == 0;
-  if (fail_if_error(*call, check_id("beyond_id", request.beyond_id()),
-                    check_field(!is_inbox || !query.pinned_only, "pinned_only",
-                                "false unless a conversation is specified"),
-                    check_page_size(request.page_size()),
-                    check_id("conversation_id", request.conversation_id()))) {
-    return;
-  }
+                           .pinned_only = request.pinned_only(),
+                           .thread = chat::MessageId(request.thread_id()),
+                           .hide_thread_replies = request.hide_thread_replies(),
+                           .start_at_unix_ms = *start_at_unix_ms,
+                           .include_joins = request.include_joins(),
+                           .preview = request.preview()};
   if (!request.peer().empty()) {
     auto peer = chat::check_name(request.peer(), "peer");
     if (fail_if_error(*call, peer)) {
@@ -132,6 +178,9 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
                     auto& response = call->response();
                     for (const auto& message : page->items) {
                       convert(message, caller.account, *response.add_messages());
+                    }
+                    for (const chat::JoinNotice& join : page->joins) {
+                      convert(join, *response.add_joins());
                     }
                     response.set_next_page_token(std::move(page->next_page_token));
                     convert(as_of, *response.mutable_as_of());

@@ -1,6 +1,7 @@
 // The handlers of RoomService, which manage rooms and room memberships.
 #include <set>
 
+#include "chat/model/format_limits.h"
 #include "chat/model/text_normalization.h"
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
@@ -16,6 +17,21 @@ void write_to_room(const auto& call, auto command) {
   if (!fail_if_error(*call, check_id("room_id", command.room.value()))) {
     write_session_command(call, std::move(command));
   }
+}
+
+// Runs `query` for the caller's account. The operator needs no token, so that admin commands can look up a
+// room's id, and is passed to `query` as no account.
+void read_as_viewer(const auto& call, auto query) {
+  if (call->is_operator() && call->authorization().empty()) {
+    read_unauthenticated(
+        call, call->request().stale(),
+        [query](chat::Reader& reader, const node::AsOf& as_of) { query(reader, chat::AccountId(), as_of); });
+    return;
+  }
+  read_as_session(call, call->request().stale(),
+                  [query](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    query(reader, caller.account, as_of);
+                  });
 }
 
 }  // namespace
@@ -58,10 +74,11 @@ void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
           check_field(id.is_none() || call->request().name().empty(), "name", "empty when room_id is set"))) {
     return;
   }
-  read_as_session(
-      call, call->request().stale(),
-      [call, id, name](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        if (const auto view = reader.room(caller.account, id, name->key); !fail_if_error(*call, view)) {
+  read_as_viewer(
+      call, [call, id, name](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
+        const chat::RoomOptions options{.hide_thread_replies = call->request().hide_thread_replies(),
+                                        .match_former_name = call->request().match_former_name()};
+        if (const auto view = reader.room(viewer, id, name->key, options); !fail_if_error(*call, view)) {
           convert(*view, *call->response().mutable_room());
           call->succeed(as_of);
         }
@@ -72,20 +89,19 @@ void list_rooms(const CallPtr<v1::ListRoomsRequest, v1::ListRoomsResponse>& call
   if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
-  read_as_session(call, call->request().stale(),
-                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-                    const auto& request = call->request();
-                    const auto page = reader.rooms(caller.account, request.joined_only(),
-                                                   {request.page_size(), request.page_token()});
-                    if (fail_if_error(*call, page)) {
-                      return;
-                    }
-                    for (const chat::RoomView& view : page->items) {
-                      convert(view, *call->response().add_rooms());
-                    }
-                    call->response().set_next_page_token(page->next_page_token);
-                    call->succeed(as_of);
-                  });
+  read_as_viewer(call, [call](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
+    const auto& request = call->request();
+    const auto page = reader.rooms(viewer, request.joined_only(), {request.page_size(), request.page_token()},
+                                   {.hide_thread_replies = request.hide_thread_replies()});
+    if (fail_if_error(*call, page)) {
+      return;
+    }
+    for (const chat::RoomView& view : page->items) {
+      convert(view, *call->response().add_rooms());
+    }
+    call->response().set_next_page_token(page->next_page_token);
+    call->succeed(as_of);
+  });
 }
 
 void join_room(const CallPtr<v1::JoinRoomRequest, v1::JoinRoomResponse>& call) {
@@ -142,6 +158,19 @@ void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadRespo
 
 void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call) {
   write_to_room(call, chat::SetMemberState{.muted = call->request().muted()});
+}
+
+void open_group(const CallPtr<v1::OpenGroupRequest, v1::OpenGroupResponse>& call) {
+  auto accounts = check_id_set<chat::AccountId>("account_ids", call->request().account_ids(),
+                                                chat::kMinGroupPeers, chat::kMaxGroupPeers);
+  if (fail_if_error(*call, accounts)) {
+    return;
+  }
+  write_session_command(call, call->request().request_id(), chat::OpenGroup{.accounts = *std::move(accounts)},
+                        [call](const chat::CommandResult& result) {
+                          call->response().set_room_id(result.room.value());
+                          respond_with_position(call)(result);
+                        });
 }
 
 }  // namespace parley::service

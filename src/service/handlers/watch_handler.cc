@@ -24,23 +24,27 @@ bool is_legacy_event(const chat::Event& event) {
 // the pointer back to the stream is weak.
 class WatchFeed : public node::WatchSink {
  public:
+  struct Options {
+    bool wants_all_events = false;
+    bool wants_typing = false;
+  };
+
   WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
-            bool wants_all_events)
-      : stream_(std::move(stream)),
-        account_(account),
-        session_(session),
-        wants_all_events_(wants_all_events) {}
+            Options options)
+      : stream_(std::move(stream)), account_(account), session_(session), options_(options) {}
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
     if (std::holds_alternative<chat::SessionsEnded>(event->payload) ||
-        !(wants_all_events_ || is_legacy_event(*event))) {
+        !(options_.wants_all_events || is_legacy_event(*event))) {
       return true;
     }
+    last_position_ = event->position;
     const auto stream = stream_.lock();
     return stream && stream->send(stream->service().event_views.serialize(event, account_));
   }
 
   [[nodiscard]] bool on_heartbeat(base::Position position, const node::AsOf& as_of, bool writable) override {
+    last_position_ = position;
     v1::WatchResponse response;
     response.set_position(position.value());
     convert(as_of, *response.mutable_heartbeat()->mutable_as_of());
@@ -55,6 +59,16 @@ class WatchFeed : public node::WatchSink {
     v1::WatchResponse response;
     response.mutable_resync()->set_oldest_position(oldest_position.value());
     return send(response);
+  }
+
+  void on_typing(const node::TypingNotice& notice) override {
+    if (const auto stream = options_.wants_typing ? stream_.lock() : nullptr) {
+      v1::WatchResponse response;
+      // Repeating the position is safe for a client that stores the position of every response.
+      response.set_position(last_position_.value());
+      convert(notice, *response.mutable_typing());
+      stream->send_unless_backlogged(response.SerializeAsString());
+    }
   }
 
   void on_end(const base::Error& status) override {
@@ -72,7 +86,8 @@ class WatchFeed : public node::WatchSink {
   std::weak_ptr<Stream> stream_;
   const chat::AccountId account_;
   const chat::SessionHash session_;
-  const bool wants_all_events_;
+  const Options options_;
+  base::Position last_position_;  // The position in the latest response.
 };
 
 }  // namespace
@@ -91,15 +106,17 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
   if (request.has_after_position()) {
     start.after = base::Position(request.after_position());
   }
+  const WatchFeed::Options options{.wants_all_events = request.all_events(),
+                                   .wants_typing = request.typing()};
   // Check the session with a stale read, so that a watch also works on a node that is cut off from the
   // majority.
   read_with_session(
       stream->service(), *session, stream->deadline(), true,
-      [stream, wants_all_events = request.all_events(), start = std::move(start)](
-          chat::Reader&, const chat::SessionInfo& caller, const node::AsOf&) mutable {
+      [stream, options, start = std::move(start)](chat::Reader&, const chat::SessionInfo& caller,
+                                                  const node::AsOf&) mutable {
         start.account = caller.account;
         stream->hold_subscription(stream->service().node.watch(
-            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, wants_all_events)));
+            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, options)));
       },
       [stream](const base::Error& error) { stream->finish(error); });
 }

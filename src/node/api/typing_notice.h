@@ -1,0 +1,24 @@
+// TypingNotice reports that an account is typing. It travels from the service to the watches of all nodes
+// without passing through the log or the core loop, and any step may drop it.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "chat/model/types.h"
+
+namespace parley::node {
+
+inline constexpr std::size_t kMaxTypingRecipients = 1'000;
+
+struct TypingNotice {
+  chat::ConversationId conversation;
+  chat::MessageId thread;  // None outside a thread.
+  chat::AccountId account;
+  // The other members of the conversation. The node that received the call has read them, so the other nodes
+  // need no query.
+  std::vector<chat::AccountId> recipients;
+  bool operator==(const TypingNotice&) const = default;
+};
+
+}  // namespace parley::node

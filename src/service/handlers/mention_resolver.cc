@@ -1,0 +1,166 @@
+#include "service/handlers/mention_resolver.h"
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+#include "chat/model/account_names.h"
+#include "chat/model/format_limits.h"
+#include "service/auth/state_format_gate.h"
+#include "service/markdown/mentions.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+// After parsing this much text, a batch lets the jobs of other sessions run.
+constexpr std::size_t kParsedBytesPerJob = 16UL * 1024;
+
+chat::Mentions parse_mentions(std::string_view body) {
+  chat::Mentions mentions;
+  for (const std::string& typed : find_mentions(body)) {
+    // Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
+    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);
+    mentions.all = mentions.all || bare == "all";
+    mentions.here = mentions.here || bare == "here";
+    const std::string& name = chat::is_valid_name(typed) ? typed : bare;
+    if (name != "all" && name != "here" && chat::is_valid_name(name) &&
+        mentions.names.size() < base::kMaxMentions) {
+      mentions.names.push_back(name);
+    }
+  }
+  return mentions;
+}
+
+// Returns the accounts that @here mentions. If the caller may not write to the target, the result is empty,
+// because only the state machine may refuse the command: it could be the retry of a write that succeeded.
+base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node, chat::Reader& reader,
+                                                          const chat::SessionHash& session,
+                                                          const MentionTarget& target) {
+  const auto caller = reader.session(session);
+  if (!caller) {
+    return std::unexpected(caller.error());
+  }
+  std::vector<chat::AccountId> online;
+  if (!*caller) {
+    return online;
+  }
+  const chat::AccountId author = (*caller)->account;
+  const auto room = target.room.is_none() ? reader.conversation_of(author, target.edited_message)
+                                          : base::Result<chat::ConversationId>(target.room);
+  const auto members = room ? reader.conversation_members(author, *room) : std::unexpected(room.error());
+  if (!members) {
+    return node::is_state_broken(members.error()) ? members : online;
+  }
+  for (const chat::AccountId member : *members) {
+    if (online.size() < chat::kMaxHereMentions && member != author && node.is_online(member)) {
+      online.push_back(member);
+    }
+  }
+  return online;
+}
+
+// Resolves the targets of one call. Its steps never overlap, because each holds the session's permit.
+class MentionResolution : public std::enable_shared_from_this<MentionResolution> {
+ public:
+  using PermitPtr = SessionJobQueue::PermitPtr;
+
+  MentionResolution(CallBasePtr call, const chat::SessionHash& session, std::vector<MentionTarget> targets,
+                    std::move_only_function<void()> propose)
+      : call_(std::move(call)),
+        session_(session),
+        targets_(std::move(targets)),
+        propose_(std::move(propose)) {}
+
+  void start(const PermitPtr& permit) {
+    if (targets_.empty() || call_->service().format >= chat::StateFormat::fifth) {
+      parse(permit);
+      return;
+    }
+    // Every target needs at least this format. After a restart, the check also finds the state's real format.
+    require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
+      is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
+    });
+  }
+
+ private:
+  void parse_later(const PermitPtr& permit) {
+    permit->continue_with([self = shared_from_this()](const PermitPtr& next) { self->parse(next); });
+  }
+
+  void parse(const PermitPtr& permit) {
+    for (std::size_t parsed_bytes = 0; next_ < targets_.size(); ++next_) {
+      if (parsed_bytes >= kParsedBytesPerJob) {
+        parse_later(permit);
+        return;
+      }
+      const MentionTarget& target = targets_[next_];
+      std::optional<chat::Mentions>& mentions = *target.mentions;
+      if (!mentions) {
+        mentions = parse_mentions(target.body);
+        parsed_bytes += target.body.size();
+      }
+      if (mentions->here) {
+        if (!online_by_room_.contains(target.room)) {
+          read_online_members(permit);
+          return;
+        }
+        mentions->online = online_by_room_.at(target.room);
+      }
+    }
+    propose_();
+  }
+
+  // The read is linearizable, so that @here includes a member who was added just before.
+  void read_online_members(const PermitPtr& permit) {
+    auto on_read = [this, self = shared_from_this(), permit](base::Result<chat::Reader*> reader,
+                                                             const node::AsOf&) {
+      const MentionTarget& target = targets_[next_];
+      auto online = reader ? online_members(call_->node(), **reader, session_, target)
+                           : std::unexpected(reader.error());
+      if (!fail_if_error(*call_, online)) {
+        online_by_room_.emplace(target.room, *std::move(online));
+        parse_later(permit);
+      }
+    };
+    call_->node().read(node::ReadMode::linearizable, call_->deadline(), std::move(on_read));
+  }
+
+  const CallBasePtr call_;
+  const chat::SessionHash session_;
+  const std::vector<MentionTarget> targets_;
+  std::move_only_function<void()> propose_;
+  std::size_t next_ = 0;  // The first target that is not resolved yet.
+  // An edit is the only target of its call, and uses the key none.
+  std::map<chat::RoomId, std::vector<chat::AccountId>> online_by_room_;
+};
+
+}  // namespace
+
+void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets) {
+  if (may_mention(message)) {
+    targets.push_back({.body = message.body, .room = message.room, .mentions = &message.mentions});
+  }
+}
+
+void resolve_mentions(const CallBasePtr& call, std::vector<MentionTarget> targets,
+                      std::move_only_function<void()> propose) {
+  const auto session = session_from_token(call->node(), call->authorization());
+  if (fail_if_error(*call, session)) {
+    return;
+  }
+  SessionJobQueue& queue = *call->service().mention_jobs;
+  if (targets.empty() && !queue.has_jobs_of(*session)) {
+    propose();
+    return;
+  }
+  auto resolution =
+      std::make_shared<MentionResolution>(call, *session, std::move(targets), std::move(propose));
+  queue.submit(*session, [resolution = std::move(resolution)](const SessionJobQueue::PermitPtr& permit) {
+    resolution->start(permit);
+  });
+}
+
+}  // namespace parley::service

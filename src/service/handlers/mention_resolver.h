@@ -1,0 +1,38 @@
+// Finds the mentions in a message before its command is proposed, so that replicas never depend on a Markdown
+// parser or on who is online. Internal to src/service.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "chat/commands/message_commands.h"
+#include "service/auth/authorization.h"
+
+namespace parley::service {
+
+// A text whose mentions belong in a command. Either `room` or `edited_message` is set.
+struct MentionTarget {
+  std::string_view body;
+  chat::RoomId room;
+  chat::MessageId edited_message;
+  std::optional<chat::Mentions>* mentions = nullptr;  // Receives the result.
+};
+
+[[nodiscard]] inline bool may_mention(const chat::SendMessage& message) {
+  return !message.room.is_none() && message.body.contains('@');
+}
+
+// Adds `message` to `targets` if it can contain a mention.
+void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets);
+
+// Fills in the mentions of `targets`, and then calls `propose` on any thread, unless the call fails.
+// `propose` must own the commands to which the targets point. The mentions stay absent while a node lacks
+// support for state format 5, and the state machine then applies its older rules.
+//
+// The calls of one session reach `propose` in the order of their arrival here, even if they have no targets.
+void resolve_mentions(const CallBasePtr& call, std::vector<MentionTarget> targets,
+                      std::move_only_function<void()> propose);
+
+}  // namespace parley::service

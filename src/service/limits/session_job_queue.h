@@ -1,0 +1,70 @@
+// SessionJobQueue runs the preparation of writes on a thread of its own, so that the work never delays the
+// network thread, which also runs consensus. The jobs of one session run one after the other, in order of
+// arrival, and sessions take turns. The limit on calls in flight bounds the queue. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "chat/model/types.h"
+
+namespace parley::service {
+
+class SessionJobQueue : public std::enable_shared_from_this<SessionJobQueue> {
+ public:
+  class Permit;
+  using PermitPtr = std::shared_ptr<Permit>;
+  using Job = std::move_only_function<void(const PermitPtr&)>;
+
+  // Holds back the session's later jobs. A job that waits for a callback keeps its permit until then.
+  class Permit {
+   public:
+    Permit(std::shared_ptr<SessionJobQueue> queue, const chat::SessionHash& session)
+        : queue_(std::move(queue)), session_(session) {}
+    ~Permit() { queue_->release(session_); }
+    Permit(const Permit&) = delete;
+    Permit& operator=(const Permit&) = delete;
+
+    // Makes `job` the session's next job. It runs after this permit is destroyed.
+    void continue_with(Job job);
+
+   private:
+    std::shared_ptr<SessionJobQueue> queue_;
+    const chat::SessionHash session_;
+  };
+
+  SessionJobQueue();
+  ~SessionJobQueue();
+  SessionJobQueue(const SessionJobQueue&) = delete;
+  SessionJobQueue& operator=(const SessionJobQueue&) = delete;
+
+  void submit(const chat::SessionHash& session, Job job);
+  // Returns true if no job is waiting or holds a permit. Takes no lock.
+  [[nodiscard]] bool is_idle() const { return is_idle_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool has_jobs_of(const chat::SessionHash& session);
+  // Joins the thread. Waiting and future jobs are destroyed without running. The owner must call this before
+  // it releases the queue.
+  void stop();
+
+ private:
+  void run();
+  void release(const chat::SessionHash& session);
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  // The waiting jobs. A session has an entry while it is in `ready_` or holds a permit.
+  std::map<chat::SessionHash, std::list<Job>> jobs_;
+  std::deque<chat::SessionHash> ready_;
+  bool is_stopping_ = false;
+  std::atomic<bool> is_idle_ = true;
+  std::thread thread_;
+};
+
+}  // namespace parley::service

@@ -1,0 +1,57 @@
+// TypingLimiter decides which typing notices this node passes on. It limits each account, and also the node
+// as a whole, so that the notices never compete with Raft for the links between nodes. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <mutex>
+
+#include "node/api/typing_notice.h"
+#include "node/util/steady_time.h"
+
+namespace parley::service {
+
+class TypingLimiter {
+ public:
+  // Shorter than the 3 seconds between a client's calls, so that a delayed call does not cost it the next.
+  static constexpr std::chrono::seconds kWindow{2};
+  // The following limits apply within one window. An account may also not repeat a notice within it.
+  static constexpr std::size_t kMaxPerAccount = 4;
+  static constexpr std::size_t kMaxPerNode = 500;
+
+  // Returns false if the notice must be dropped.
+  [[nodiscard]] bool admit(const node::TypingNotice& notice, node::SteadyTime now) {
+    const std::scoped_lock lock(mutex_);
+    while (!recent_.empty() && now - recent_.front().at >= kWindow) {
+      recent_.pop_front();
+    }
+    std::size_t of_account = 0;
+    for (const Admitted& earlier : recent_) {
+      if (earlier.account == notice.account) {
+        if (earlier.conversation == notice.conversation && earlier.thread == notice.thread) {
+          return false;
+        }
+        ++of_account;
+      }
+    }
+    if (of_account >= kMaxPerAccount || recent_.size() >= kMaxPerNode) {
+      return false;
+    }
+    recent_.push_back({notice.account, notice.conversation, notice.thread, now});
+    return true;
+  }
+
+ private:
+  struct Admitted {
+    chat::AccountId account;
+    chat::ConversationId conversation;
+    chat::MessageId thread;
+    node::SteadyTime at;
+  };
+
+  std::mutex mutex_;
+  std::deque<Admitted> recent_;  // Oldest first.
+};
+
+}  // namespace parley::service
