@@ -34,8 +34,8 @@ const folderOrder = [
   'ui/cluster',
   'ui/search',
   'ui/rooms',
-  'ui/activity',
   'ui/sidebar',
+  'ui/activity',
   'ui',
   '.',
 ];
@@ -59,7 +59,9 @@ export default ts.config(
   ...ts.configs.strictTypeChecked,
   {
     languageOptions: {
-      parserOptions: { projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs'] } },
+      parserOptions: {
+        projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs', 'bench/*.mjs'] },
+      },
     },
     rules: {
       'max-lines': ['error', 800],
@@ -98,11 +100,23 @@ export default ts.config(
     rules: { 'max-lines-per-function': 'off', '@typescript-eslint/no-non-null-assertion': 'off' },
   },
   {
-    files: ['eslint.config.js', 'tools/*.mjs'],
+    files: ['eslint.config.js', 'tools/*.mjs', 'bench/*.mjs'],
     ...ts.configs.disableTypeChecked,
     languageOptions: {
       ...ts.configs.disableTypeChecked.languageOptions,
       globals: { process: 'readonly', console: 'readonly', URL: 'readonly' },
+    },
+  },
+  {
+    files: ['bench/*.mjs'],
+    // Parts of a benchmark run in the page.
+    languageOptions: {
+      globals: Object.fromEntries(
+        ['fetch', 'setTimeout', 'document', 'MutationObserver', 'requestAnimationFrame'].map((name) => [
+          name,
+          'readonly',
+        ]),
+      ),
     },
   },
 );

@@ -1,11 +1,11 @@
 // Builds the web app. Nothing is inlined, because its content security policy forbids that. File names
-// contain a content hash, except for index.html, sw.js and the files in public/.
-import { readdirSync } from 'node:fs';
+// contain a content hash, except for index.html, sw.js, licenses.txt and the files in public/.
+import { readdirSync, readFileSync } from 'node:fs';
 
 import { defineConfig, type Plugin } from 'vite';
 
 // Writes the names of the built files into the service worker. So the worker caches exactly its own build,
-// and changes whenever any file does.
+// and changes whenever any file does. The list includes the parts that load on demand, so they work offline.
 function listFilesInServiceWorker(): Plugin {
   return {
     name: 'list-files-in-service-worker',
@@ -90,6 +90,52 @@ function spellOutDescriptor(): Plugin {
   };
 }
 
+// Removes the fields of the emoji data that src/ui/emoji/emoji_catalog.ts does not read, which are two thirds
+// of its size.
+function trimEmojiData(): Plugin {
+  const fields = ['emoji', 'label', 'tags', 'hexcode', 'group', 'order', 'version', 'skins'];
+  return {
+    name: 'trim-emoji-data',
+    apply: 'build',
+    enforce: 'pre',
+    transform: (code, id) =>
+      id.endsWith('/emojibase-data/en/data.json')
+        ? JSON.stringify(JSON.parse(code), (key, value: unknown) => {
+            if (key === 'skins')
+              return JSON.parse(JSON.stringify(value, ['emoji', 'tone', 'version'])) as unknown;
+            return /^\d*$/u.test(key) || key === 'tone' || fields.includes(key) ? value : undefined;
+          })
+        : null,
+  };
+}
+
+// Writes licenses.txt, with the license of every package whose code is in the build. Those licenses require
+// their notices to accompany copies, and the minifier removes them from the code.
+function collectLicenses(): Plugin {
+  const noticeOf = (folder: string): string => {
+    const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Record<
+      'name' | 'version' | 'license',
+      string
+    >;
+    const file = readdirSync(folder).find((each) => /^licen[sc]e/iu.test(each));
+    return `${name} ${version} (${license})\n\n${file ? readFileSync(`${folder}/${file}`, 'utf8').trim() : ''}\n`;
+  };
+  return {
+    name: 'collect-licenses',
+    apply: 'build',
+    generateBundle(_options, bundle) {
+      const folders = Object.values(bundle)
+        .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
+        .flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/u.exec(id)?.[0] ?? []);
+      const source = [...new Set(folders)]
+        .sort()
+        .map(noticeOf)
+        .join(`\n${'-'.repeat(80)}\n`);
+      this.emitFile({ type: 'asset', fileName: 'licenses.txt', source });
+    },
+  };
+}
+
 // `npm run dev` serves the web app from its sources, and forwards API calls to this node.
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
@@ -101,7 +147,10 @@ export default defineConfig({
     leaveOutUnusedFallbacks(),
     dropUnusedProtobufEnums(),
     spellOutDescriptor(),
+    trimEmojiData(),
+    collectLicenses(),
   ],
+  json: { stringify: true }, // Browsers parse JSON faster than the same data as code.
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
   build: {
@@ -112,6 +161,7 @@ export default defineConfig({
     // Vite's defaults run one pass and emit syntax for older browsers than `target` requires.
     terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,
+    // One style sheet keeps the order of the rules fixed, and no part can appear without its styles.
     cssCodeSplit: false,
     modulePreload: false,
     reportCompressedSize: false,

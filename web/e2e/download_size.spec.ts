@@ -1,35 +1,65 @@
 // Tests of the web app's download size and load time.
 import { expect, test } from './support/test';
 
-const kMost_bytes = 125_000;
+const kMost_bytes = 130_000;
 
-test('the whole web app is smaller than 125 KB when compressed', async ({ cluster }) => {
-  const origin = cluster.origin(1);
-  const sizeOf = async (path: string): Promise<{ text: string; size: number }> => {
-    const response = await fetch(`${origin}${path}`, { headers: { 'accept-encoding': 'gzip' } });
+test('the first view is smaller than 130 KB when compressed', async ({ open, person, cluster }) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  await ben.post(await ben.makeRoom(ann.name, [ann]), `Good morning, @${ann.name}`);
+  // The service worker would download the other parts too, after the first view.
+  const chat = await open({ serviceWorkers: 'block' });
+  // Records what has been requested at the moment when the start screen first shows the mention.
+  const requested = chat.page.evaluate(async () => {
+    while (!document.querySelector('main')?.textContent.includes('Good morning'))
+      await new Promise(requestAnimationFrame);
+    return performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname);
+  });
+  await chat.logIn(ann.name);
+  const assets = (await requested).filter((path) => path.startsWith('/assets/'));
+  expect(assets.map((path) => path.split('.').at(-1)).sort()).toEqual(['css', 'js']);
+  let total = 0;
+  for (const path of ['/', '/sw.js', '/icon.svg', '/parley.webmanifest', ...assets]) {
+    const response = await fetch(cluster.origin(1) + path, { headers: { 'accept-encoding': 'gzip' } });
+    await response.text();
     expect(response.status, path).toBe(200);
     // `fetch` decompresses the body, so take the transferred size from the header.
-    return { text: await response.text(), size: Number(response.headers.get('content-length')) };
-  };
-  const document = await sizeOf('/');
-  const worker = await sizeOf('/sw.js');
-  const named = [
-    ...`${document.text} ${worker.text}`.matchAll(
-      /["'](?:\.\/)?([\w/-][\w./-]*\.(?:js|css|svg|png|ico|webmanifest))["']/g,
-    ),
-  ].map((match) => `/${match[1] ?? ''}`);
-  const files = new Set(named.filter((path) => path !== '/sw.js'));
-  expect(
-    [...files].some((path) => path.endsWith('.js')) && [...files].some((path) => path.endsWith('.css')),
-  ).toBe(true);
-  let total = document.size + worker.size;
-  for (const path of files) {
-    const { size } = await sizeOf(path);
-    expect(size, path).toBeGreaterThan(0);
-    total += size;
+    total += Number(response.headers.get('content-length') ?? NaN);
   }
-  console.log(`  the web app: ${String(total)} bytes compressed in ${String(files.size + 2)} files`);
+  console.log(`  the first view: ${String(total)} bytes compressed`);
   expect(total).toBeLessThan(kMost_bytes);
+});
+
+test('the parts that load on demand work offline', async ({ open, person, cluster }) => {
+  const ann = await person('ann');
+  await ann.send(ann.name, 'Notes');
+  const chat = await open({ as: ann });
+  await chat.page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+  await chat.row(ann.name).click();
+  await chat.expectBodies(['Notes']);
+  cluster.wasFaulty = true; // Failed requests are expected from here on.
+  await chat.page.context().setOffline(true);
+  await chat.send('**Later** :tada:\n```js\nlet a;\n```');
+  await expect(chat.messages.locator('strong, .hljs-keyword')).toHaveText(['Later', 'let']);
+  await expect(chat.messages.last()).toContainText('🎉');
+});
+
+test('a part that cannot be loaded is reported, and the text stays readable', async ({
+  open,
+  person,
+  cluster,
+}) => {
+  const ann = await person('ann');
+  const chat = await open({ serviceWorkers: 'block' });
+  cluster.wasFaulty = true; // The failed download is expected.
+  await chat.page.route('**/commonmark_parser-*.js', (route) => route.abort());
+  await ann.send(ann.name, '**Later**');
+  await chat.logIn(ann.name);
+  await chat.row(ann.name).click();
+  await expect(chat.page.getByRole('alert')).toContainText("couldn't be loaded");
+  await expect(chat.messages).toContainText('**Later**');
+  await chat.page.unrouteAll();
+  await chat.page.getByRole('button', { name: 'Reload' }).click();
+  await expect(chat.messages.locator('strong')).toHaveText('Later');
 });
 
 test('the web app loads only from the cluster, and its assets are compressed and cacheable', async ({

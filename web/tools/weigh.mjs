@@ -1,28 +1,57 @@
-// Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the gzip
-// total of all files exceeds the budget.
+// Usage: weigh.mjs [DIST]
+//
+// Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the files of
+// the first view exceed the budget with gzip. e2e/download_size.spec.ts checks that a browser needs no others.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 
-const budget_bytes = 125_000;
-const dist = fileURLToPath(new URL('../../build/web/dist/', import.meta.url));
+const budget_bytes = 130_000;
+const dist = process.argv[2] ?? fileURLToPath(new URL('../../build/web/dist/', import.meta.url));
+const read = (name) => readFileSync(join(dist, name));
 const files = readdirSync(dist, { recursive: true })
-  .filter((name) => statSync(dist + name).isFile())
+  .filter((name) => statSync(join(dist, name)).isFile())
   .sort();
 
-let gzip = 0;
-let brotli = 0;
-for (const name of files) {
-  const content = readFileSync(dist + name);
-  const sizes = [content.length, gzipSync(content, { level: 9 }).length, brotliCompressSync(content).length];
-  gzip += sizes[1];
-  brotli += sizes[2];
-  console.log(`${name.padEnd(40)} ${sizes.map((size) => String(size).padStart(8)).join(' ')}`);
+// The first view consists of the document, the service worker, the files that the document names, and their
+// static imports. The loop also visits the files that it adds.
+const firstView = new Set(['index.html', 'sw.js']);
+for (const name of firstView) {
+  const reference = name.endsWith('.html')
+    ? /(?:src|href)="(\.\/[^"]+)"/gu
+    : /(?:from|import)\s*"(\.\/[^"]+)"/gu;
+  for (const [, path] of String(read(name)).matchAll(reference))
+    firstView.add(posix.join(posix.dirname(name), path));
 }
-console.log(
-  `${'all, bytes: plain, gzip, brotli'.padEnd(49)} ${String(gzip).padStart(8)} ${String(brotli).padStart(8)}`,
+
+const printRow = (label, sizes) =>
+  console.log(`${label.padEnd(50)} ${sizes.map((size) => String(size).padStart(8)).join(' ')}`);
+
+// Returns the total size with gzip.
+function printGroup(title, names) {
+  printRow(title, ['bytes', 'gzip', 'brotli']);
+  let totals = [0, 0, 0];
+  for (const name of names) {
+    const content = read(name);
+    const sizes = [
+      content.length,
+      gzipSync(content, { level: 9 }).length,
+      brotliCompressSync(content).length,
+    ];
+    totals = totals.map((total, index) => total + sizes[index]);
+    printRow(`  ${name}`, sizes);
+  }
+  printRow('  total', totals);
+  return totals[1];
+}
+
+printGroup(
+  'On demand',
+  files.filter((name) => !firstView.has(name)),
 );
+const gzip = printGroup('First view', firstView);
 if (gzip > budget_bytes) {
-  console.error(`the web app is ${gzip} bytes with gzip, which exceeds the limit of ${budget_bytes}`);
+  console.error(`the first view is ${gzip} bytes with gzip, which exceeds the limit of ${budget_bytes}`);
   process.exit(1);
 }

@@ -1,24 +1,26 @@
-// Tests of highlighted mentions and search terms, and of room URLs.
+// Tests of highlighted search terms, and of room URLs.
 import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
 import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
-import { splitAtMentions, splitAtMatches, typedMention } from '../../src/ui/text/highlighting';
+import { splitAtMatches } from '../../src/ui/text/highlighting';
 import { searchWords } from '../../src/ui/text/search_words';
 
-test('only mentioned users are highlighted, and an email address is not a mention', () => {
-  expect(splitAtMentions('Ask @Ann. Not @anna, x@ann or /@ann', ['ann'])).toEqual([
-    'Ask ',
-    '@Ann',
-    '. Not @anna, x@ann or /@ann',
-  ]);
-  expect(['hi @', '(@jö', 'a@b', '@ann '].map(typedMention)).toEqual(['', 'jö', undefined, undefined]);
+test('the forms of a word that the node finds are highlighted, unless the word is quoted', () => {
+  const examples = readFileSync(new URL('../../../tests/chat/search_forms.tsv', import.meta.url), 'utf8')
+    .split('\n')
+    .filter((line) => line.includes('\t'));
+  expect(examples.length).toBeGreaterThan(10);
+  for (const [query = '', found = ''] of examples.map((line) => line.split('\t')))
+    expect(splitAtMatches(found, query).filter((_, at) => at % 2)).toEqual(found.split(' '));
+  expect(splitAtMatches('releases', '"release"')).toEqual(['releases']);
+  expect(splitAtMatches('say hi', 'in:"say \\"hi\\" now" from:"«a» hi"')).toEqual(['say hi']);
 });
 
 test('search terms are highlighted regardless of accents, filters are not, and a long text is shortened', () => {
   expect(splitAtMatches('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe(
-    '|Café| cafes: ann |plans| a room',
+    '|Café| |cafes|: ann |plans| a room',
   );
   expect(splitAtMatches('去北京', '京')).toEqual(['去北', '京', '']);
   expect(splitAtMatches(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([

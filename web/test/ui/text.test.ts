@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { linkify, safeHref, type TextPiece } from '../../src/ui/text/linkify';
+import { linkTo, splitAtLinks } from '../../src/ui/text/links';
+import { textOf } from '../../src/ui/text/markdown_tree';
 import { bodySize, kBodyLimitBytes, sizeBytes } from '../../src/ui/text/text_limits';
 
 const links = (text: string): string[] =>
-  linkify(text).flatMap((piece) => (piece.kind === 'link' ? [piece.text] : []));
-const joined = (pieces: readonly TextPiece[]): string => pieces.map((piece) => piece.text).join('');
+  splitAtLinks(text).flatMap((piece) => (typeof piece === 'string' ? [] : textOf([piece])));
 
 test('http, https and mailto become links, everything else stays text', () => {
   expect(links('see https://example.org/a?b=c#d and http://x.test, or mailto:ada@example.org.')).toEqual([
@@ -26,7 +26,7 @@ test('http, https and mailto become links, everything else stays text', () => {
   ]) {
     expect(links(text), text).toEqual([]);
   }
-  expect(safeHref('javascript:alert(1)//http://x')).toBeNull();
+  expect(linkTo('javascript:alert(1)//http://x', false, [])).toBeUndefined();
 });
 
 test('no piece of a text is lost or changed', () => {
@@ -41,7 +41,7 @@ test('no piece of a text is lost or changed', () => {
     'https://a.b,https://c.d',
     '\nhttp://a.b\n\n',
   ]) {
-    expect(joined(linkify(text)), text).toBe(text);
+    expect(textOf(splitAtLinks(text)), text).toBe(text);
   }
 });
 
@@ -61,14 +61,34 @@ test('punctuation after a link belongs to the sentence', () => {
     'https://a.b/c…',
   ])
     expect(links(text), text).toEqual(['https://a.b/c']);
-  expect(linkify('see www.sbb.ch.')[1]).toMatchObject({ text: 'www.sbb.ch', href: 'https://www.sbb.ch/' });
+  expect(splitAtLinks('see www.sbb.ch.')[1]).toMatchObject({
+    children: ['www.sbb.ch'],
+    href: 'https://www.sbb.ch/',
+  });
+});
+
+test('a link includes every character that belongs to its address', () => {
+  for (const url of [
+    "https://a.b/wiki/Murphy's_law",
+    'https://a.b/wiki/L’Aquila',
+    'https://a.b/d/1kQ7-x9Tb_',
+    'https://a.b/d/__init__.py#x-',
+    'https://a.b/compare/v1...v2?q[]=a|b&c=',
+    'https://a.b/wiki/東京',
+    'http://[::1]:8080/a',
+    'http://build_7.corp:8080/a',
+    'http://localhost:8080/#/message/12',
+    'mailto:ada@example.org?subject=Hi',
+  ])
+    for (const text of [url, `See ${url}.`, `(${url})`, `"${url}"`]) expect(links(text), text).toEqual([url]);
+  expect(links("'https://a.b/c'")).toEqual(['https://a.b/c']);
 });
 
 test('markup and directional controls end a link, and look-alike hosts are shown in ASCII', () => {
   expect(links('https://a.b/<script>')).toEqual(['https://a.b/']);
   expect(links('https://a.b/\u202etxt')).toEqual(['https://a.b/']);
-  const piece = linkify('https://\u0435xample.org')[0]!;
-  expect(piece.kind === 'link' && piece.host.startsWith('xn--')).toBe(true);
+  const piece = splitAtLinks('https://\u0435xample.org')[1]!;
+  expect(typeof piece !== 'string' && piece.host.startsWith('xn--')).toBe(true);
 });
 
 test('sizes are UTF-8 bytes', () => {

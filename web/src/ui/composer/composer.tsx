@@ -1,27 +1,35 @@
-// The composer, in which the user writes a message. The model owns the draft, so it survives this view, a
-// reload and a failover.
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { IconButton, ErrorNotice } from '../controls/form_controls';
-import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from '../controls/icons';
-import { isComposingInput, enterAction } from '../controls/keyboard';
+// The composer, in which the user writes a message. The model owns the draft, the reply target and the edit,
+// so they survive this view, a reload and a failover.
+import { useEffect, useState } from 'preact/hooks';
+import type { ThreadTimeline, Timeline } from '../../model/contract/messages';
+import { useRoomTitle } from '../controls/avatar';
+import { ErrorNotice, IconButton } from '../controls/form_controls';
+import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon, Stroke } from '../controls/icons';
+import { kCommandKey } from '../controls/keyboard';
+import { EmojiPicker } from '../emoji/emoji_picker';
 import { AttachButtons, StagedFiles } from '../files/attachment_tray';
-import type { ComposerTask } from '../messages/message_actions';
-import type { MessageListProps } from '../messages/message_list';
-import { allowedActions } from '../messages/message_permissions';
 import { Quote } from '../messages/quote';
-import { exactNow } from '../state/clock';
-import { useAction } from '../state/query_hooks';
-import { useTeam } from '../state/team_context';
+import { useProfiles } from '../state/team_context';
 import { useView } from '../state/view_state';
-import { isBlank } from '../text/blank_text';
-import { plural } from '../text/labels';
-import { withLineBreaks } from '../text/line_breaks';
+import { findCodeBlocks } from '../text/code_ranges';
+import { plural, typingText } from '../text/labels';
 import { bodySize } from '../text/text_limits';
-import { useMentionAutocomplete } from './mention_autocomplete';
+import './composer.css';
+import { MentionWarning } from './mention_warning';
+import { replaceSelection } from './text_editing';
+import {
+  inputHandlerFor,
+  isTouch,
+  keyHandlerFor,
+  pasteAsTable,
+  useComposer,
+  type ComposerProps,
+  type ComposerState,
+} from './use_composer';
 
 const kProblemDelay_ms = 1_000;
 
-const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
+const isThread = (timeline: Timeline): timeline is ThreadTimeline => timeline.threadId !== undefined;
 
 function LengthNote({ draft }: { readonly draft: string }) {
   const size = bodySize(draft);
@@ -47,124 +55,26 @@ function StorageProblem({ text }: { readonly text: string | null }) {
   return <ErrorNotice text={shown} />;
 }
 
-function TaskBanner({ task, cancel }: { readonly task: ComposerTask; readonly cancel: () => void }) {
+function TaskBanner({ composer, id }: { readonly composer: ComposerState; readonly id: string }) {
+  const { replyTarget, endTask } = composer;
   return (
     <div class="task">
-      {task.edited ? <EditIcon /> : <ReplyIcon />}
-      <div class="quote" id="composer-task">
-        {task.edited ? (
-          <b>Editing your message</b>
-        ) : (
+      {replyTarget ? <ReplyIcon /> : <EditIcon />}
+      <div class="quote" id={id}>
+        {replyTarget ? (
           <>
             <span class="vh">Replying to </span>
-            <Quote of={task.message} />
+            <Quote of={replyTarget} />
           </>
+        ) : (
+          <b>Editing your message</b>
         )}
       </div>
-      <IconButton label="Cancel" click={cancel}>
+      <IconButton label="Cancel" click={endTask}>
         <CloseIcon />
       </IconButton>
     </div>
   );
-}
-
-function typedText(box: HTMLTextAreaElement): string {
-  const text = withLineBreaks(box.value);
-  if (text !== box.value) {
-    // Replacing a line break does not change the text's length, so the cursor can stay in place.
-    const { selectionStart, selectionEnd } = box;
-    box.value = text;
-    box.setSelectionRange(selectionStart, selectionEnd);
-  }
-  return text;
-}
-
-function useTextarea(draft: string, task: ComposerTask | null) {
-  const input = useRef<HTMLTextAreaElement>(null);
-  const focusRequest = useView().composerFocus.value;
-  // Grow the textarea with its text. Its height must be reset first, or scrollHeight would never shrink.
-  useLayoutEffect(() => {
-    const box = input.current;
-    if (!box?.form) return;
-    // Fix the form's height during the measurement, or the message list would scroll.
-    box.form.style.height = `${String(box.form.getBoundingClientRect().height)}px`;
-    box.style.height = 'auto';
-    box.style.height = `${String(box.scrollHeight)}px`;
-    box.form.style.height = '';
-  }, [draft]);
-  // Do not take the focus on a phone, where the keyboard would cover half of the conversation.
-  useEffect(() => {
-    if (matchMedia('(hover: hover)').matches) input.current?.focus();
-  }, [focusRequest]);
-  useLayoutEffect(() => {
-    if (task) input.current?.focus();
-  }, [task]);
-  return input;
-}
-
-// The composer's state, and the actions that send a message or end a reply or edit.
-function useComposer({ timeline, room, actions }: MessageListProps) {
-  const { messages } = useTeam();
-  const task = actions.task.value;
-  const text = task?.edited ?? timeline.draft;
-  const draft = text.value;
-  const input = useTextarea(draft, task);
-  // An edit cannot add mentions.
-  const autocomplete = useMentionAutocomplete(task?.edited ? undefined : room, text, input);
-  const saving = useAction();
-  const saved = useRef<ComposerTask | null>(null); // The edit that `saving.problem` refers to.
-  const isTooLong = bodySize(draft).kind === 'over';
-  const tray = task?.edited ? undefined : timeline.tray;
-  const empty = isBlank(draft) && !tray?.items.value.some(({ isSubmitting }) => !isSubmitting);
-  const endTask = (): void => {
-    if (actions.task.peek() === task) actions.task.value = null;
-    input.current?.focus();
-  };
-  const send = (): void => {
-    if (empty || isTooLong) return;
-    if (task?.edited) {
-      saved.current = task;
-      saving.run(() => messages.edit(task.message.messageId, draft), endTask);
-      return;
-    }
-    timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.message);
-    endTask();
-  };
-  const editProblem = task && saved.current === task ? saving.problem : undefined;
-  return { task, text, input, autocomplete, isTooLong, tray, empty, editProblem, endTask, send };
-}
-
-function keyHandlerFor(
-  { timeline, actions, rules }: MessageListProps,
-  { task, text, autocomplete, endTask, send }: ReturnType<typeof useComposer>,
-) {
-  const draft = text.value;
-  const handleTaskKey = ({ key, altKey }: KeyboardEvent): boolean => {
-    const last =
-      key === 'ArrowUp' && !altKey && draft === '' && !task
-        ? timeline.messages.peek().findLast(({ mine }) => mine)
-        : undefined;
-    if (last && allowedActions(last, rules, exactNow()).edit) actions.edit(last);
-    else if (key === 'Escape' && task) endTask();
-    else return false;
-    return true;
-  };
-  return (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
-    const action = event.key === 'Enter' ? enterAction(event, isTouch()) : 'nothing';
-    const box = event.currentTarget;
-    if (!isComposingInput(event) && (autocomplete.handleKey(event) || handleTaskKey(event))) {
-      event.preventDefault();
-      event.stopPropagation();
-    } else if (action === 'send') {
-      event.preventDefault();
-      send();
-    } else if (action === 'new_line' && event.altKey) {
-      // Not all browsers insert a line break for Alt-Enter.
-      event.preventDefault();
-      box.setRangeText('\n', box.selectionStart, box.selectionEnd, 'end');
-      text.value = box.value;
-    }
-  };
 }
 
 function SendButton({ isEdit, disabled }: { readonly isEdit: boolean; readonly disabled: boolean }) {
@@ -182,61 +92,164 @@ function SendButton({ isEdit, disabled }: { readonly isEdit: boolean; readonly d
   );
 }
 
-export function Composer(props: MessageListProps) {
-  const { timeline } = props;
+function EmojiButton({ open }: { readonly open: (near: DOMRect) => void }) {
+  return (
+    <button
+      type="button"
+      class="icon-button emoji-button"
+      aria-label="Insert emoji"
+      data-tip="Insert emoji"
+      onClick={({ currentTarget }) => open(currentTarget.getBoundingClientRect())}
+    >
+      <Stroke>
+        <circle cx="10" cy="10" r="7.5" />
+        <path d="M7 12a3.8 3.8 0 0 0 6 0M7.5 7.6v.6M12.5 7.6v.6" />
+      </Stroke>
+    </button>
+  );
+}
+
+function Typing({ timeline }: { readonly timeline: Timeline }) {
+  const names = useProfiles(timeline.typing.value).map(({ name, displayName }) => displayName || name);
+  // The isolates keep a right-to-left name from reordering the sentence.
+  return (
+    <span class="composer-typing">
+      {typingText(names.map((name) => (/[^ -\u052f]/u.test(name) ? `\u2068${name}\u2069` : name)))}
+    </span>
+  );
+}
+
+function AlsoToRoom({ thread, title }: { readonly thread: ThreadTimeline; readonly title: string }) {
+  return (
+    <label class="also-to-room">
+      <input
+        type="checkbox"
+        checked={thread.alsoToRoom.value}
+        onChange={({ currentTarget }) => {
+          thread.alsoToRoom.value = currentTarget.checked;
+        }}
+      />
+      <span>
+        Also send to <bdi>{title}</bdi>
+      </span>
+    </label>
+  );
+}
+
+interface TextBoxProps extends ComposerProps {
+  readonly composer: ComposerState;
+  readonly title: string;
+  readonly describedBy: string;
+}
+
+function TextBox(props: TextBoxProps) {
+  const { composer, title, inThread } = props;
   const connection = useView().app.connection.value.kind;
+  const invitation = inThread ? 'Reply…' : `Message ${title}`;
+  const isOnline = connection === 'live' || connection === 'connecting';
+  return (
+    <textarea
+      ref={composer.input}
+      rows={1}
+      value={composer.text}
+      dir="auto"
+      enterkeyhint={isTouch() ? 'enter' : 'send'}
+      aria-label={inThread ? 'Reply in thread' : `Message to ${title}`}
+      aria-describedby={props.describedBy}
+      aria-invalid={composer.isTooLong}
+      placeholder={isOnline ? invitation : 'You can keep writing. Messages will be sent later.'}
+      onKeyDown={keyHandlerFor(props, composer)}
+      onInput={inputHandlerFor(composer)}
+      onPaste={pasteAsTable}
+      onBlur={composer.autocomplete.close}
+      onClick={composer.autocomplete.close}
+      {...composer.autocomplete.attributes}
+    />
+  );
+}
+
+function Footer({
+  timeline,
+  text,
+  id,
+}: {
+  readonly timeline: Timeline;
+  readonly text: string;
+  readonly id: string;
+}) {
+  const isInCode = !isTouch() && findCodeBlocks(text).isOpen;
+  return (
+    <div class="composer-footer">
+      <Typing timeline={timeline} />
+      <div class="composer-note" id={id} aria-live="polite">
+        {isInCode && <span>End the code with ```, or send with {kCommandKey}+Enter</span>}
+        <LengthNote draft={text} />
+      </div>
+    </div>
+  );
+}
+
+export function Composer(props: ComposerProps) {
+  const { timeline, room, inThread } = props;
   const composer = useComposer(props);
-  const { task, text, input, autocomplete, isTooLong, tray, empty, editProblem, endTask, send } = composer;
-  const draft = text.value;
+  const { editing, text, lastSent, input, autocomplete, isTooLong, tray } = composer;
+  const [pickerAt, setPickerAt] = useState<DOMRect>();
+  const title = useRoomTitle(room) || timeline.peer.value;
+  const id = inThread ? 'thread-composer' : 'composer';
+  const hasTask = editing !== null || composer.replyTarget !== null;
+  const isSent = text === '' && lastSent !== '';
   const refocus = (): void => {
     if (!isTouch()) input.current?.focus();
   };
+  // The textarea can take the focus only after the picker has closed.
+  const insert = (emoji: string): void => {
+    setTimeout(() => input.current && replaceSelection(input.current, emoji));
+  };
   return (
-    <form
-      class="composer"
-      aria-label="Write a message"
-      onSubmit={(event) => {
-        event.preventDefault();
-        send();
-      }}
-    >
-      <StorageProblem text={timeline.storageProblem.value} />
-      <ErrorNotice text={editProblem} />
-      {task && <TaskBanner task={task} cancel={endTask} />}
-      {tray && <StagedFiles tray={tray} done={refocus} />}
-      <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
-        {autocomplete.list}
-        <textarea
-          ref={input}
-          rows={1}
-          value={draft}
-          dir="auto"
-          enterkeyhint={isTouch() ? 'enter' : 'send'}
-          aria-label={`Message to ${timeline.peer.value}`}
-          aria-describedby={task ? 'composer-task composer-note' : 'composer-note'}
-          aria-invalid={isTooLong}
-          placeholder={
-            connection === 'live' || connection === 'connecting'
-              ? `Message ${timeline.peer.value}`
-              : 'You can keep writing. Messages will be sent later.'
-          }
-          onKeyDown={keyHandlerFor(props, composer)}
-          onInput={({ currentTarget: box }) => {
-            text.value = typedText(box);
-            autocomplete.typedAt(box.selectionEnd);
-          }}
-          onBlur={autocomplete.close}
-          onClick={autocomplete.close}
-          {...autocomplete.attributes}
+    <>
+      <form
+        class="composer"
+        aria-label={inThread ? 'Write a reply' : 'Write a message'}
+        onSubmit={(event) => {
+          event.preventDefault();
+          composer.send();
+        }}
+      >
+        <StorageProblem text={timeline.storageProblem.value} />
+        <ErrorNotice text={composer.editProblem} />
+        <MentionWarning
+          text={isSent ? lastSent : autocomplete.settledText}
+          isSent={isSent}
+          room={room}
+          peer={title}
         />
-        {tray && (
-          <AttachButtons tray={tray} done={refocus} peer={timeline.peer.value} hasCamera={isTouch()} />
+        {hasTask && <TaskBanner composer={composer} id={`${id}-task`} />}
+        {tray && <StagedFiles tray={tray} done={refocus} />}
+        <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
+          {autocomplete.list}
+          <TextBox
+            {...props}
+            composer={composer}
+            title={title}
+            describedBy={`${hasTask ? `${id}-task ` : ''}${id}-note`}
+          />
+          <EmojiButton open={setPickerAt} />
+          {tray && <AttachButtons tray={tray} done={refocus} peer={title} hasCamera={isTouch()} />}
+          <SendButton isEdit={editing !== null} disabled={composer.empty || isTooLong} />
+        </div>
+        {isThread(timeline) && timeline.isInRoom && !editing && (
+          <AlsoToRoom thread={timeline} title={title} />
         )}
-        <SendButton isEdit={task?.edited !== undefined} disabled={empty || isTooLong} />
-      </div>
-      <div class="composer-note" id="composer-note" aria-live="polite">
-        <LengthNote draft={draft} />
-      </div>
-    </form>
+        <Footer timeline={timeline} text={text} id={`${id}-note`} />
+      </form>
+      {pickerAt && (
+        <EmojiPicker
+          title="Insert emoji"
+          near={pickerAt}
+          pick={insert}
+          close={() => setPickerAt(undefined)}
+        />
+      )}
+    </>
   );
 }

@@ -1,87 +1,144 @@
 // Renders a message's Markdown as elements and text nodes, never as raw HTML.
-import { createContext, type ComponentChild } from 'preact';
-import { useContext, useMemo } from 'preact/hooks';
-import { splitAtMentions } from '../text/highlighting';
-import { blocksOf, type Block, type Span } from '../text/markdown_parser';
+import type { ComponentChild } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { Person } from '../../model/contract/common';
+import type { ShownMessage } from '../../model/contract/messages';
+import { TextLink } from '../controls/linked_text';
+import { LoadFailure } from '../loading/load_failure';
+import { useProfiles } from '../state/team_context';
+import { useView, type View } from '../state/view_state';
+import { markdownOf, markdownParser, needsParser } from '../text/markdown';
+import { mentionsIn, type MarkdownElement, type MarkdownNode } from '../text/markdown_tree';
+import { namesMeantBy } from '../text/references';
+import { CodeBlock } from './code_block';
+import './markdown.css';
+import { WithRoomLinks } from './room_links';
 
-const Mentioned = createContext<readonly string[]>([]);
+type Mentions = ShownMessage['mentions'];
 
-function WithMentions({ text }: { readonly text: string }) {
-  return (
-    <>
-      {splitAtMentions(text, useContext(Mentioned)).map((part, at) =>
-        at % 2 ? <bdi class="mention">{part}</bdi> : part,
-      )}
-    </>
-  );
+interface RenderContext {
+  readonly mentions?: Mentions;
+  readonly people?: readonly Person[];
+  readonly view?: View;
+  readonly isLiteral?: boolean; // Inside code or a link, a room name is not a link.
 }
 
-function renderSpan(span: Span): ComponentChild {
-  switch (span.kind) {
-    case 'text':
-      return span.text.includes('@') ? <WithMentions text={span.text} /> : span.text;
-    case 'code':
-      return <code>{span.text}</code>;
-    case 'em':
-      return <em>{span.spans.map(renderSpan)}</em>;
-    case 'strong':
-      return <strong>{span.spans.map(renderSpan)}</strong>;
-    case 'link':
+// Only a mention that reached somebody is highlighted.
+function renderMention(typed: string, { mentions, people, view }: RenderContext): ComponentChild {
+  for (const name of namesMeantBy(typed.slice(1))) {
+    const [shown, rest] = [typed.slice(0, name.length + 1), typed.slice(name.length + 1)];
+    if ((name === 'all' && mentions?.all) || (name === 'here' && mentions?.here))
+      return [<bdi class="mention">{shown}</bdi>, rest];
+    const person = people?.find((each) => each.name === name);
+    if (!person) continue;
+    return [
+      <button
+        type="button"
+        class="mention"
+        dir="ltr"
+        onClick={({ currentTarget }) => view?.showProfile(person, currentTarget)}
+      >
+        {shown}
+      </button>,
+      rest,
+    ];
+  }
+  return typed;
+}
+
+function renderElement({ tag: Tag, detail }: MarkdownElement, children: ComponentChild): ComponentChild {
+  switch (Tag) {
+    case 'hr':
+      return <hr />;
+    // The page's own headings have the levels 1 and 2.
+    case 'heading':
       return (
-        <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">
-          {span.text}
-        </a>
+        <div class={`heading heading-${detail ?? ''}`} role="heading" aria-level={3} dir="auto">
+          {children}
+        </div>
       );
-    // A link's text can be misleading, so the real host is shown beside it.
-    case 'named_link':
+    case 'table':
       return (
-        <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">
-          {span.text}{' '}
-          <bdi class="link-host" dir="ltr">
-            ({span.host})
-          </bdi>
-        </a>
+        <div class="table-scroller" tabIndex={0} dir="auto">
+          <table>{children}</table>
+        </div>
       );
+    // An empty corner cell is not a header for screen readers.
+    case 'th':
+    case 'td':
+      return Array.isArray(children) && children.length === 0 ? (
+        <td />
+      ) : (
+        <Tag class={detail && `align-${detail}`}>{children}</Tag>
+      );
+    // Shows the numbers as they were typed.
+    case 'li':
+      return (
+        <li style={detail && { listStyleType: `"${detail} "`, marginInlineStart: `${detail.length - 2}ch` }}>
+          {children}
+        </li>
+      );
+    case 'blockquote':
+    case 'ul':
+    case 'ol':
+      return <Tag dir="auto">{children}</Tag>;
+    default:
+      return <Tag>{children}</Tag>;
   }
 }
 
-function renderBlock(block: Block): ComponentChild {
-  switch (block.kind) {
-    case 'text':
-      return block.spans.map(renderSpan);
-    case 'quote':
-      return <blockquote dir="auto">{block.spans.map(renderSpan)}</blockquote>;
-    case 'code':
-      return <pre dir="ltr">{block.text}</pre>;
-    case 'list': {
-      const List = block.items[0]?.number === undefined ? 'ul' : 'ol';
-      // Show the numbers as they were typed.
-      return (
-        <List dir="auto">
-          {block.items.map(({ number, indent, spans }) => (
-            <li
-              style={{
-                listStyleType: number === undefined ? 'disc' : `"${number} "`,
-                marginInlineStart: `${indent + (number?.length ?? 2)}ch`,
-              }}
-            >
-              {spans.map(renderSpan)}
-            </li>
-          ))}
-        </List>
-      );
+function renderNodes(nodes: readonly MarkdownNode[], context: RenderContext): ComponentChild[] {
+  return nodes.map((node) => {
+    if (typeof node === 'string')
+      return !context.isLiteral && node.includes('#') ? <WithRoomLinks text={node} /> : node;
+    switch (node.kind) {
+      case 'mention':
+        return renderMention(node.text, context);
+      case 'code_block':
+        return <CodeBlock block={node} />;
+      case 'link':
+        return <TextLink link={node}>{renderNodes(node.children, { isLiteral: true })}</TextLink>;
+      case 'element':
+        return renderElement(
+          node,
+          renderNodes(node.children, node.tag === 'code' ? { isLiteral: true } : context),
+        );
     }
-  }
+  });
 }
 
-// `mentioned` lists the names whose mentions are highlighted.
+function WithMentions({
+  nodes,
+  mentions,
+}: {
+  readonly nodes: readonly MarkdownNode[];
+  readonly mentions: Mentions;
+}) {
+  const view = useView();
+  // @here may reach hundreds of people, whose profiles are needed only if the text also names somebody.
+  const isOnlyHere =
+    mentions?.here && mentionsIn(nodes).every((typed) => namesMeantBy(typed).includes('here'));
+  const people = useProfiles(isOnlyHere ? [] : (mentions?.ids ?? []));
+  const names = people.map(({ name }) => name).join();
+  return useMemo(() => <>{renderNodes(nodes, { mentions, people, view })}</>, [nodes, mentions, names]);
+}
+
 export function MarkdownRenderer({
   text,
-  mentioned,
+  mentions,
 }: {
   readonly text: string;
-  readonly mentioned: readonly string[];
+  readonly mentions?: Mentions;
 }) {
-  const blocks = useMemo(() => blocksOf(text), [text]);
-  return <Mentioned.Provider value={mentioned}>{blocks.map(renderBlock)}</Mentioned.Provider>;
+  const nodes = markdownOf(text);
+  if (!nodes) return <>{[text, markdownParser.hasFailed && <LoadFailure />]}</>;
+  if (mentions && text.includes('@')) return <WithMentions nodes={nodes} mentions={mentions} />;
+  return <>{renderNodes(nodes, {})}</>;
+}
+
+// Returns false while the parser is loading and one of the messages needs it. A list that waits for this shows
+// its messages at their final size.
+export function useMarkdownReady(messages: readonly { readonly body: string }[]): boolean {
+  if (markdownParser.peek() || !messages.some(({ body }) => needsParser(body))) return true;
+  return markdownParser.value !== undefined || markdownParser.hasFailed;
 }

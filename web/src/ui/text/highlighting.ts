@@ -1,42 +1,30 @@
-// Finds the parts of a text to highlight: mentions and search terms. The functions return the text in pieces,
-// with the highlighted pieces at the odd indexes.
+// Finds the search terms in a search result. The functions return the text in pieces, with the highlighted
+// pieces at the odd indexes.
 import { searchWords } from './search_words';
 
-const kMention = /(?<![\w./-])@([\w.-]+)/gu; // The same rule as on the server.
-const kTypedMention = /(?<![\w./-])@([\p{L}\p{M}\d._-]*)$/u;
-const kFilter = /(?<!\S)(?:from|in|before|after): *(?:["“„«][^"“”»]*["“”»]?|\S*)/giu;
+const kFilter = /(?<!\S)(?:from|in|before|after): *(?:"(?:\\.|[^"\\])*"|["“„«][^"“”»]*["“”»]?|\S*)/giu;
 // Spaces separate terms, except inside quotation marks.
 const kTerm = /(?:["“”„«»][^"“”„«»]*["“”„«»]?|[^\s"“”„«»])+/gu;
+const kEndings = 'e s es ed ing ings y ie ies ied ying'.split(' ');
 const kLeadChars = 80;
 const kExcerptChars = 400;
 
-// `marked` returns how many leading characters of a match to highlight.
-function split(text: string, pattern: RegExp, marked: (match: string) => number): string[] {
-  const parts: string[] = [];
-  let consumed = 0;
-  for (const match of text.matchAll(pattern)) {
-    const length = marked(match[0]);
-    if (length === 0) continue;
-    parts.push(text.slice(consumed, match.index), match[0].slice(0, length));
-    consumed = match.index + length;
-  }
-  return [...parts, text.slice(consumed)];
-}
-
-export function splitAtMentions(text: string, names: readonly string[]): string[] {
-  return split(
-    text,
-    kMention,
-    (typed) =>
-      [typed, typed.replace(/(?<![._-])[._-]+$/u, '')].find((each) =>
-        names.includes(each.slice(1).toLowerCase()),
-      )?.length ?? 0,
+// Returns a word and what remains of it without each English ending. The node finds the plural and verb forms
+// of a word (tests/chat/search_forms.tsv), and any two such forms share one of these roots.
+function rootsOf(word: string): string[] {
+  const roots = kEndings.flatMap((ending) => (word.endsWith(ending) ? word.slice(0, -ending.length) : []));
+  const undoubled = /^(.*(.))\2(?:ed|ings?)$/u.exec(word)?.[1];
+  const usable = [...roots, undoubled ?? ''].filter(
+    (root) => root.length > 1 || (root !== '' && /(?:ie[sd]?|ying)$/u.test(word)),
   );
+  return [word, ...usable];
 }
 
-// Returns the partial name between an @ and the cursor, or undefined if the cursor is not in a mention.
-export const typedMention = (beforeCursor: string): string | undefined =>
-  kTypedMention.exec(beforeCursor)?.[1];
+function isFormOf(found: string, word: string): boolean {
+  if (!found.startsWith(word.charAt(0)) || !/^[a-z]{3,}$/u.test(word)) return false;
+  const roots = rootsOf(word);
+  return rootsOf(found).some((root) => roots.includes(root));
+}
 
 // Splits `text` at the places where the words of one of the query's terms follow each other.
 function splitAtTerms(text: string, query: string): string[] {
@@ -44,16 +32,18 @@ function splitAtTerms(text: string, query: string): string[] {
   const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({
     termWords: searchWords(term),
     isPrefix: /\*["“”„«»]?$/u.test(term),
+    isQuoted: /["“”„«»]/u.test(term),
   }));
   const parts: string[] = [];
   let consumed = 0;
   words.forEach(({ start }, at) => {
     const matching = phrases.filter(
-      ({ termWords, isPrefix }) =>
+      ({ termWords, isPrefix, isQuoted }) =>
         termWords.length > 0 &&
         termWords.every(({ word }, offset) => {
-          const found = words[at + offset]?.word;
-          return isPrefix && offset === termWords.length - 1 ? found?.startsWith(word) : found === word;
+          const found = words[at + offset]?.word ?? '';
+          if (isPrefix && offset === termWords.length - 1) return found.startsWith(word);
+          return found === word || (!isQuoted && termWords.length === 1 && isFormOf(found, word));
         }),
     );
     const end = Math.max(0, ...matching.map(({ termWords }) => words[at + termWords.length - 1]?.end ?? 0));

@@ -84,10 +84,16 @@ export function waitingText(queued: number): string {
   return queued === 0 ? '' : `${plural(queued, 'message', 'messages')} waiting`;
 }
 
-export function tabTitle(unread: number, base = 'Parley'): string {
-  return unread === 0 ? base : `(${unread > 999 ? '999+' : String(unread)}) ${base}`;
+// `forMe` counts only what is meant for the user.
+export function tabTitle(forMe: number, chatName = ''): string {
+  return (forMe === 0 ? '' : `(${badgeText(forMe)}) `) + (chatName || 'Parley');
 }
 
 export function badgeText(unread: number): string {
   return unread > 999 ? '999+' : String(unread);
+}
+
+export function typingText(names: readonly string[]): string {
+  if (names.length > 2) return 'Several people are typing…';
+  return names.length === 0 ? '' : `${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} typing…`;
 }

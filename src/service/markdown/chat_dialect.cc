@@ -1,0 +1,258 @@
+#include "service/markdown/chat_dialect.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <span>
+#include <utility>
+
+namespace parley::service {
+namespace {
+
+constexpr std::size_t kShortestFence = 3;
+constexpr std::size_t kLongestCodeSpanMarker = 8;
+constexpr std::size_t kLongestFenceIndent = 16;
+constexpr std::size_t kNotFound = std::string_view::npos;
+
+bool is_ascii_alphanumeric(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+bool is_continuation_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
+
+// Returns 0 at the end of the text and in the middle of a character. Characters above U+FFFF have no meaning
+// in the rules of this file, so they also give 0.
+char32_t code_point_at(std::string_view text, std::size_t at) {
+  const auto byte = [&](std::size_t offset) -> char32_t {
+    return at + offset < text.size() ? static_cast<unsigned char>(text[at + offset]) : 0U;
+  };
+  if (byte(0) < 0x80U) {
+    return byte(0);
+  }
+  if ((byte(0) & 0xe0U) == 0xc0U) {
+    return ((byte(0) & 0x1fU) << 6U) | (byte(1) & 0x3fU);
+  }
+  if ((byte(0) & 0xf0U) == 0xe0U) {
+    return ((byte(0) & 0x0fU) << 12U) | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU);
+  }
+  return 0;
+}
+
+bool starts_with_ignoring_case(std::string_view text, std::string_view lower_case) {
+  return std::ranges::equal(text.substr(0, lower_case.size()), lower_case, [](char typed, char wanted) {
+    return (typed >= 'A' && typed <= 'Z' ? typed - 'A' + 'a' : typed) == wanted;
+  });
+}
+
+bool starts_with_link_scheme(std::string_view text) {
+  return starts_with_ignoring_case(text, "http://") || starts_with_ignoring_case(text, "https://") ||
+         starts_with_ignoring_case(text, "mailto:");
+}
+
+// A URL ends at spaces, quotation marks, directional controls, and the punctuation of other scripts.
+bool ends_url(char32_t c) {
+  static constexpr auto kRanges = std::to_array<std::pair<char32_t, char32_t>>({
+      {0x01, 0x20},     {'"', '"'},       {'<', '<'},       {'>', '>'},       {'`', '`'},
+      {0x7f, 0xa0},     {0xab, 0xab},     {0xbb, 0xbb},     {0x60c, 0x60c},   {0x61b, 0x61b},
+      {0x2000, 0x200b}, {0x200e, 0x200f}, {0x201c, 0x201e}, {0x2026, 0x202f}, {0x2066, 0x2069},
+      {0x3000, 0x3004}, {0x3008, 0x303f}, {0xff01, 0xff0f}, {0xff1a, 0xff1f},
+  });
+  return std::ranges::any_of(kRanges, [c](auto range) { return c >= range.first && c <= range.second; });
+}
+
+// Whether a Latin or Cyrillic letter or a digit ends just before `line[at]`.
+bool follows_word(std::string_view line, std::size_t at) {
+  if (at == 0) {
+    return false;
+  }
+  if (at == 1 || !is_continuation_byte(line[at - 1])) {
+    return is_ascii_alphanumeric(line[at - 1]);
+  }
+  const char32_t letter = code_point_at(line, at - 2);
+  return is_accented_letter_at(line, at - 2) || (letter >= 0x400 && letter <= 0x4ff);
+}
+
+std::size_t marker_run_end(std::string_view text, std::size_t start) {
+  return std::min(text.find_first_not_of(text[start], start), text.size());
+}
+
+// A run of backticks or tildes that may open or close a code block.
+struct FenceRun {
+  char marker = '`';
+  std::size_t start = 0;
+  std::size_t end = 0;
+  std::size_t line_start = 0;
+  bool starts_line = false;    // Only indentation, quote markers and a list marker precede the run.
+  bool ends_line = false;      // Only spaces follow the run.
+  bool has_only_info = false;  // At most one word, such as a language's name, follows the run.
+
+  [[nodiscard]] std::size_t length() const { return end - start; }
+  [[nodiscard]] std::size_t column() const { return start - line_start; }
+};
+
+bool is_container_prefix(std::string_view prefix) {
+  if (prefix.size() > kLongestFenceIndent) {
+    return false;
+  }
+  prefix.remove_prefix(std::min(prefix.find_first_not_of(" >"), prefix.size()));
+  const std::size_t digits = std::min(prefix.find_first_not_of("0123456789"), prefix.size());
+  const std::string_view marker = prefix.substr(digits);
+  return digits == 0 ? marker.empty() || marker == "- " || marker == "* " : marker == ". " || marker == ") ";
+}
+
+FenceRun describe_fence_run(std::string_view body, std::size_t line_start, std::size_t start) {
+  const std::size_t end = marker_run_end(body, start);
+  const auto is_line_end = [body](std::size_t from) {
+    const std::size_t next = body.find_first_not_of(" \t", from);
+    return next == kNotFound || body[next] == '\n' || body[next] == '\r';
+  };
+  std::size_t info_end = std::min(body.find_first_not_of(' ', end), body.size());
+  while (info_end < body.size() &&
+         (is_ascii_alphanumeric(body[info_end]) || std::string_view("_+#.-").contains(body[info_end]))) {
+    ++info_end;
+  }
+  return {.marker = body[start],
+          .start = start,
+          .end = end,
+          .line_start = line_start,
+          .starts_line = is_container_prefix(body.substr(line_start, start - line_start)),
+          .ends_line = is_line_end(end),
+          .has_only_info = is_line_end(info_end)};
+}
+
+std::vector<FenceRun> find_fence_runs(std::string_view body) {
+  std::vector<FenceRun> runs;
+  std::size_t line_start = 0;
+  for (std::size_t at = 0; at < body.size();) {
+    if (body[at] == '`' || body[at] == '~') {
+      const std::size_t end = marker_run_end(body, at);
+      if (body[at] == '`' ? end - at >= kShortestFence : end - at == kShortestFence) {
+        runs.push_back(describe_fence_run(body, line_start, at));
+      }
+      at = end;
+    } else {
+      line_start = body[at] == '\n' || body[at] == '\r' ? at + 1 : line_start;
+      ++at;
+    }
+  }
+  return runs;
+}
+
+// Returns the index in `later` of the run that closes the code block which `opener` opens.
+std::optional<std::size_t> find_closing_run(std::string_view body, const FenceRun& opener,
+                                            std::span<const FenceRun> later) {
+  const auto matches = [&opener](const FenceRun& run) {
+    return run.marker == opener.marker && run.length() >= opener.length();
+  };
+  if (opener.starts_line && opener.has_only_info) {
+    const auto closer = std::ranges::find_if(later, [&](const FenceRun& run) {
+      return run.starts_line && run.ends_line && run.column() <= opener.column() && matches(run);
+    });
+    if (closer != later.end()) {
+      return closer - later.begin();
+    }
+  }
+  const bool is_mentioned_in_prose =
+      !opener.starts_line && !opener.ends_line && body.substr(opener.end).starts_with(' ');
+  if (opener.marker != '`' || is_mentioned_in_prose) {
+    return std::nullopt;
+  }
+  const auto closer = std::ranges::find_if(later, matches);
+  return closer == later.end() ? std::nullopt : std::optional<std::size_t>(closer - later.begin());
+}
+
+void append_lines(std::string_view text, std::vector<std::string_view>& lines) {
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
+    lines.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+}
+
+// Returns the end of the code span that the backticks at `line[start]` open. A backtick after a letter opens
+// none, because some people type it as an apostrophe.
+std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t start) {
+  const std::size_t length = marker_run_end(line, start) - start;
+  if (length > kLongestCodeSpanMarker || follows_word(line, start)) {
+    return std::nullopt;
+  }
+  for (std::size_t at = line.find('`', start + length); at != kNotFound;) {
+    const std::size_t end = marker_run_end(line, at);
+    if (end - at == length) {
+      return end;
+    }
+    at = line.find('`', end);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string_view> lines_outside_code_blocks(std::string_view body) {
+  const std::vector<FenceRun> runs = find_fence_runs(body);
+  std::vector<std::string_view> lines;
+  std::size_t consumed = 0;
+  for (std::size_t index = 0; index < runs.size(); ++index) {
+    const FenceRun& opener = runs[index];
+    const auto offset = find_closing_run(body, opener, std::span(runs).subspan(index + 1));
+    if (!offset) {
+      continue;
+    }
+    index += *offset + 1;
+    const FenceRun& closer = runs[index];
+    const bool is_code_span =
+        closer.line_start == opener.line_start && !(opener.starts_line && closer.ends_line);
+    if (!is_code_span) {
+      append_lines(body.substr(consumed, opener.start - consumed), lines);
+      consumed = closer.end;
+    }
+  }
+  append_lines(body.substr(consumed), lines);
+  return lines;
+}
+
+std::string mask_literal_markup(std::string_view line) {
+  constexpr char kPlain = '%';
+  std::string masked(line);
+  for (std::size_t at = 0; at < line.size();) {
+    std::size_t next = at + 1;
+    if (line[at] != '`') {
+      const bool opens_other_destination =
+          line[at] == '(' && at > 0 && line[at - 1] == ']' && !starts_with_link_scheme(line.substr(next));
+      if (opens_other_destination || std::string_view("\\<>!&*_").contains(line[at])) {
+        masked[at] = kPlain;
+      }
+    } else if (const auto end = find_code_span_end(line, at)) {
+      // Brackets, quotation marks and spaces inside the code must not end a link that surrounds it.
+      const std::size_t marker = marker_run_end(line, at) - at;
+      masked.replace(at + marker, *end - at - (2 * marker), *end - at - (2 * marker), kPlain);
+      next = *end;
+    } else {
+      next = marker_run_end(line, at);
+      masked.replace(at, next - at, next - at, kPlain);
+    }
+    at = next;
+  }
+  return masked;
+}
+
+std::size_t url_length_at(std::string_view line, std::size_t at) {
+  const std::string_view rest = line.substr(at);
+  if ((at > 0 && is_ascii_alphanumeric(line[at - 1])) ||
+      !(starts_with_link_scheme(rest) || starts_with_ignoring_case(rest, "www."))) {
+    return 0;
+  }
+  std::size_t length = 0;
+  // A bar may end a table cell.
+  while (length < rest.size() && !ends_url(code_point_at(rest, length)) && rest[length] != '|') {
+    ++length;
+  }
+  return length;
+}
+
+bool is_accented_letter_at(std::string_view text, std::size_t at) {
+  const char32_t letter = code_point_at(text, at);
+  return letter >= 0xc0 && letter <= 0x24f;
+}
+
+}  // namespace parley::service

@@ -1,0 +1,79 @@
+// Completes @mentions, #rooms and :shortcodes: in the composer.
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Room } from '../../model/contract/team';
+import { typedWord } from '../text/typed_word';
+import { useSuggestions, type Suggestion } from './suggestions';
+import { replaceRange } from './text_editing';
+
+const kListLabels = { '@': 'People to mention', '#': 'Rooms to link to', ':': 'Emoji to insert' };
+
+export function useAutocomplete(
+  room: Room | undefined,
+  text: string,
+  input: { readonly current: HTMLTextAreaElement | null },
+) {
+  const id = useId();
+  // The cursor position after the last input. Zero closes the suggestions.
+  const [cursor, setCursor] = useState(0);
+  const [at, setAt] = useState(0);
+  const chosen = useRef<HTMLDivElement>(null);
+  const word = typedWord(text.slice(0, cursor));
+  const suggestions = useSuggestions(room, word);
+  useLayoutEffect(() => {
+    chosen.current?.scrollIntoView({ block: 'nearest' });
+  }, [at]);
+  const close = (): void => {
+    setCursor(0);
+  };
+  const pick = (suggestion: Suggestion | undefined): void => {
+    const box = input.current;
+    if (!box || !suggestion || !word) return;
+    replaceRange(box, `${suggestion.text} `, cursor - word.typed.length - 1, cursor);
+    close();
+  };
+  return {
+    close,
+    // The text without a mention that is still being chosen.
+    settledText:
+      word && suggestions.length > 0 ? text.slice(0, cursor - word.typed.length) + text.slice(cursor) : text,
+    typedAt: (position: number): void => {
+      setCursor(position);
+      setAt(0);
+    },
+    attributes: suggestions.length > 0 && { 'aria-controls': id, 'aria-activedescendant': `${id}-${at}` },
+    handleKey: ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean => {
+      if (['ArrowLeft', 'ArrowRight', 'Home', 'End'].includes(key)) close();
+      if (suggestions.length === 0 || shiftKey || ctrlKey || metaKey) return false;
+      if (key === 'ArrowDown' || key === 'ArrowUp')
+        setAt((at + (key === 'ArrowUp' ? suggestions.length - 1 : 1)) % suggestions.length);
+      else if (key === 'Enter' || key === 'Tab') pick(suggestions[at]);
+      else if (key === 'Escape') close();
+      else return false;
+      return true;
+    },
+    // Preventing the mousedown keeps the focus in the composer, and a phone's keyboard open.
+    list: word && suggestions.length > 0 && (
+      <div
+        class="mention-list"
+        id={id}
+        role="listbox"
+        aria-label={kListLabels[word.sign]}
+        onMouseDown={(event) => event.preventDefault()}
+      >
+        {suggestions.map((suggestion, index) => (
+          <div
+            key={suggestion.text}
+            ref={index === at ? chosen : null}
+            id={`${id}-${index}`}
+            class="option"
+            role="option"
+            aria-selected={index === at}
+            onClick={() => pick(suggestion)}
+          >
+            {suggestion.label}
+          </div>
+        ))}
+      </div>
+    ),
+  };
+}

@@ -1,0 +1,101 @@
+// The suggestions for the word at the cursor: people after @, rooms after #, and emoji after a colon.
+import type { ComponentChild } from 'preact';
+import type { App } from '../../model/contract/app';
+import type { Room, RoomMember } from '../../model/contract/team';
+import { Avatar, Name } from '../controls/avatar';
+import { emojiCatalog } from '../emoji/shortcodes';
+import { useQuery } from '../state/query_hooks';
+import { useMembers, useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+import { patternTest } from '../text/name_matching';
+import type { TypedWord } from '../text/typed_word';
+import { mayMentionAll } from './unreached_mentions';
+
+const kMaxSuggestions = 6;
+
+export interface Suggestion {
+  readonly text: string; // Replaces the typed word and its sign.
+  readonly label: ComponentChild;
+}
+
+function option(text: string, icon: ComponentChild, name: ComponentChild, note?: string): Suggestion {
+  const label = (
+    <>
+      {icon}
+      <span class="option-name">{name}</span>
+      {note && <span class="option-note">{note}</span>}
+    </>
+  );
+  return { text, label };
+}
+
+function suggestPeople(typed: string, room: Room, others: readonly RoomMember[]): Suggestion[] {
+  const matches = patternTest(typed);
+  const lower = typed.toLowerCase();
+  // Trailing punctuation, as in "Ask @ann.", ends the mention unless a name continues with that character.
+  const isEnded = /[._-]$/u.test(typed);
+  const rank = (name: string): number => Number(name !== lower) + Number(!name.startsWith(lower));
+  const people = others
+    .filter(({ name, displayName }) =>
+      isEnded ? name.startsWith(lower) : matches(name) || matches(displayName),
+    )
+    .sort((a, b) => rank(a.name) - rank(b.name))
+    .slice(0, kMaxSuggestions)
+    .map(({ name, id }) =>
+      option(`@${name}`, <Avatar name={name} id={id} size={28} />, <Name name={name} id={id} />),
+    );
+  const groups = [
+    ...(mayMentionAll(room) ? [{ name: 'all', note: 'Everyone in this room' }] : []),
+    { name: 'here', note: 'Everyone here who is online' },
+  ]
+    .filter(({ name }) => name.startsWith(lower))
+    .map(({ name, note }) => option(`@${name}`, <Avatar name="#" size={28} />, name, note));
+  return [...people, ...groups].sort((a, b) => rank(a.text.slice(1)) - rank(b.text.slice(1)));
+}
+
+// A complete name and a number such as #12 get no suggestions, so that Enter sends the message.
+function suggestRooms(typed: string, app: App, openRooms: readonly Room[]): Suggestion[] {
+  const own = app.conversations.value.flatMap(({ room }) => room ?? []);
+  const rooms = [...new Map([...own, ...openRooms].map((room) => [room.id, room])).values()];
+  const lower = typed.toLowerCase();
+  if (/^\d+$/u.test(typed) || rooms.some(({ name }) => name.toLowerCase() === lower)) return [];
+  const position = ({ name }: Room): number =>
+    ` ${name.toLowerCase().replaceAll('-', ' ')}`.indexOf(` ${lower.replaceAll('-', ' ')}`);
+  return rooms
+    .filter((room) => !room.group && !room.archived && position(room) >= 0)
+    .sort((a, b) => position(a) - position(b))
+    .slice(0, kMaxSuggestions)
+    .map((room) =>
+      option(`#${room.name}`, <Avatar name="#" room={room} size={28} />, <bdi>{room.name}</bdi>),
+    );
+}
+
+function suggestEmojis(typed: string, tone: number): Suggestion[] {
+  const catalog = emojiCatalog.value;
+  if (!catalog) return [];
+  return catalog
+    .searchEmojis(typed)
+    .slice(0, kMaxSuggestions)
+    .map((emoji) => {
+      const text = catalog.withTone(emoji, tone);
+      const code =
+        emoji.shortcodes.find((each) => each.startsWith(typed.toLowerCase())) ?? emoji.shortcodes[0];
+      return option(text, <span class="option-emoji">{text}</span>, `:${code ?? ''}:`);
+    });
+}
+
+export function useSuggestions(room: Room | undefined, word: TypedWord | undefined): Suggestion[] {
+  const { app } = useView();
+  const { me, rooms } = useTeam();
+  const members = useMembers(word?.sign === '@' ? room?.id : undefined);
+  const openRooms = useQuery(() => (word?.sign === '#' ? rooms.browse() : undefined), [word?.sign === '#']);
+  if (!word) return [];
+  if (word.sign === ':') return suggestEmojis(word.typed, app.settings.skinTone.value);
+  if (word.sign === '#') return suggestRooms(word.typed, app, openRooms?.ok ? openRooms.value : []);
+  if (!room || !members?.ok) return [];
+  return suggestPeople(
+    word.typed,
+    room,
+    members.value.filter(({ id }) => id !== me),
+  );
+}

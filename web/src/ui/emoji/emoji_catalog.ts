@@ -1,0 +1,86 @@
+// All emoji, with their names and shortcodes from Emojibase. This module is loaded on demand.
+import data from 'emojibase-data/en/data.json';
+import githubCodes from 'emojibase-data/en/shortcodes/github.json';
+import slackCodes from 'emojibase-data/en/shortcodes/iamcal.json';
+
+export interface Emoji {
+  readonly text: string;
+  readonly label: string;
+  readonly group: number; // Emojibase's number for the category.
+  readonly shortcodes: readonly string[];
+  readonly keywords: string; // The words of the label, the shortcodes and the tags, each after a space.
+  readonly tones: readonly string[]; // The five variants by skin tone, or none.
+}
+
+// One emoji of each recent Unicode version, newest first.
+const kSamples = [
+  [17, '\u{1faea}'],
+  [16, '\u{1fae9}'],
+  [15.1, '\u{1f642}\u200d\u2194\ufe0f'],
+  [15, '\u{1fae8}'],
+  [14, '\u{1fae0}'],
+] as const;
+const kOldestVersion = 13.1;
+const kComponentGroup = 2; // Skin tones and hair styles, which are not emoji by themselves.
+
+// An emoji that the system's font lacks is drawn as a box or in parts, and so has another width.
+function newestDrawableVersion(): number {
+  const canvas = typeof document === 'undefined' ? null : document.createElement('canvas').getContext('2d');
+  if (!canvas) return Infinity;
+  canvas.font = `32px ${getComputedStyle(document.documentElement).getPropertyValue('--emoji')}`;
+  const widthOf = (text: string): number => Math.round(canvas.measureText(text).width);
+  return kSamples.find(([, sample]) => widthOf(sample) === widthOf('😀'))?.[0] ?? kOldestVersion;
+}
+
+// Emojibase adds U+FE0F even where keyboards do not.
+const asKeyboardsType = (emoji: string): string => emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
+
+const wordsOf = (text: string): string[] => text.toLowerCase().match(/[+-]\d|[\p{L}\p{N}]+/gu) ?? [];
+
+const newestVersion = newestDrawableVersion();
+
+export const emojis: readonly Emoji[] = data
+  .filter(
+    ({ group, version }) => group !== undefined && group !== kComponentGroup && version <= newestVersion,
+  )
+  .sort((a, b) => (a.order ?? 0) - (b.order ?? 0))
+  .map(({ emoji, label, group = 0, hexcode, tags = [], skins = [] }) => {
+    const codes = [slackCodes[hexcode] ?? [], githubCodes[hexcode] ?? []].flat();
+    const shortcodes = codes.length > 0 ? [...new Set(codes)] : [wordsOf(label).join('_')];
+    return {
+      text: asKeyboardsType(emoji),
+      label,
+      group,
+      shortcodes,
+      keywords: ` ${wordsOf([label, ...shortcodes, ...tags].join(' ')).join(' ')}`,
+      tones: skins.flatMap((skin) =>
+        typeof skin.tone === 'number' && skin.version <= newestVersion ? skin.emoji : [],
+      ),
+    };
+  });
+
+const byShortcode = new Map(emojis.flatMap((emoji) => emoji.shortcodes.map((code) => [code, emoji])));
+const byText = new Map(emojis.flatMap((emoji) => [emoji.text, ...emoji.tones].map((text) => [text, emoji])));
+
+export const emojiForShortcode = (code: string): Emoji | undefined => byShortcode.get(code.toLowerCase());
+
+export const labelOf = (text: string): string | undefined => byText.get(text)?.label;
+
+// `tone` is from 1 to 5, or 0 for none.
+export const withTone = (emoji: Emoji, tone: number): string => emoji.tones[tone - 1] ?? emoji.text;
+
+// Returns the emoji that have a keyword starting with each word of the query. An exact name comes first, then
+// the shortcodes that start with the query.
+export function searchEmojis(query: string): Emoji[] {
+  const words = wordsOf(query);
+  if (words.length === 0) return [];
+  const code = words.join('_');
+  const rank = ({ shortcodes, label }: Emoji): number => {
+    if (shortcodes.includes(code)) return 0;
+    if (label === words.join(' ')) return 1;
+    return shortcodes.some((each) => each.startsWith(code)) ? 2 : 3;
+  };
+  return emojis
+    .filter(({ keywords }) => words.every((word) => keywords.includes(` ${word}`)))
+    .sort((a, b) => rank(a) - rank(b));
+}

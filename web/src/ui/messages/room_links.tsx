@@ -1,0 +1,102 @@
+// Turns #name into a link if a room has or had that name. Any other #word stays text.
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+import type { ComponentChild } from 'preact';
+import { pathOf } from '../../model/common/names';
+import type { App } from '../../model/contract/app';
+import type { Room, Team } from '../../model/contract/team';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kRoomSign = /(?<![\w&/#])#(?=[^\s#])/gu;
+const kWord = /^[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{N}]+)*/u;
+// Chinese, Japanese and Korean text may follow a name without a space.
+const kContinuesName = /^-?(?![\p{sc=Han}\p{sc=Hiragana}\p{sc=Hangul}])[\p{L}\p{M}\p{N}_]/u;
+const kLongestName = 80;
+const kMostLinksInText = 50;
+const kMostLookupsPerMinute = 30;
+const kMinute_ms = 60_000;
+
+type KnownRoom = Pick<Room, 'id' | 'name'>;
+
+// The rooms that the user can see, by their lower-case names. It starts with the user's own rooms, and asks
+// the cluster about other names as they appear.
+class RoomNames {
+  readonly byName: ReadonlySignal<ReadonlyMap<string, KnownRoom>>;
+  private readonly found = signal<ReadonlyMap<string, KnownRoom>>(new Map());
+  private readonly asked = new Set<string>();
+  private askedSince_ms = 0;
+
+  constructor(
+    app: App,
+    private readonly team: Team,
+  ) {
+    // The rows change with every message. A string compares by value, so links render only after a renaming.
+    const own = computed(() =>
+      app.conversations.value
+        .flatMap(({ room }) => (room && !room.group ? `${room.id} ${room.name}` : []))
+        .join('\n'),
+    );
+    this.byName = computed(() => {
+      const rooms = new Map(this.found.value);
+      for (const [, id = '', name = ''] of own.value.matchAll(/^(\d+) (.*)$/gmu))
+        rooms.set(name.toLowerCase(), { id: BigInt(id), name });
+      return rooms;
+    });
+  }
+
+  // The list of open rooms finds names with spaces, and the lookup of one word finds former names.
+  lookUp(word: string): void {
+    const { rooms } = this.team;
+    if (Date.now() - this.askedSince_ms > kMinute_ms) {
+      this.askedSince_ms = Date.now();
+      this.asked.clear();
+      void rooms.browse().then((all) => all.ok && this.#add(all.value.map((room) => [room.name, room])));
+    }
+    if (this.asked.has(word) || this.asked.size >= kMostLookupsPerMinute || /^\d*$/u.test(word)) return;
+    this.asked.add(word);
+    void rooms.find(word).then((room) => room.ok && this.#add([[word, room.value]]));
+  }
+
+  #add(rooms: readonly (readonly [string, KnownRoom])[]): void {
+    const entries = rooms.map(([name, room]) => [name.toLowerCase(), room] as const);
+    if (entries.some(([name, { id }]) => this.found.peek().get(name)?.id !== id))
+      this.found.value = new Map([...this.found.peek(), ...entries]);
+  }
+}
+
+const namesByTeam = new WeakMap<Team, RoomNames>();
+
+// Returns the room with the longest name that `text` starts with.
+function roomAtStart(text: string, rooms: ReadonlyMap<string, KnownRoom>) {
+  for (let length = text.length; length > 0; length -= 1) {
+    const room = rooms.get(text.slice(0, length).toLowerCase());
+    if (room && !kContinuesName.test(text.slice(length))) return { room, length };
+  }
+  return undefined;
+}
+
+export function WithRoomLinks({ text }: { readonly text: string }) {
+  const [{ app }, team] = [useView(), useTeam()];
+  const names = namesByTeam.get(team) ?? new RoomNames(app, team);
+  namesByTeam.set(team, names);
+  const pieces: ComponentChild[] = [];
+  let consumed = 0;
+  for (const { index } of [...text.matchAll(kRoomSign)].slice(0, kMostLinksInText)) {
+    if (index < consumed) continue;
+    const rest = text.slice(index + 1, index + 1 + kLongestName);
+    const match = roomAtStart(rest, names.byName.value);
+    if (!match) {
+      if (team.rooms.isLoaded.value) names.lookUp(kWord.exec(rest)?.[0].toLowerCase() ?? '');
+      continue;
+    }
+    const end = index + 1 + match.length;
+    pieces.push(
+      text.slice(consumed, index),
+      <a class="room-link" href={`#/${pathOf(`#${match.room.name}`)}/${match.room.id}`}>
+        <bdi>{text.slice(index, end)}</bdi>
+      </a>,
+    );
+    consumed = end;
+  }
+  return <>{[...pieces, text.slice(consumed)]}</>;
+}

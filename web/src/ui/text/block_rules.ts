@@ -1,0 +1,120 @@
+// Restricts markdown-it's block rules, so that text which was not meant as Markdown stays as it was typed.
+// docs/markdown.md lists the differences from CommonMark.
+import type MarkdownIt from 'markdown-it';
+import type { RuleBlock } from 'markdown-it/lib/parser_block.mjs';
+import blockquote from 'markdown-it/lib/rules_block/blockquote.mjs';
+import heading from 'markdown-it/lib/rules_block/heading.mjs';
+import hr from 'markdown-it/lib/rules_block/hr.mjs';
+import list from 'markdown-it/lib/rules_block/list.mjs';
+import type StateBlock from 'markdown-it/lib/rules_block/state_block.mjs';
+import table from 'markdown-it/lib/rules_block/table.mjs';
+
+// markdown-it drops the content of blocks that are nested deeper than its `maxNesting`.
+const kDeepestContainer = 12;
+const kMostTableCells = 1_500; // In one message.
+const kMostColumns = 100;
+const kItem = /^(?:[-*]|\d{1,3}[.)]) +\S/u;
+
+// Returns a line without its indentation and the markers of the quotes around it.
+const contentOf = (state: StateBlock, line: number): string =>
+  state.src.slice((state.bMarks[line] ?? 0) + (state.tShift[line] ?? 0), state.eMarks[line] ?? 0);
+
+const indentOf = (state: StateBlock, line: number): number => (state.sCount[line] ?? 0) - state.blkIndent;
+
+// An indented marker outside a list is more likely part of pasted code.
+const mayOpenContainer = (state: StateBlock, line: number): boolean =>
+  state.level < kDeepestContainer && (state.blkIndent > 0 || indentOf(state, line) === 0);
+
+// Replaces the paragraph rule. Every line keeps its indentation, and no markup continues on the next line.
+const textLine: RuleBlock = (state, line) => {
+  const token = state.push('inline', '', 0);
+  token.content = state.getLines(line, line + 1, state.blkIndent, false);
+  token.map = [line, line + 1];
+  token.children = [];
+  state.line = line + 1;
+  return true;
+};
+
+// A quote needs a space after its marker, and ends at the first line without a marker.
+const quote: RuleBlock = (state, start, limit, silent) => {
+  if (!contentOf(state, start).startsWith('> ') || !mayOpenContainer(state, start)) return false;
+  let end = start + 1;
+  while (end < limit && indentOf(state, end) >= 0 && /^>(?: |$)/u.test(contentOf(state, end))) end += 1;
+  return blockquote(state, start, end, silent);
+};
+
+function hasNeighboringItem(state: StateBlock, start: number, step: 1 | -1, limit: number): boolean {
+  for (let line = start + step; line >= 0 && line < limit; line += step) {
+    if (kItem.test(contentOf(state, line))) return true;
+    if (!state.isEmpty(line) && indentOf(state, line) <= 0) return false;
+  }
+  return false;
+}
+
+// A single item is more often a date, a signature or a line of a diff than a list.
+const listOfSeveral: RuleBlock = (state, start, limit, silent) =>
+  kItem.test(contentOf(state, start)) &&
+  mayOpenContainer(state, start) &&
+  (state.blkIndent > 0 ||
+    hasNeighboringItem(state, start, 1, limit) ||
+    hasNeighboringItem(state, start, -1, limit)) &&
+  list(state, start, limit, silent);
+
+const cellsOf = (row: string): string[] =>
+  row
+    .trimEnd()
+    .replace(/^\||(?<!\\)\|$/gu, '')
+    .split(/(?<!\\)\|/u);
+
+// Whether a cell holds the end of a link whose label contains a bar.
+const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
+
+// A table ends at a line without a bar. It also ends at a row with extra cells, which would be dropped, and at
+// a row that would cut a link in two.
+const completeTable: RuleBlock = (state, start, limit, silent) => {
+  if (start + 2 > limit || !table(state, start, limit, true)) return false;
+  const columns = cellsOf(contentOf(state, start)).length;
+  const isRow = (row: string): boolean =>
+    row.includes('|') && cellsOf(row).every((cell, at) => at < columns && !endsSplitLink(cell));
+  // Short rows are filled with empty cells, so a small message could otherwise produce a huge table.
+  const used = state.env as { cells?: number };
+  const mostRows = Math.floor((kMostTableCells - (used.cells ?? 0)) / columns);
+  if (mostRows < 1 || columns > kMostColumns || !isRow(contentOf(state, start))) return false;
+  let end = start + 2;
+  while (end < limit && end - start <= mostRows && isRow(contentOf(state, end))) end += 1;
+  used.cells = (used.cells ?? 0) + (end - start - 1) * columns;
+  return table(state, start, end, silent);
+};
+
+// One # also starts a comment or a root prompt, so such a heading must look like a title above prose.
+const title: RuleBlock = (state, start, limit, silent) => {
+  const line = contentOf(state, start);
+  if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;
+  const isTitle =
+    /^#{2,6} +\S/u.test(line) ||
+    (/^# [\p{Lu}\p{Lo}\p{So}]/u.test(line) &&
+      (start === 0 || state.isEmpty(start - 1)) &&
+      !/^(?:[\p{Ll}$./]|# |\w+=)/u.test(contentOf(state, start + 1)));
+  return isTitle && heading(state, start, limit, silent);
+};
+
+// Dashes directly below or above a line underline it, or belong to pasted output.
+const separator: RuleBlock = (state, start, limit, silent) =>
+  start > 0 &&
+  start + 1 < limit &&
+  state.isEmpty(start - 1) &&
+  state.isEmpty(start + 1) &&
+  hr(state, start, limit, silent);
+
+export function chatBlocks({ block: { ruler } }: MarkdownIt): void {
+  const rules = {
+    table: completeTable,
+    blockquote: quote,
+    hr: separator,
+    list: listOfSeveral,
+    heading: title,
+    paragraph: textLine,
+  };
+  for (const [name, rule] of Object.entries(rules)) ruler.at(name, rule);
+  ruler.enableOnly(Object.keys(rules));
+}

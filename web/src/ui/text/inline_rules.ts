@@ -1,0 +1,118 @@
+// Adds mentions and URLs to markdown-it's inline rules, and restricts emphasis, so that formulas, paths and
+// identifiers stay as they were typed. docs/markdown.md lists the differences from CommonMark.
+import type MarkdownIt from 'markdown-it';
+import type { RuleInline } from 'markdown-it/lib/parser_inline.mjs';
+import link from 'markdown-it/lib/rules_inline/link.mjs';
+import type StateInline from 'markdown-it/lib/rules_inline/state_inline.mjs';
+import text from 'markdown-it/lib/rules_inline/text.mjs';
+import { matchesAt } from './code_ranges';
+import { linksIn, type FoundLink } from './links';
+import { findReferences, type Reference } from './references';
+
+// A letter or punctuation mark of a script that is written without spaces, or whose particles follow a word.
+const kUnspaced = String.raw`[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\uff01-\uff60]`;
+const kBeforeWord = String.raw`(?<=^|[\s\p{Ps}\p{Pi}"'—*_~]|\p{Extended_Pictographic}\ufe0f?|@[\w.-]{1,32}/)`;
+const kWordStart = String.raw`[\p{L}\p{N}\p{Sc}\p{So}\p{Ps}\p{Pi}"'\x60#@¿¡]`;
+const kAfterWord = String.raw`(?:$|[\s\p{Pe}\p{Pf}\p{Pd}\p{So}"'…،؟।*_~]|[.,;:!?](?!\w)|/\**@|${kUnspaced})`;
+const sticky = (...alternatives: string[]): RegExp => new RegExp(alternatives.join('|'), 'uy');
+
+const kOpeners: Readonly<Record<string, RegExp>> = {
+  '*': sticky(
+    String.raw`${kBeforeWord}\*{1,3}(?:~~|_)?${kWordStart}`,
+    String.raw`${kBeforeWord}\*{2,3}[-+.<]+[\p{L}\p{N}]`,
+    // One character between single asterisks is a factor in a product.
+    String.raw`(?<=${kUnspaced})(?!\*[^*]\*)\*{1,3}${kWordStart}`,
+    String.raw`\*{2,3}${kUnspaced}`,
+  ),
+  // Double underscores and a single letter between underscores are identifiers.
+  _: sticky(String.raw`${kBeforeWord}_(?!._)(?:\*{1,2}|~~)?\p{L}`),
+  '~': sticky(
+    String.raw`${kBeforeWord}~~[*_]{0,3}${kWordStart}`,
+    // In these scripts, tildes at the end of a phrase only soften its tone.
+    String.raw`(?<=${kUnspaced})~~[^~]+~~${kUnspaced}`,
+  ),
+};
+const kClosers: Readonly<Record<string, RegExp>> = {
+  '*': sticky(String.raw`(?<![/\\(])(?:\*{1,3}(?!\*)${kAfterWord}|\*\*\p{L})`),
+  _: sticky(String.raw`(?<![/\\(])_(?!_)${kAfterWord}`),
+  '~': sticky(String.raw`~~(?!~)`),
+};
+const kEscapedEmphasis = /(?<=^|\s)\\([*_])(\p{L}[\p{L}\p{N} ]*)\\\1/uy;
+const kDestination = /\]\((?:https?:\/\/|mailto:)/iuy;
+
+// The mentions and links of the line that is being parsed, and the index of the next one.
+interface LineReferences {
+  readonly found: readonly (Reference | FoundLink)[];
+  next: number;
+}
+
+const referencesByLine = new WeakMap<StateInline, LineReferences>();
+
+function nextReference(state: StateInline): Reference | FoundLink | undefined {
+  let references = referencesByLine.get(state);
+  if (!references) {
+    const found = findReferences(state.src).flatMap<Reference | FoundLink>((each) =>
+      each.kind === 'url' ? linksIn(each) : each,
+    );
+    referencesByLine.set(state, (references = { found, next: 0 }));
+  }
+  while ((references.found[references.next]?.start ?? Infinity) < state.pos) references.next += 1;
+  return references.found[references.next];
+}
+
+// Emits a mention or a URL as one token, so that the asterisks and underscores in it are not markup.
+const textOrReference: RuleInline = (state, silent) => {
+  const reference = silent || state.level > 0 ? undefined : nextReference(state);
+  if (!reference) return text(state, silent);
+  if (reference.start === state.pos) {
+    const token = state.push(reference.kind, '', 0);
+    token.content = reference.text;
+    token.meta = reference.kind === 'link' ? reference.link : undefined;
+    state.pos += reference.text.length;
+    return true;
+  }
+  const { posMax } = state;
+  state.posMax = Math.min(posMax, reference.start);
+  const isText = text(state, silent);
+  state.posMax = posMax;
+  return isText;
+};
+
+// A backslash is an ordinary character, except around a word, as in \*this\*.
+const escapedEmphasis: RuleInline = (state, silent) => {
+  if (state.src[state.pos] !== '\\' || !matchesAt(kEscapedEmphasis, state.src, state.pos)) return false;
+  const end = kEscapedEmphasis.lastIndex;
+  if (!silent) state.pending += state.src.slice(state.pos, end).replaceAll('\\', '');
+  state.pos = end;
+  return true;
+};
+
+// Only an absolute address makes a link, so that code such as a[0](x) stays as it was typed.
+const namedLink: RuleInline = (state, silent) => {
+  if (state.src[state.pos] !== '[') return false;
+  const labelEnd = state.md.helpers.parseLinkLabel(state, state.pos, true);
+  return labelEnd >= 0 && matchesAt(kDestination, state.src, labelEnd) && link(state, silent);
+};
+
+export function chatInlines(md: MarkdownIt): void {
+  const { ruler } = md.inline;
+  ruler.at('text', textOrReference);
+  ruler.at('escape', escapedEmphasis);
+  ruler.at('link', namedLink);
+  ruler.enableOnly(['text', 'escape', 'backticks', 'strikethrough', 'emphasis', 'link']);
+  md.normalizeLink = (address) => address;
+  md.inline.State = class extends md.inline.State {
+    override scanDelims(start: number, canSplitWord: boolean) {
+      const run = super.scanDelims(start, canSplitWord);
+      const allows = (patterns: typeof kOpeners): boolean => {
+        const pattern = patterns[this.src.charAt(start)];
+        return pattern !== undefined && matchesAt(pattern, this.src, start);
+      };
+      return {
+        length: run.length,
+        can_open: run.can_open && allows(kOpeners),
+        can_close: run.can_close && allows(kClosers),
+      };
+    }
+  };
+}

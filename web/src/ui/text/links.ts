@@ -1,0 +1,73 @@
+// Detects URLs with linkify-it. Only http, https and mailto URLs become links.
+import LinkifyIt from 'linkify-it';
+import type { Link, MarkdownNode } from './markdown_tree';
+import { findReferences, kUrlStart, type Reference } from './references';
+
+export interface FoundLink {
+  readonly kind: 'link';
+  readonly start: number;
+  readonly text: string;
+  readonly link: Link;
+}
+
+const kAllowedSchemes = ['http:', 'https:', 'mailto:'];
+// Hosts that browsers accept and linkify-it does not: IPv6 addresses, and names with an underscore.
+const kUnusualHost = /(?<=^https?:\/\/)(?:\[[\da-f:.]{2,45}\]|[a-z\d.-]{1,30}_[\w-]{0,30}[a-z\d])/iu;
+const kMostLinksInWord = 20;
+const kSentencePunctuation = '.,;:!?*~';
+
+const detector = new LinkifyIt();
+
+// Returns undefined if the address is invalid or its scheme is not allowed.
+export function linkTo(address: string, isNamed: boolean, children: MarkdownNode[]): Link | undefined {
+  try {
+    const { protocol, pathname, host, href } = new URL(address);
+    if (!kAllowedSchemes.includes(protocol)) return undefined;
+    if (protocol === 'mailto:' && !pathname.includes('@')) return undefined;
+    return { kind: 'link', href, host: protocol === 'mailto:' ? pathname : host, isNamed, children };
+  } catch {
+    return undefined;
+  }
+}
+
+// Returns the link at the start of `text`.
+function linkAtStart(text: string, start: number): FoundLink | undefined {
+  const scheme = /^www\./iu.test(text) ? 'https://' : '';
+  // These replacements keep the length. As an http URL, a mailto URL may have a query such as ?subject=Hi.
+  const probe = (scheme + text)
+    .replace(/^mailto:/iu, 'http://')
+    .replace(kUnusualHost, (host) => 'x'.repeat(host.length));
+  const detected = text.slice(0, Math.max(0, (detector.matchAtStart(probe)?.lastIndex ?? 0) - scheme.length));
+  // Two asterisks end bold text, which in Chinese may continue without a space.
+  let end = detected.includes('**') ? detected.indexOf('**') : detected.length;
+  while (end > 0 && kSentencePunctuation.includes(detected.charAt(end - 1))) end -= 1;
+  const url = detected.slice(0, end);
+  const link = kUrlStart.test(url) ? linkTo(scheme + url, false, [url]) : undefined;
+  return link && { kind: 'link', start, text: url, link };
+}
+
+// One reference may hold several links, as in "(https://a.test)(https://b.test)".
+export function linksIn({ start, text }: Reference): FoundLink[] {
+  const links: FoundLink[] = [];
+  for (let at = 0; links.length < kMostLinksInWord; ) {
+    const found = linkAtStart(text.slice(at), start + at);
+    if (!found) return links;
+    links.push(found);
+    at += found.text.length;
+    const gap = text.slice(at).search(kUrlStart);
+    if (gap < 0) return links;
+    at += gap;
+  }
+  return links;
+}
+
+// Splits a text without Markdown, such as a topic, into text and links.
+export function splitAtLinks(text: string): (string | Link)[] {
+  const pieces: (string | Link)[] = [];
+  let consumed = 0;
+  for (const found of findReferences(text).flatMap((each) => (each.kind === 'url' ? linksIn(each) : []))) {
+    pieces.push(text.slice(consumed, found.start), found.link);
+    consumed = found.start + found.text.length;
+  }
+  return [...pieces, text.slice(consumed)];
+}

@@ -1,0 +1,14 @@
+// Removes the Markdown signs from a message, for previews, quotes, search results and notifications.
+import { hasMarkup, markdownOf, markdownParser } from './markdown';
+import { textOf } from './markdown_tree';
+
+// Returns the text as it was typed until the parser has loaded. A component then renders again.
+export function plainText(body: string): string {
+  const nodes = hasMarkup(body) ? markdownOf(body) : undefined;
+  return nodes ? textOf(nodes) : body;
+}
+
+export async function loadPlainText(body: string): Promise<string> {
+  if (hasMarkup(body)) await markdownParser.load();
+  return plainText(body);
+}

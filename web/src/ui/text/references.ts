@@ -1,0 +1,54 @@
+// Finds the mentions in a text, and the places where a URL may be. The node applies the same rules in
+// src/service/markdown. Both are tested against tests/service/mention_examples.json.
+
+export interface Reference {
+  readonly kind: 'mention' | 'url'; // The text of a 'url' includes any punctuation that follows the URL.
+  readonly start: number;
+  readonly text: string;
+}
+
+export const kUrlStart = /(?<![a-zA-Z\d])(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][iI][lL][tT][oO]:|[wW]{3}\.)/u;
+// A URL ends at spaces, quotation marks, directional controls, and the punctuation of other scripts.
+const kUrlChar =
+  /[^\p{Cc} "<>`|\u00a0«»\u060c\u061b\u2000-\u200b\u200e\u200f\u201c-\u201e\u2026-\u202f\u2066-\u2069\u3000-\u3004\u3008-\u303f\uff01-\uff0f\uff1a-\uff1f\ufdd0\ufdd1]/u
+    .source;
+// A bar may end a table cell, so the URL continues after it only if that cannot hide a mention.
+const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*)*`;
+const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
+const kAccentedLetter = /[\u00c0-\u024f]/u;
+
+// An @ after a word is part of an email address, and after a slash it is part of a path. The exceptions are
+// an ellipsis, and a list of names such as "@ann/@bob".
+export function mayStartMention(text: string, at: number, previousMentionEnd: number): boolean {
+  const before = text.charAt(at - 1);
+  if (before === '/') return previousMentionEnd === at - 1;
+  if (before === '-') return previousMentionEnd === at;
+  return before === '.' ? text[at - 2] === '.' : !/\w/u.test(before);
+}
+
+// Knows nothing about code and named links. The Markdown parser skips the references inside them.
+export function findReferences(text: string): Reference[] {
+  const references: Reference[] = [];
+  let previousEnd = -1;
+  for (const { 0: found, index: start } of text.matchAll(kReference)) {
+    const end = start + found.length;
+    if (!found.startsWith('@')) {
+      references.push({ kind: 'url', start, text: found });
+    } else if (
+      found.length > 1 &&
+      !kAccentedLetter.test(text.charAt(end)) &&
+      mayStartMention(text, start, previousEnd)
+    ) {
+      references.push({ kind: 'mention', start, text: found });
+      previousEnd = end;
+    }
+  }
+  return references;
+}
+
+// Returns the account names that a mention may mean, the likelier one first. Trailing punctuation may belong
+// to the sentence, as in "Ask @ann."
+export function namesMeantBy(typedName: string): string[] {
+  const name = typedName.toLowerCase();
+  return [...new Set([name, name.replace(/(?<![._-])[._-]+$/u, '')])].filter((each) => each !== '');
+}
