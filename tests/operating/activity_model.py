@@ -26,7 +26,7 @@ class Message:
         """Returns the kind of activity item that the message creates for the user, if any."""
         if self.is_retracted or user == self.sender:
             return None
-        reasons = {"MENTION": user in self.mentioned and not self.mentions_all, "REPLY": user == self.quoted_author, "ALL": self.mentions_all}
+        reasons = {"MENTION": user in self.mentioned, "REPLY": user == self.quoted_author, "ALL": self.mentions_all}
         return next((kind for kind, applies in reasons.items() if applies), None)
 
 
@@ -48,8 +48,8 @@ class ActivityModel:
         self.room_read_positions: dict[tuple[int, str], int] = defaultdict(int)
         # By user and thread: the read position of a follower, or None after the user has unfollowed.
         self.thread_read_positions: dict[int, dict[int, int | None]] = defaultdict(dict)
-        # By user: the followed threads that have an activity item.
-        self.thread_items: dict[int, set[int]] = defaultdict(set)
+        # By user and thread: whether the thread's activity item is unread. A thread without an item has no entry.
+        self.thread_items: dict[int, dict[int, bool]] = defaultdict(dict)
         # By user: the messages whose items are marked as read.
         self.read_items: dict[int, set[int]] = defaultdict(set)
 
@@ -61,24 +61,24 @@ class ActivityModel:
         if thread:
             if not self.replies[thread]:
                 self.follow_unless_unfollowed(self.messages[thread].sender, thread, self.last_reply(thread))
-            for each in () if mentions_all else mentioned:
+            for each in mentioned:
                 self.follow_unless_unfollowed(each, thread, self.last_reply(thread))
             self.replies[thread].append(message)
-            self.thread_read_positions[user][thread] = position
+            self.follow(position, user, thread, remove=False)
             for each in self.members[room]:
                 if each != user and self.thread_read_positions[each].get(thread) is not None:
-                    self.thread_items[each].add(thread)
+                    self.thread_items[each][thread] = True
         self.messages[position] = message
         self.by_room[room].append(message)
 
     def edit(self, _position: int, _user: int, message_id: int, mentioned: frozenset[int]) -> None:
         message = self.messages[message_id]
-        added = mentioned - (frozenset() if message.mentions_all else message.mentioned)
+        before = dataclasses.replace(message)
         message.mentioned, message.mentions_all = mentioned, False
         for each in self.members[message.room]:
-            if message.kind_for(each) is None:
+            if message.kind_for(each) is None or (each in mentioned and each not in before.mentioned):
                 self.read_items[each].discard(message_id)
-        for each in added if message.thread else ():
+        for each in mentioned - before.mentioned if message.thread else ():
             self.follow_unless_unfollowed(each, message.thread, self.last_reply(message.thread))
 
     def retract(self, _position: int, _user: int, message_id: int) -> None:
@@ -97,20 +97,22 @@ class ActivityModel:
         if message.is_thread_only:
             before = self.thread_read_positions[user].get(message.thread)
             self.thread_read_positions[user][message.thread] = message_id - 1 if before is None else min(before, message_id - 1)
-            self.thread_items[user].add(message.thread)
+            self.thread_items[user][message.thread] = True
         else:
             self.room_read_positions[user, message.room] = min(self.room_read_positions[user, message.room], message_id - 1)
 
     def follow(self, _position: int, user: int, thread: int, remove: bool) -> None:
         if remove:
             self.thread_read_positions[user][thread] = None
-            self.thread_items[user].discard(thread)
+            self.thread_items[user].pop(thread, None)
         elif self.thread_read_positions[user].get(thread) is None:
             self.thread_read_positions[user][thread] = self.last_reply(thread)
 
     def mark_thread_read(self, _position: int, user: int, thread: int, up_to: int) -> None:
         if (before := self.thread_read_positions[user].get(thread)) is not None:
             self.thread_read_positions[user][thread] = max(before, up_to)
+            if thread in self.thread_items[user] and not self.unread_replies(user, thread):
+                self.thread_items[user][thread] = False
 
     def follow_unless_unfollowed(self, user: int, thread: int, read_position: int) -> None:
         self.thread_read_positions[user].setdefault(thread, read_position)
@@ -120,13 +122,14 @@ class ActivityModel:
 
     # ---- Reads
 
+    def unread_replies(self, user: int, thread: int) -> int:
+        return sum(each.sender != user and each.id > (self.thread_read_positions[user][thread] or 0) for each in self.replies[thread])
+
     def items(self, user: int, room: str) -> list[Item]:
         """Returns the user's activity items in one room."""
         items = [Item(each.id, kind, each.id not in self.read_items[user]) for each in self.by_room[room] if (kind := each.kind_for(user))]
-        for thread in self.thread_items[user]:
-            if self.messages[thread].room == room:
-                unread = sum(each.sender != user and each.id > (self.thread_read_positions[user][thread] or 0) for each in self.replies[thread])
-                items.append(Item(thread, "THREAD", unread > 0, min(unread, MAX_UNREAD_REPLIES)))
+        items += [Item(thread, "THREAD", is_unread, min(self.unread_replies(user, thread), MAX_UNREAD_REPLIES))
+                  for thread, is_unread in self.thread_items[user].items() if self.messages[thread].room == room]
         return items
 
     def room_counts(self, user: int, room: str, hide_thread_replies: bool) -> tuple[int, int, int]:
