@@ -3,10 +3,12 @@
 #include <SQLiteCpp/Database.h>
 #include <gmock/gmock.h>
 
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <optional>
 #include <random>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -14,6 +16,7 @@
 #include "chat/model/text_normalization.h"
 #include "chat/search/search_index.h"
 #include "chat/search/search_words.h"
+#include "chat/search/word_forms.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/statement_tracer.h"
 
@@ -33,6 +36,27 @@ TEST(SearchWords, MatchTheExamplesSharedWithTheWebApp) {
     }
   }
   EXPECT_GT(count, 10);
+}
+
+TEST(WordForms, MatchTheExamplesSharedWithTheWebApp) {
+  std::ifstream examples(std::filesystem::path(PARLEY_SEARCH_WORDS).replace_filename("search_forms.tsv"));
+  int count = 0;
+  for (std::string line; std::getline(examples, line);) {
+    std::istringstream columns(line);
+    std::string word;
+    if (line.starts_with('#') || !std::getline(columns, word, '\t')) {
+      continue;
+    }
+    for (const bool is_found : {true, false}) {
+      std::string column;
+      std::getline(columns, column, '\t');
+      std::istringstream forms(column);
+      for (std::string form; forms >> form; ++count) {
+        EXPECT_EQ(word_forms(word).contains(form), is_found) << word << " and " << form;
+      }
+    }
+  }
+  EXPECT_GT(count, 50);
 }
 
 TEST(SearchWords, DoNotChangeTheStoredKeysOfDisplayNames) {
@@ -128,6 +152,60 @@ TEST_F(SearchIndexTest, MatchesWordsAsSpeakersOfEachLanguageExpect) {
     EXPECT_THAT(find(finds), ::testing::Contains(id)) << finds << " in " << text;
     EXPECT_THAT(find(misses), ::testing::Not(::testing::Contains(id))) << misses << " in " << text;
   }
+}
+
+TEST_F(SearchIndexTest, FindsOtherFormsOfAWordUnlessItIsQuoted) {
+  const MessageId plural = post("two releases planned");
+  const MessageId singular = post("the release plan");
+  EXPECT_THAT(find("release"), ElementsAre(singular, plural));
+  EXPECT_THAT(find("plans releasing from:ann in:room"), ElementsAre(singular, plural));
+  EXPECT_THAT(find("\"release\""), ElementsAre(singular));
+  EXPECT_THAT(find("“releases planned” two"), ElementsAre(plural));
+  EXPECT_THAT(find("\"releases plan\""), IsEmpty());
+  EXPECT_THAT(find("rel* plan"), ElementsAre(singular, plural));
+  EXPECT_THAT(find("re*"), IsEmpty());
+}
+
+TEST_F(SearchIndexTest, FromAcceptsDisplayNamesButPrefersAccountNames) {
+  harness_.apply_as<JoinOrLeave>(bob_, room_, true);
+  harness_.apply_as<SetProfile>(ann_, check_display_name("Anna Müller").value());
+  harness_.apply_as<SetProfile>(bob_, check_display_name("Ann \"Bo\" Müller").value());
+  const MessageId by_ann = post("hello");
+  const MessageId by_bob = harness_.send_to_room(bob_, room_, "hello").message.id;
+  for (const char* query :
+       {"from:ann", "from:Anna", "from:\"anna muller\" hello", "hello from: “Anna Müller”"}) {
+    EXPECT_THAT(find(query), ElementsAre(by_ann)) << query;
+  }
+  EXPECT_THAT(find(R"(from:"Ann \"Bo\" Müller")"), ElementsAre(by_bob));
+  EXPECT_THAT(find("from:Müller"), ElementsAre(by_bob, by_ann));
+  const auto unknown = index_->find(harness_.read(), ann_.id, parse_search("from:Mül", 0).value(), {});
+  EXPECT_EQ(unknown.error().message, "from:Mül does not match any account name or display name.");
+}
+
+TEST_F(SearchIndexTest, InAcceptsEveryRoomName) {
+  const std::vector<std::pair<std::string, std::vector<std::string>>> filters_by_name = {
+      {"Проект «Весна»", {"\"#Проект «Весна»\"", "“Проект «Весна»”", "\"проект весна\""}},
+      {"big plan", {"\"big plan\"", "\"big plan”"}},
+      {R"("big" plan)", {R"("\"big\" plan")"}},
+      {R"(a\b\)", {R"("a\\b\\")", R"(a\b\)"}},
+      {"\"", {R"("\"")"}},
+      {"from:me", {"from:me"}}};
+  for (const auto& [name, filters] : filters_by_name) {
+    const RoomId room(harness_.apply_as<CreateRoom>(ann_, check_room_name(name).value()).position.value());
+    const MessageId id = harness_.send_to_room(ann_, room, "agenda").message.id;
+    for (const std::string& filter : filters) {
+      EXPECT_THAT(find("in:" + filter + " agenda"), ElementsAre(id)) << filter;
+      EXPECT_THAT(find("agenda in:" + filter), ElementsAre(id)) << filter;
+    }
+  }
+}
+
+TEST_F(SearchIndexTest, FindsRepliesThatAppearOnlyInAThread) {
+  harness_.apply(RaiseFormat{});
+  const MessageId first = post("question");
+  const auto reply = harness_.apply_as<SendMessage>(ann_, "", AccountId(), "answer", room_, MessageId(),
+                                                    std::vector<FileId>(), first);
+  EXPECT_THAT(find("answer"), ElementsAre(reply.message.id));
 }
 
 TEST_F(SearchIndexTest, RebuildsAnIndexOfThePreviousVersion) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "blobs/store.h"
+#include "gateway/web/download_headers.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"
 #include "tests/support/wait_until.h"
@@ -60,6 +61,19 @@ TEST_F(Downloads, DownloadLinkExpiresAfterAnHour) {
   EXPECT_EQ(connection.round_trip("GET", path_, {{"Range", "bytes=-5"}}).body, "aaend");
   api_.node.advance_clock_ms(600'000);
   EXPECT_EQ(connection.round_trip("GET", path_).status, 401);
+}
+
+TEST(DownloadHeaders, DeclareUtf8OnlyForTextThatIsUtf8) {
+  const auto type_of = [](const std::string& content) {
+    auto head = gateway::make_download_head({}, {"a.csv", "text/csv", content.size()});
+    gateway::correct_charset(head.response, content);
+    return head.response.headers.front().second;
+  };
+  EXPECT_EQ(type_of("Jörg"), "text/plain; charset=utf-8");
+  EXPECT_EQ(type_of("J\xf6rg"), "text/plain");
+  EXPECT_EQ(type_of("caf\xe9"), "text/plain");
+  EXPECT_EQ(type_of(std::string(64 * 1024 - 1, 'a') + "€€"), "text/plain; charset=utf-8")
+      << "the sample must not end inside a character";
 }
 
 TEST_F(Downloads, SucceedsWhileStaleReadsLagBehind) {

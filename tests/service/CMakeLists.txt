@@ -2,6 +2,7 @@ parley_library(parley_test_service SOURCES api.cc local_node.cc DEPENDS parley_s
 target_include_directories(parley_test_service PUBLIC ${PROJECT_SOURCE_DIR})
 parley_test(service_test
   SOURCES
+    activity_and_threads_test.cc mention_resolver_test.cc mentions_test.cc typing_test.cc
     accounts_test.cc admin_operations_test.cc barrier_reads_test.cc batch_send_test.cc call_forwarding_test.cc
     event_views_and_read_throttle_test.cc messages_test.cc overload_test.cc password_pool_test.cc
     random_input_test.cc request_validation_test.cc retry_test.cc session_renewer_test.cc watch_test.cc
@@ -9,3 +10,5 @@ parley_test(service_test
 parley_test(service_cluster_test
   SOURCES cluster_test.cc
   DEPENDS parley_test_service node_test_cluster SQLiteCpp SQLite::SQLite3)
+set_property(SOURCE mentions_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
+  "PARLEY_MENTION_EXAMPLES=\"${CMAKE_CURRENT_SOURCE_DIR}/mention_examples.json\"")

@@ -98,6 +98,11 @@ bool StreamRecorder::send(std::string message) {
   return true;
 }
 
+std::size_t StreamRecorder::waiting_messages() {
+  const std::scoped_lock lock(mutex_);
+  return messages_.size();
+}
+
 void StreamRecorder::finish(const base::Error& status) {
   {
     const std::scoped_lock lock(mutex_);

@@ -90,6 +90,7 @@ class StreamRecorder : public service::ReplyStream {
  public:
   explicit StreamRecorder(std::size_t max_unread = 1'000'000) : max_unread_(max_unread) {}
   [[nodiscard]] bool send(std::string message) override;
+  [[nodiscard]] std::size_t waiting_messages() override;
   void finish(const base::Error& status) override;
 
   // Waits for the next response. Returns nullopt if the stream ends or 60 seconds pass first.

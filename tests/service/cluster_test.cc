@@ -208,5 +208,31 @@ TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   }));
 }
 
+// The calls go to a follower, so their results travel between the nodes.
+TEST_F(ServiceCluster, AFollowerServesGroupsAndANewAccountJoinsTheDefaultRoom) {
+  const std::uint32_t follower = cluster_.other_than(cluster_.wait_for_leader());
+  const std::string anna = sign_up(follower, "anna");
+  v1::CreateRoomRequest create;
+  create.set_name("general");
+  v1::SetDefaultRoomRequest make_default;
+  make_default.set_room_id(call<v1::CreateRoomResponse>(follower, create, anna).value().room_id());
+  ASSERT_TRUE(
+      wait_until([&] { return call<v1::SetDefaultRoomResponse>(follower, make_default, anna).has_value(); }));
+  sign_up(follower, "bob");
+  sign_up(follower, "cat");
+  v1::ListMembersRequest list;
+  list.set_room_id(make_default.room_id());
+  v1::ListMembersResponse members;
+  ASSERT_TRUE(wait_until([&] {
+    members = call<v1::ListMembersResponse>(follower, list, anna).value_or(members);
+    return members.members_size() == 3;
+  }));
+  v1::OpenGroupRequest open;
+  open.add_account_ids(members.members(1).profile().account_id());
+  open.add_account_ids(members.members(2).profile().account_id());
+  const auto created = call<v1::OpenGroupResponse>(follower, open, anna).value();
+  EXPECT_EQ(call<v1::OpenGroupResponse>(follower, open, anna).value().room_id(), created.position());
+}
+
 }  // namespace
 }  // namespace parley::test

@@ -168,6 +168,21 @@ void LocalNode::publish_events(const std::vector<chat::SharedEvent>& events) {
   }
 }
 
+bool LocalNode::is_online(chat::AccountId account) const {
+  const std::scoped_lock lock(mutex_);
+  return std::ranges::any_of(watchers_,
+                             [account](const auto& item) { return item.second.start.account == account; });
+}
+
+void LocalNode::publish_typing(const node::TypingNotice& notice) {
+  const std::scoped_lock lock(mutex_);
+  for (const auto& [id, watcher] : watchers_) {
+    if (std::ranges::count(notice.recipients, watcher.start.account) > 0) {
+      watcher.sink->on_typing(notice);
+    }
+  }
+}
+
 void LocalNode::heartbeat() {
   const std::scoped_lock lock(mutex_);
   std::erase_if(watchers_, [this](auto& item) {

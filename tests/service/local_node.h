@@ -30,6 +30,8 @@ class LocalNode : public node::ChatNode {
   void read(node::ReadMode mode, node::Deadline deadline, node::ReadCallback done) override;
   [[nodiscard]] std::unique_ptr<node::Subscription> watch(const node::WatchStart& start,
                                                           std::shared_ptr<node::WatchSink> sink) override;
+  [[nodiscard]] bool is_online(chat::AccountId account) const override;
+  void publish_typing(const node::TypingNotice& notice) override;
   // Counts the call and fails it with UNAVAILABLE, because this node is the leader itself.
   void call_leader(node::CallToLeader call, node::ApiCallback done) override;
   void set_api_handler(std::weak_ptr<node::ApiHandler> handler) override;

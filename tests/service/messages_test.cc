@@ -16,9 +16,9 @@ std::vector<std::string> bodies(const v1::ListMessagesResponse& page) {
   return result;
 }
 
-using testing::ElementsAre;
-using testing::EndsWith;
-using testing::IsEmpty;
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::IsEmpty;
 
 TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
   Api api;
@@ -64,7 +64,7 @@ TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   EXPECT_EQ(not_hers.error().code, base::Code::not_found);
   const auto marked = api.call<v1::MarkReadResponse>(request, bob.authorization());
   ASSERT_TRUE(marked);
-  EXPECT_THAT(marked->message_ids(), testing::UnorderedElementsAre(first.id(), second.id()));
+  EXPECT_THAT(marked->message_ids(), ::testing::UnorderedElementsAre(first.id(), second.id()));
   v1::ListMessagesRequest unread;
   unread.set_unread_only(true);
   const auto still_unread = api.call<v1::ListMessagesResponse>(unread, bob.authorization());

@@ -21,5 +21,12 @@ TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoa
   EXPECT_FALSE(throttle.may_propose(false, steady_time_at_ms(11'500)));
 }
 
+TEST(MaintenanceThrottle, AllowsUrgentStepsTwentyTimesPerSecondUnderLoad) {
+  MaintenanceThrottle throttle;
+  throttle.on_proposed(steady_time_at_ms(10'000));
+  EXPECT_FALSE(throttle.may_propose_urgent(steady_time_at_ms(10'049)));
+  EXPECT_TRUE(throttle.may_propose_urgent(steady_time_at_ms(10'050)));
+}
+
 }  // namespace
 }  // namespace parley::node::testing

@@ -67,6 +67,8 @@ chat::CommandResult result() {
                    .request_id = "0190"};
   value.message_ids = {chat::MessageId(1), chat::MessageId(1ULL << 60)};
   value.server_time_unix_ms = 1'700'000'000'000;
+  value.room = chat::RoomId(8);
+  value.has_more = true;
   return value;
 }
 
@@ -131,6 +133,7 @@ std::vector<PeerMessage> one_of_each() {
       CallReply{.forward_id = 3, .answer = error()},
       JoinRequest{hello},
       Presence{{chat::AccountId(3)}},
+      TypingNotice{chat::ConversationId(4), chat::MessageId(5), chat::AccountId(6), {chat::AccountId(3)}},
       blobs::Message{blobs::CorrelationId(9), blobs::PutRequest{{{{1, 2}}, base::Payload("blob")}}},
       blobs::Message{blobs::CorrelationId(9), blobs::PutResult::no_space},
       blobs::Message{blobs::CorrelationId(9), blobs::FetchRequest{{{3}}}},

@@ -110,6 +110,20 @@ TEST_F(WriteRouterTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExh
   EXPECT_THAT(log_.entries, SizeIs(2));
 }
 
+TEST_F(WriteRouterTest, AcceptsRetractionsButNoOtherMessageChangesWhenSpaceIsCritical) {
+  chat::ChangeMessage change{.request = {.id = base::make_request_id(1'700'000'000'000, {})},
+                             .principal = {chat::AccountId(1), {{1}}},
+                             .message = chat::MessageId(1),
+                             .change = chat::MessageChange::pin};
+  log_.lead(1, 5);
+  report_status();
+  router_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
+  EXPECT_TRUE(submit(milliseconds(10'000), change)->has_value());
+  change.change = chat::MessageChange::retract;
+  EXPECT_FALSE(submit(milliseconds(10'000), change)->has_value());
+  EXPECT_THAT(log_.entries, SizeIs(1));
+}
+
 TEST_F(WriteRouterTest, FollowerForwardsWriteAndReturnsResult) {
   log_.follow(member(2), 5);
   report_status();

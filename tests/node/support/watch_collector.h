@@ -43,6 +43,10 @@ class WatchCollector final : public WatchSink {
     ++resyncs_;
     return true;
   }
+  void on_typing(const TypingNotice&) override {
+    const std::scoped_lock lock(mutex_);
+    ++typing_notices_;
+  }
   void on_end(const base::Error& error) override {
     const std::scoped_lock lock(mutex_);
     EXPECT_FALSE(end_error_) << "the watch ended twice";
@@ -88,6 +92,10 @@ class WatchCollector final : public WatchSink {
     const std::scoped_lock lock(mutex_);
     return is_writable_;
   }
+  [[nodiscard]] int typing_notices() const {
+    const std::scoped_lock lock(mutex_);
+    return typing_notices_;
+  }
   [[nodiscard]] int resyncs() const {
     const std::scoped_lock lock(mutex_);
     return resyncs_;
@@ -108,6 +116,7 @@ class WatchCollector final : public WatchSink {
   bool has_heartbeat_ = false;
   int heartbeats_ = 0;
   int resyncs_ = 0;
+  int typing_notices_ = 0;
   std::optional<base::Error> end_error_;
 };
 

@@ -236,6 +236,7 @@ class WatchReplay : public ::testing::Test {
       const chat::Message message = sent ? sent->message : changed ? changed->message : chat::Message();
       const chat::MessageDetails details = message.details ? *message.details : chat::MessageDetails();
       texts += message.body + '\n' + details.reply_to.text + '\n';
+      texts += details.thread.value_or(chat::ThreadSummary()).last_reply.text + '\n';
       std::ranges::for_each(details.files,
                             [&](const chat::File& file) { texts += file.metadata.name + '\n'; });
     }
@@ -323,6 +324,24 @@ TEST_F(WatchReplay, ARetractionExaminesOnlyTheEventsThatContainItsText) {
   EXPECT_EQ(ring.events_examined(), 4U);
   EXPECT_THAT(texts_in(ring), ::testing::AllOf(::testing::HasSubstr("reply"),
                                                ::testing::Not(::testing::HasSubstr("secret"))));
+}
+
+TEST_F(WatchReplay, ARetractionRemovesTheReplyFromThreadSummariesInMemory) {
+  harness_.apply(chat::RaiseFormat{});
+  const chat::RoomId room = create_room("room", false);
+  const chat::MessageId first = harness_.send_to_room(ann_, room, "question").message.id;
+  const chat::MessageId reply =
+      harness_
+          .apply_as<chat::SendMessage>(ann_, "", chat::AccountId(), "secret", room, chat::MessageId(),
+                                       std::vector<chat::FileId>(), first)
+          .message.id;
+  harness_.apply_as<chat::ChangeMessage>(ann_, first, chat::MessageChange::pin);
+  EventRing ring(kWholeRing, SIZE_MAX, {});
+  ring.push(harness_.position(), std::exchange(harness_.events, {}));
+  EXPECT_TRUE(texts_in(ring).contains("question\n\nsecret"));
+  harness_.apply_as<chat::ChangeMessage>(ann_, reply, chat::MessageChange::retract);
+  ring.push(harness_.position(), harness_.events);
+  EXPECT_FALSE(texts_in(ring).contains("secret"));
 }
 
 TEST_F(WatchReplay, DeletingFileRemovesItsNameFromEventsInMemory) {

@@ -345,6 +345,39 @@ class BlockedReads final : public WatchHub::Ports {
   std::vector<ReadCallback> reads_;
 };
 
+// A node of an older release would close the connection if it received a typing notice.
+TEST(TypingNotices, ReachTheRecipientsAtEveryNodeThatKnowsTheMessage) {
+  TestCluster cluster(3, [](ReplicaOptions& options) {
+    if (options.id == base::NodeId(3)) {
+      options.newest_command = chat::newest_command_of(chat::StateFormat::fourth);
+    }
+  });
+  cluster.start_all();
+  static_cast<void>(cluster.wait_for_leader());
+  const TestUser anna = cluster.make_user(1, "anna");
+  const TestUser bob = cluster.make_user(1, "bob");
+  cluster.wait_until_caught_up();
+  std::vector<std::unique_ptr<Subscription>> subscriptions;
+  const auto watch = [&](std::uint32_t id, const TestUser& user) {
+    auto sink = std::make_shared<WatchCollector>();
+    subscriptions.push_back(cluster.node(id).watch(make_watch_start(user), sink));
+    EXPECT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
+    return sink;
+  };
+  const auto at_old_node = watch(3, bob);
+  const auto typist = watch(2, anna);
+  const auto local = watch(1, bob);
+  const auto remote = watch(2, bob);
+  EXPECT_TRUE(wait_until([&] {
+    cluster.node(1).publish_typing({.account = anna.account, .recipients = {bob.account}});
+    return local->typing_notices() > 0 && remote->typing_notices() > 0;
+  }));
+  ASSERT_TRUE(cluster.write_with_retries(1, cluster.message(anna, bob, "done")));
+  EXPECT_TRUE(wait_until([&] { return at_old_node->count() == 1 && typist->count() == 1; }));
+  EXPECT_EQ(at_old_node->typing_notices(), 0);
+  EXPECT_EQ(typist->typing_notices(), 0);
+}
+
 TEST(WatchHub, SendsNoHeartbeatToWatchFromOtherClusterBeforeResync) {
   BlockedReads ports;
   WatchHub hub(ports, {.heartbeat_interval = std::chrono::milliseconds(10)}, base::Position(7));
