@@ -2,24 +2,32 @@
 parley_library(parley_chat
   SOURCES
     state_machine.cc
-    apply/apply_access_control.cc apply/apply_accounts_and_sessions.cc apply/apply_edits_reactions_pins.cc
-    apply/apply_file_deletion.cc apply/apply_messages.cc apply/apply_rooms.cc apply/apply_sweep.cc
+    apply/activity_items.cc apply/activity_tasks.cc apply/addressees.cc apply/apply_access_control.cc
+    apply/apply_accounts_and_sessions.cc apply/apply_activity.cc apply/apply_automatic_joins.cc
+    apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
+    apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
-    apply/sweep_tasks.cc
+    apply/sweep_tasks.cc apply/thread_followers.cc
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
     model/request_validation.cc model/session_token.cc model/text_normalization.cc
-    query/page_token.cc query/reader.cc query/reader_access_control.cc query/reader_accounts.cc
-    query/reader_conversations.cc query/reader_event_replay.cc query/reader_files.cc query/reader_messages.cc
-    query/reader_rooms.cc query/unread_counter.cc
+    query/message_selection.cc query/page_token.cc query/reader.cc query/reader_access_control.cc
+    query/reader_accounts.cc query/reader_activity.cc query/reader_conversations.cc query/reader_event_replay.cc
+    query/reader_files.cc query/reader_messages.cc query/reader_rooms.cc query/unread_counter.cc
     search/search_index.cc search/search_query.cc search/search_shards.cc search/search_words.cc
+    search/word_forms.cc
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
-    tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc
-    tables/file_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
+    tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc tables/file_table.cc
+    tables/join_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
     tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
+    tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc
+    tables/attention/thread_table.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)
+# Debian ships no pkg-config file for the Snowball stemmers, which search uses.
+find_library(stemmer_library stemmer REQUIRED)
+target_link_libraries(parley_chat PRIVATE ${stemmer_library})

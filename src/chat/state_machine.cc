@@ -376,6 +376,7 @@ StateResult<AppliedCommand> StateMachine::apply(Position position, const Timesta
     state_->advance(position, &timestamp);
     if (const StateFormat needed = required_format(*decoded); needed > state_->store.format) {
       raise_format(*state_->db, std::exchange(state_->store.format, needed), needed);
+      state_->store.tasks.clear_cache();  // Raising the format may have inserted a task.
     }
     CommandExecutor executor(state_->store, state_->limits, position);
     AppliedCommand applied{.result = executor.run(*decoded), .events = executor.take_events()};
@@ -497,6 +498,10 @@ bool StateMachine::has_sweep_work() const {
   const auto value =
       state_->query_or_defer_error([&] { return chat::has_sweep_work(state_->store, state_->limits); });
   return value.value_or(false);
+}
+
+bool StateMachine::has_urgent_sweep_work() const {
+  return state_->query_or_defer_error([&] { return state_->store.tasks.has_urgent(); }).value_or(false);
 }
 
 bool StateMachine::take_blobs_changed() {

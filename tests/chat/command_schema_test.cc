@@ -109,6 +109,7 @@ TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
   EXPECT_EQ(newest_command_of(StateFormat::teams), 27U);
   EXPECT_EQ(newest_command_of(StateFormat::files), 32U);
   EXPECT_EQ(newest_command_of(StateFormat::fourth), 34U);
+  EXPECT_EQ(newest_command_of(StateFormat::fifth), 44U);
 }
 
 }  // namespace

@@ -154,9 +154,8 @@ TEST(Events, AccountReplayEqualsTheFilteredReplayForAllAccounts) {
     const auto all_events = replay(harness, Position(after), 50);
     for (const User& user : workload.users()) {
       std::vector<Event> expected;
-      std::ranges::copy_if(all_events, std::back_inserter(expected), [&](const Event& event) {
-        return std::ranges::find(event.audience, user.id) != event.audience.end();
-      });
+      std::ranges::copy_if(all_events, std::back_inserter(expected),
+                           [&](const Event& event) { return event.is_for(user.id); });
       std::vector<Event> found;
       Position at(after);
       while (true) {

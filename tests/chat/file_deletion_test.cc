@@ -116,6 +116,21 @@ TEST_F(FileDeletion, AnUploadWithoutProgressExpiresSoon) {
   EXPECT_EQ(files_of(ann_), (std::vector{complete, of_format_3}));
 }
 
+TEST_F(FileDeletion, TypedTextStaysEvenIfItLooksLikeTheListOfNames) {
+  harness_.apply(RaiseFormat{StateFormat::fifth});
+  const std::vector files = {upload(ann_, "a"), upload(ann_, "b")};
+  const MessageId generated = send(ann_, files);
+  const MessageId caption = send(ann_, files, "a, b");
+  const MessageId edited = send(ann_, files);
+  harness_.apply_as<ChangeMessage>(ann_, edited, MessageChange::edit, "first a, b, then c");
+  for (const FileId file : files) {
+    harness_.apply_as<DeleteFile>(ann_, file);
+  }
+  EXPECT_EQ(body_of(generated), "(file deleted), (file deleted)");
+  EXPECT_EQ(body_of(caption), "a, b");
+  EXPECT_EQ(body_of(edited), "first a, b, then c");
+}
+
 TEST_F(FileDeletion, AnAdminDeletesOneFileTheUnsentFilesOrAllFiles) {
   const std::vector files = {upload(ann_, "one"), upload(ann_, "unsent"), upload(ann_, "secret")};
   const MessageId message = send(ann_, {files[0], files[2]});

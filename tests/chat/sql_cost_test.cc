@@ -103,6 +103,7 @@ TEST(SqlCost, SendWritesThreeBTrees) {
 TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
   StatementTracer tracer;
   ChatHarness harness;
+  harness.apply(RaiseFormat{});
   const User ada = harness.create_account("ada");
   const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
   for (int i = 0; i < 50; ++i) {
@@ -123,6 +124,7 @@ TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
 TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
   StatementTracer tracer;
   ChatHarness harness;
+  harness.apply(RaiseFormat{});
   const User ada = harness.create_account("ada");
   (void)harness.send(ada, ada);
   ASSERT_TRUE(harness.machine().commit());
@@ -335,7 +337,7 @@ void exercise_files(ChatHarness& harness, const User& admin, const User& other) 
 }
 
 void exercise_format_4(ChatHarness& harness, const User& admin, const User& member, const User& other) {
-  harness.apply(RaiseFormat{});
+  harness.apply(RaiseFormat{StateFormat::fourth});
   const RoomId room(harness.apply_as<CreateRoom>(member, NormalizedName{"d", "d"}).position.value());
   harness.apply_as<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
   const FileId file(harness.apply_as<CreateFile>(member, FileMetadata{"a"}).position.value());
@@ -346,6 +348,66 @@ void exercise_format_4(ChatHarness& harness, const User& admin, const User& memb
   EXPECT_TRUE(reader.file_usage({}) && reader.account_files({member.name}, {}));
   harness.apply_as<DeleteAccountFiles>(admin, Origin{}, AccountRef{member.name}, FileId(), true);
   harness.sweep_all();
+}
+
+MessageId reply_in_thread(ChatHarness& harness, const User& user, RoomId room, MessageId thread,
+                          const std::string& body = "reply") {
+  const CommandResult result = harness.apply(SendMessage{.request = harness.new_request_key(),
+                                                         .principal = user.principal(),
+                                                         .body = body,
+                                                         .room = room,
+                                                         .thread = thread});
+  EXPECT_EQ(result.verdict, Verdict::done);
+  return result.message.id;
+}
+
+void exercise_activity(ChatHarness& harness, const User& owner, const User& other) {
+  const RoomId room(harness.apply_as<CreateRoom>(owner, NormalizedName{"e", "e"}).position.value());
+  harness.apply_as<JoinOrLeave>(other, room, true);
+  const std::string mention = "@" + other.name;
+  const MessageId thread = harness.send_to_room(owner, room, mention).message.id;
+  harness.apply(RaiseFormat{StateFormat::fifth});
+  harness.sweep_all();
+  const MessageId reply = reply_in_thread(harness, owner, room, thread, mention);
+  harness.apply_as<SaveMessage>(other, reply);
+  harness.apply_as<SetConversationPreference>(other, room, NotificationLevel::all);
+  harness.apply_as<SetQuietHours>(other, QuietHours{1, 2});
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.activity(other.id, false, {}) && reader.activity(other.id, true, {}) &&
+              reader.saved_messages(other.id, {}) && reader.preferences(other.id) &&
+              reader.rooms(other.id, true, {}) && reader.messages(other.id, {.thread = thread}) &&
+              reader.messages(other.id, {.conversation = room, .include_joins = true}));
+  harness.apply_as<MarkActivityRead>(other, std::vector<MessageId>{}, reply);
+  harness.apply_as<SaveMessage>(other, reply, true);
+  harness.apply_as<ChangeMessage>(owner, reply, MessageChange::retract);
+  harness.apply_as<ChangeMessage>(owner, thread, MessageChange::retract);
+  harness.apply_as<JoinOrLeave>(other, room, false);
+  EXPECT_TRUE(harness.read().activity(other.id, false, {}));
+  harness.sweep_all();
+}
+
+void exercise_settling_in(ChatHarness& harness, const User& admin, const std::vector<AccountId>& others) {
+  const RoomId room(harness.apply_as<CreateRoom>(admin, NormalizedName{"f", "f"}).position.value());
+  const LinkHash link = hash_link_code("b");
+  harness.apply_as<UpdateRoom>(admin, room, NormalizedName{"g", "g"});
+  harness.apply_as<SetChatName>(admin, Origin{}, "name");
+  harness.apply_as<MakeLink>(admin, Origin{}, link, std::nullopt, 1U, 1U, std::vector{room});
+  harness.apply(
+      CreateAccount{harness.new_request_key(), "guest3", "hash", harness.new_session(), Origin{}, link});
+  for (const bool remove : {false, true}) {
+    harness.apply_as<SetDefaultRoom>(admin, Origin{}, room, remove);
+    harness.sweep_all();
+  }
+  harness.apply_as<OpenGroup>(admin, others);
+  const FileId file(harness.apply_as<CreateFile>(admin, FileMetadata{"a"}).position.value());
+  const MessageId id = harness
+                           .apply_as<SendMessage>(admin, admin.name, admin.id, "caption", RoomId(),
+                                                  MessageId(), std::vector{file})
+                           .message.id;
+  harness.apply_as<DeleteFile>(admin, file);
+  harness.delete_messages(admin, {id});
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.chat_info() && reader.room(admin.id, {}, "f", {.match_former_name = true}));
 }
 
 // Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
@@ -359,6 +421,8 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   exercise_rooms(harness, ada, eve);
   exercise_files(harness, ada, eve);
   exercise_format_4(harness, ada, zoe, eve);
+  exercise_activity(harness, ada, eve);
+  exercise_settling_in(harness, ada, {eve.id, zoe.id});
   for (int i = 0; i < 20; ++i) {
     const MessageId id = harness.send(ada, bob);
     (void)harness.mark_read(bob, {id});
@@ -422,6 +486,12 @@ const std::map<std::string, const char*> kAllowedScans = {
     {"SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) AND "
      "message > ?3 LIMIT ?4)",
      "what it has found"},
+    {"SELECT sum(sender != ?1) FROM (SELECT sender FROM thread_mention WHERE room = ?2 AND account IN (0, "
+     "?1) AND message > ?3 LIMIT ?4)",
+     "the rows that its subquery has found"},
+    {"SELECT * FROM departure ORDER BY account, room", "the next one"},
+    {"SELECT * FROM pending_join ORDER BY room, account LIMIT ?", "as many as one sweep may carry out"},
+    {"SELECT room FROM default_room ORDER BY room", "at most 20 rows"},
 };
 constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 
@@ -434,7 +504,7 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   std::erase_if(in_source, is_buffered_insert);
   ASSERT_GE(in_source.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
   StatementTracer tracer;
-  ChatHarness harness({.max_results = 20, .max_events = 15, .max_audit_entries = 2});
+  ChatHarness harness({.max_results = 20, .max_events = 15, .max_audit_entries = 2, .max_activity_items = 2});
   tracer.start();
   const QueryArguments arguments = exercise_all_commands(harness);
   Reader& reader = harness.read();
@@ -551,6 +621,79 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
                            "credentials by id", "account", "stored result"}) {
     EXPECT_LE(extra_cost(name), kPerSeek) << name << ": the cost must not depend on other accounts";
   }
+}
+
+// Returns the number of SQLite instructions for the first pages of an account with three rooms. Apart from
+// what those pages show, each room holds `noise` each of read mentions of that account, unread mentions of
+// another account, and unread replies in a thread that the account does not follow.
+Cost measure_attention_costs(std::size_t noise) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
+  harness.apply(RaiseFormat{StateFormat::fifth});
+  RoomId room;
+  for (const char* name : {"a", "b", "c"}) {
+    room = RoomId(harness.apply_as<CreateRoom>(bob, NormalizedName{name, name}).position.value());
+    harness.apply_as<ChangeMembers>(bob, room, MemberChange::add, std::vector{ada.id, eve.id});
+    const MessageId thread = harness.send_to_room(bob, room, "thread").message.id;
+    for (std::size_t n = 0; n < noise; ++n) {
+      harness.apply_as<MarkActivityRead>(
+          ada, std::vector{harness.send_to_room(bob, room, "@ada @eve").message.id});
+    }
+    harness.apply_as<SetMemberState>(ada, room, MessageId());
+    for (std::int32_t n = 0; n <= kPageSize + 1; ++n) {
+      harness.send_to_room(bob, room, "@ada");
+    }
+    for (std::size_t n = 0; n < noise; ++n) {
+      reply_in_thread(harness, bob, room, thread, "@eve");
+    }
+  }
+  Reader& reader = harness.read();
+  Cost cost;
+  const auto measure = [&](const char* name, const auto& query) {
+    tracer.start();
+    EXPECT_TRUE(query()) << name;
+    tracer.stop();
+    cost[name] = tracer.steps;
+  };
+  measure("activity", [&] { return reader.activity(ada.id, false, kPage); });
+  measure("unread activity", [&] { return reader.activity(ada.id, true, kPage); });
+  measure("rooms", [&] { return reader.rooms(ada.id, true, kPage, {.hide_thread_replies = true}); });
+  measure("history", [&] {
+    return reader.messages(
+        ada.id, {.conversation = room, .newest_first = true, .page = kPage, .hide_thread_replies = true});
+  });
+  return cost;
+}
+
+TEST(SqlCost, ActivityAndRoomsDoNotDependOnUnrelatedData) {
+  EXPECT_EQ(measure_attention_costs(50), measure_attention_costs(5));
+}
+
+// Returns the number of SQLite instructions for a reply in a thread that its followers have not read yet.
+std::int64_t measure_reply_cost(int followers) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
+  const MessageId thread = harness.send_to_room(ada, room, "thread").message.id;
+  for (int i = 0; i < followers; ++i) {
+    const User follower = harness.create_account("x" + std::to_string(i));
+    harness.apply_as<JoinOrLeave>(follower, room, true);
+    EXPECT_EQ(harness.apply_as<FollowThread>(follower, thread).verdict, Verdict::done);
+  }
+  for (int again = 0; again < 2; ++again) {
+    tracer.start();
+    reply_in_thread(harness, ada, room, thread);
+    EXPECT_TRUE(harness.machine().commit());
+  }
+  return tracer.steps;
+}
+
+TEST(SqlCost, AThreadReplyDoesNotDependOnTheNumberOfFollowers) {
+  EXPECT_EQ(measure_reply_cost(100), measure_reply_cost(2));
 }
 
 TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {

@@ -110,6 +110,44 @@ TEST(StateHash, MatchesTheValueOfEarlierReleases) {
   EXPECT_EQ(harness.machine().hash(), (StateHash{.version = 1, .value = 0xfb93ca1ad75da5cb}));
 }
 
+// These commands meet every rule that format 5 changed. The expected value comes from release 0.2.
+TEST(StateHash, MatchesTheValueOfEarlierReleasesInFormat4) {
+  ChatHarness harness;
+  const auto ann = harness.create_account("ann");
+  const auto bob = harness.create_account("bob");
+  const auto cat = harness.create_account("cat");
+  harness.apply(RaiseFormat{StateFormat::fourth});
+  const RoomId room(harness.apply_as<CreateRoom>(bob, NormalizedName{"a", "a"}).position.value());
+  harness.apply_as<ChangeMembers>(bob, room, MemberChange::add, std::vector{ann.id, cat.id});
+  harness.apply_as<UpdateRoom>(bob, room, NormalizedName{"b", "b"});
+  MessageId id;
+  for (const char* body : {"@ann @all.", "@cat, @ann. @bob @here `@x`", "plain"}) {
+    id = harness.send_to_room(cat, room, body, harness.send_to_room(bob, room, body, id).message.id)
+             .message.id;
+    harness.apply_as<ChangeMessage>(cat, id, MessageChange::edit, "@bob");
+  }
+  harness.apply_as<ChangeMessage>(bob, harness.send_to_room(bob, room, "@ann").message.id,
+                                  MessageChange::retract);
+  for (const char* emoji : {"1\u20e3", "1\ufe0f\u20e3"}) {
+    harness.apply_as<ChangeMessage>(ann, id, MessageChange::react, emoji);
+  }
+  harness.apply_as<ChangeMessage>(ann, id, MessageChange::unreact, "1\u20e3");
+  const FileId file(harness.apply_as<CreateFile>(ann, FileMetadata{"name"}).position.value());
+  for (const char* body : {"name", ""}) {
+    id = harness.apply_as<SendMessage>(ann, "", AccountId(), body, room, MessageId(), std::vector{file})
+             .message.id;
+  }
+  harness.apply_as<ChangeMessage>(ann, id, MessageChange::edit, "other");
+  harness.apply_as<ChangeMessage>(ann, id, MessageChange::edit, "name");
+  harness.apply_as<DeleteFile>(ann, file);
+  harness.apply_as<SetMemberState>(cat, room, MessageId());
+  harness.apply_as<MakeLink>(ann, Origin{}, hash_link_code("a"));
+  harness.apply_as<JoinOrLeave>(bob, room, false);
+  harness.delete_account(cat);
+  harness.sweep_all();
+  EXPECT_EQ(harness.machine().hash().value().value, 14558611314396043723U);
+}
+
 TEST(StateHash, StaysValidAfterReassignmentToAnotherCluster) {
   ChatHarness harness;
   fill(harness);

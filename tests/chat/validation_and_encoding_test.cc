@@ -171,11 +171,41 @@ SessionHash some_session() {
   return session;
 }
 
+std::vector<Command> samples_of_format_5(const RequestKey& key, const Principal& principal,
+                                         const Origin& from) {
+  return {
+      SendMessage{key, principal, {}, {}, "body", RoomId(4), {}, {}, MessageId(3), true},
+      SendMessage{key,
+                  principal,
+                  {},
+                  {},
+                  "body",
+                  RoomId(4),
+                  {},
+                  {},
+                  {},
+                  false,
+                  Mentions{{"bob.", "cy"}, false, true, {AccountId(9)}}},
+      ChangeMessage{key, principal, MessageId(3), MessageChange::edit, "text", Mentions{}},
+      MakeLink{key, principal, from, hash_link_code("b"), {}, 2, 3, {RoomId(4)}},
+      MarkActivityRead{key, principal, {MessageId(3)}, MessageId(7)},
+      MarkUnread{key, principal, MessageId(3)},
+      FollowThread{key, principal, MessageId(3), true},
+      MarkThreadRead{key, principal, MessageId(3), MessageId(7)},
+      SaveMessage{key, principal, MessageId(3), true},
+      SetConversationPreference{key, principal, RoomId(4), NotificationLevel::unspecified, true},
+      SetQuietHours{key, principal, QuietHours{1'320, 420, "Europe/Berlin"}},
+      OpenGroup{key, principal, {AccountId(9), AccountId(2)}},
+      SetDefaultRoom{key, {}, from, RoomId(4), true},
+      SetChatName{key, principal, from, "Acme"},
+  };
+}
+
 std::vector<Command> sample_commands() {
   const RequestKey key = some_key();
   const Principal principal{.account = AccountId(5), .session = some_session()};
   const Origin from{"2001:db8::1", "2001:db8::", "curl"};
-  return {
+  std::vector<Command> samples = {
       CreateAccount{.request = key, .name = "ada", .password_hash = "h", .session = some_session()},
       LogIn{.request = key,
             .account = AccountId(5),
@@ -230,6 +260,8 @@ std::vector<Command> sample_commands() {
       DeleteAccountFiles{key, {}, from, {"bob"}, {}, true},
       LogOut{key, principal, Origin{.format = StateFormat::fourth}},
   };
+  std::ranges::move(samples_of_format_5(key, principal, from), std::back_inserter(samples));
+  return samples;
 }
 
 TEST(Codec, RoundTripsEveryCommand) {
@@ -250,6 +282,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::teams]), 1418005679U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::files]), 3906621885U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::fifth]), 4285764627U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
@@ -282,6 +315,25 @@ TEST(Codec, RejectsMalformedCommands) {
   EXPECT_TRUE(wrong(log_out));
   EXPECT_DEATH((void)encode(log_out), "request id");
   EXPECT_TRUE(wrong(RenewSession{.principal = {.account = AccountId(5), .session = {}}}));
+}
+
+TEST(Codec, RejectsMalformedCommandsOfFormat5) {
+  const auto send = std::get<SendMessage>(sample_commands()[5]);
+  const RequestKey key = send.request;
+  const Principal principal = send.principal;
+  for (const Command& command : std::vector<Command>{
+           ChangeMessage{key, principal, MessageId(3), MessageChange::edit, "text", Mentions{{"Bob"}}},
+           ChangeMessage{key, principal, MessageId(3), MessageChange::edit, "text",
+                         Mentions{std::vector<std::string>(base::kMaxMentions + 1, "bob")}},
+           MakeLink{key, principal, {}, {}, AccountRef{"bob"}, 1, 1, {RoomId(4)}},
+           SetConversationPreference{key, principal, RoomId(4), NotificationLevel{4}},
+           SetQuietHours{key, principal, QuietHours{5, 5}},
+           SetQuietHours{key, principal, QuietHours{5, QuietHours::kMinutesPerDay}},
+           OpenGroup{key, principal, {AccountId(9)}},
+           OpenGroup{key, principal, {AccountId(9), AccountId(9)}},
+       }) {
+    EXPECT_FALSE(check_well_formed(command)) << command.index();
+  }
 }
 
 // Corrupted input must either be rejected, or decode to a well-formed command that survives a round trip.

@@ -114,6 +114,14 @@ CommandResult CommandExecutor::apply(const SetRegistration& command) {
   return done(actor_of(command));
 }
 
+CommandResult CommandExecutor::apply(const SetChatName& command) {
+  if (!may_administer(command.principal)) {
+    return refuse(Verdict::not_admin);
+  }
+  store_.access.set_chat_name(command.name);
+  return done(actor_of(command));
+}
+
 CommandResult CommandExecutor::apply(const MakeLink& command) {
   if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
@@ -139,10 +147,13 @@ CommandResult CommandExecutor::apply(const MakeLink& command) {
   } else if (store_.access.registration() == Registration::closed) {
     return refuse(Verdict::registration_closed);
   }
+  if (!may_invite_to_all(command.rooms, link.creator)) {
+    return refuse(Verdict::no_such_room);
+  }
   if (store_.access.links(now_ms()).size() >= base::kMaxLinks) {
     return refuse(Verdict::too_many_links);
   }
-  store_.access.insert_link(link, command.hash);
+  store_.access.insert_link(link, command.hash, command.rooms);
   append_audit_entry(
       command.reset_account ? AuditAction::created_reset_link : AuditAction::created_invitation, link.creator,
       link.reset_account, link.id);

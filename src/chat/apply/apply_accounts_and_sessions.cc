@@ -23,6 +23,7 @@ CommandResult CommandExecutor::apply(const CreateAccount& command) {
     store_.access.set_standing(account.id, Standing::admin);
   }
   store_.accounts.insert(account, command.password_hash);
+  queue_joins(account.id, *invitation);
   if (*invitation) {
     store_.access.use_link(**invitation);
   }
@@ -148,6 +149,9 @@ CommandResult CommandExecutor::apply(const DeleteAccount& command) {
   store_.files.release_uses(holder(account->id), now_ms());
   set_standing(account->id, Standing::member);
   queue_account_tasks(account->id);
+  if (has_format(StateFormat::fifth)) {
+    store_.tasks.put({.kind = TaskKind::erase_preferences, .subject = account->id.value()});
+  }
   end_all_sessions(account->id, {});
   append_audit_entry(AuditAction::deleted_account, account->id, account->id);
   AccountDeletion deletion{.account = account->id, .has_notified_all = false, .after_peer = {}};

@@ -5,6 +5,8 @@
 
 #include "base/limits.h"
 #include "chat/apply/command_executor.h"
+#include "chat/apply/thread_followers.h"
+#include "chat/model/message_content.h"
 
 namespace parley::chat {
 namespace {
@@ -32,8 +34,8 @@ CommandResult CommandExecutor::apply(const ChangeMessage& command) {
       break;
     case MessageChange::react:
     case MessageChange::unreact:
-      changed = change_reaction(command);
       emoji = command.text;
+      changed = change_reaction(command, emoji);
       break;
     case MessageChange::pin:
     case MessageChange::unpin:
@@ -64,6 +66,9 @@ CommandExecutor::ChangeResult CommandExecutor::edit_or_retract(const ChangeMessa
     return std::unexpected(Verdict::edit_window_expired);
   }
   if (retracts) {
+    if (membership && has_format(StateFormat::fifth)) {
+      retract_mentions(message, details);
+    }
     erase_details(command.message);
     store_.messages.set_body(command.message, kRetractedBody);
     details = {.message = command.message, .is_retracted = true, .mentioned = details.mentioned};
@@ -80,29 +85,71 @@ CommandExecutor::ChangeResult CommandExecutor::edit_or_retract(const ChangeMessa
       {message.body, std::max(message.sent_at_unix_ms, details.edited_at_unix_ms)});
   store_.messages.set_body(command.message, command.text);
   details.edited_at_unix_ms = wall_unix_ms();
+  if (membership && command.mentions) {
+    edit_mentions(*command.mentions, message, details);
+  }
   return true;
 }
 
-CommandExecutor::ChangeResult CommandExecutor::change_reaction(const ChangeMessage& command) {
-  const bool is_adding = command.change == MessageChange::react;
-  const auto reactions = store_.details.reactions(command.message);
-  std::set<std::string_view> emojis = {command.text};
-  for (const ReactionRow& reaction : reactions) {
-    if (reaction.account == command.principal.account && reaction.emoji == command.text) {
-      if (!is_adding) {
-        store_.details.erase_reaction(command.message, reaction.position);
-      }
-      return !is_adding;
-    }
-    emojis.insert(reaction.emoji);
+// The items of the message's thread remain, because they stand for the replies.
+void CommandExecutor::retract_mentions(const MessageRow& message, MessageDetailRow& details) {
+  const Addressees before = addressees_of(store_, message, details);
+  update_addressees(store_, limits_, before, before.cleared(), position_);
+  details.mentioned.clear();
+}
+
+void CommandExecutor::edit_mentions(const Mentions& found, const MessageRow& message,
+                                    MessageDetailRow& details) {
+  const Addressees before = addressees_of(store_, message, details);
+  Addressees after = before;
+  after.mentions = resolve_mentions(store_, before, found, position_);
+  details.mentioned = after.mentions.encode();
+  update_addressees(store_, limits_, before, after, position_);
+  if (const MessageId thread = store_.threads.thread_of(message.location.id); !thread.is_none()) {
+    const std::vector<AccountId> earlier = before.mentions.accounts();
+    std::vector<AccountId> added = after.mentions.accounts();
+    std::erase_if(added,
+                  [&](AccountId account) { return std::ranges::find(earlier, account) != earlier.end(); });
+    ThreadFollowers(store_, limits_, thread)
+        .follow_automatically(message.location.conversation, added, store_.threads.find(thread).last_reply);
   }
-  if (!is_adding) {
+}
+
+CommandExecutor::ChangeResult CommandExecutor::change_reaction(const ChangeMessage& command,
+                                                               std::string& emoji) {
+  const auto key_of = [this](const std::string& text) {
+    return has_format(StateFormat::fifth) ? reaction_key(text) : text;
+  };
+  const std::string key = key_of(command.text);
+  const auto reactions = store_.details.reactions(command.message);
+  std::set<std::string> keys;
+  std::vector<Position> own;  // Before format 5, an account could react with two spellings of one emoji.
+  for (const ReactionRow& reaction : reactions) {
+    const auto [reaction_key_at, is_first] = keys.insert(key_of(reaction.emoji));
+    if (*reaction_key_at != key) {
+      continue;
+    }
+    if (is_first) {
+      emoji = reaction.emoji;
+    }
+    if (reaction.account == command.principal.account) {
+      own.push_back(reaction.position);
+    }
+  }
+  if (command.change == MessageChange::unreact) {
+    for (const Position position : own) {
+      store_.details.erase_reaction(command.message, position);
+    }
+    return !own.empty();
+  }
+  if (!own.empty()) {
     return false;
   }
-  if (reactions.size() >= base::kMaxReactions || emojis.size() > base::kMaxEmojis) {
+  keys.insert(key);
+  if (reactions.size() >= base::kMaxReactions || keys.size() > base::kMaxEmojis) {
     return std::unexpected(Verdict::too_many_reactions);
   }
-  store_.details.insert_reaction(command.message, {position_, command.principal.account, command.text});
+  store_.details.insert_reaction(command.message, {position_, command.principal.account, emoji});
   return true;
 }
 

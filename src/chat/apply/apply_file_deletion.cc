@@ -68,14 +68,18 @@ void CommandExecutor::remove_file_name(MessageId id, FileId file) {
     return;  // The file is an account's or a room's picture, or its message has been erased.
   }
   const std::vector<File> files = store_.files.used_by(holder(id));
-  if (const std::string body = without_file_name(message->body, files, file); body != message->body) {
+  MessageDetailRow details = store_.details.find(id).value_or(MessageDetailRow{.message = id});
+  // From format 5 on, text that the author typed stays unchanged, even if it looks like the list of names.
+  const bool has_caption = store_.details.has_caption(id);
+  const bool is_typed = has_caption || (details.edited_at_unix_ms != 0 && has_format(StateFormat::fifth));
+  if (const std::string body = without_file_name(message->body, files, file);
+      !is_typed && body != message->body) {
     store_.messages.set_body(id, body);
   }
-  if (const auto original = store_.details.original_text(id)) {
+  if (const auto original = has_caption ? std::nullopt : store_.details.original_text(id)) {
     store_.details.set_original_text({original->replaced_at, without_file_name(original->body, files, file)});
   }
   // Clients keep the copy of a message that has the higher version.
-  MessageDetailRow details = store_.details.find(id).value_or(MessageDetailRow{.message = id});
   details.version = position_;
   store_.details.put(details);
 }

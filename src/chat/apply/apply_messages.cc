@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "chat/apply/command_executor.h"
-#include "chat/model/account_names.h"
-#include "chat/model/byte_encoding.h"
 
 namespace parley::chat {
 namespace {
@@ -38,13 +36,18 @@ CommandResult CommandExecutor::apply(const SendMessage& command) {
   }
   const AccountPair pair = pair_of(sender, recipient->id);
   auto conversation = store_.conversations.find(pair);
+  const auto thread =
+      conversation && !command.thread.is_none() ? find_thread_for(command, *conversation) : std::nullopt;
+  if (!thread && !command.thread.is_none()) {
+    return refuse(Verdict::no_such_message);
+  }
   if (!conversation) {
     conversation = ConversationId(position_.value());
     store_.conversations.insert(*conversation, pair);
   }
   const Lane lane = pair.is_self() ? kLaneRead : lane_of_sender(pair, sender);
   CommandResult result = done(sender);
-  result.message = insert_message(command, *conversation, lane, {});
+  result.message = insert_message(command, *conversation, lane, thread);
   emit_event(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender,
              &command.request, MessageSent{result.message});
   strip_for_response(result.message, command);
@@ -61,64 +64,76 @@ CommandResult CommandExecutor::send_to_room(const SendMessage& command) {
   if (room->is_archived) {
     return refuse(Verdict::room_archived);
   }
+  const auto thread = command.thread.is_none() ? std::nullopt : find_thread_for(command, room->id);
+  if (!thread && !command.thread.is_none()) {
+    return refuse(Verdict::no_such_message);
+  }
   CommandResult result = done(sender);
-  result.message = insert_message(command, room->id, kRoomLane, resolve_mentions(command, members));
+  result.message =
+      insert_message(command, room->id, thread && !command.also_to_room ? kThreadLane : kRoomLane, thread);
   emit_event({}, sender, &command.request, MessageSent{result.message}, std::move(members));
   strip_for_response(result.message, command);
   result.message.recipient_name.clear();
   return result;
 }
 
-std::vector<AccountId> CommandExecutor::resolve_mentions(const SendMessage& command,
-                                                         const RoomMemberList& members) {
-  std::vector<AccountId> mentioned;
-  for (const std::string& typed : find_mentions(command.body)) {
-    // Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
-    const std::string without_punctuation = typed.substr(0, typed.find_last_not_of("._-") + 1);
-    if (without_punctuation == "all" &&
-        has_owner_rights(store_, *store_.rooms.find_membership(command.room, command.principal.account))) {
-      return {AccountId()};
-    }
-    const auto account = store_.accounts.find_alive(typed).or_else(
-        [&] { return store_.accounts.find_alive(without_punctuation); });
-    if (account && account->id != command.principal.account &&
-        find_room_member(members, account->id) != nullptr &&
-        std::ranges::find(mentioned, account->id) == mentioned.end()) {
-      mentioned.push_back(account->id);
-    }
-  }
-  return mentioned;
-}
-
 Message CommandExecutor::insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
-                                        const std::vector<AccountId>& mentioned) {
+                                        const std::optional<MessageRow>& thread) {
   const AccountId sender = command.principal.account;
-  MessageRow row{{MessageId(position_.value()), conversation, lane},
-                 sender,
-                 wall_unix_ms(),
-                 command.request.id,
-                 command.body};
+  const MessageLocation location{MessageId(position_.value()), conversation, lane};
+  MessageRow row{location, sender, wall_unix_ms(), command.request.id, command.body};
   if (!command.files.empty()) {
     // A message without text gets the file names as its body, because search, quotes and clients without
     // support for files use only the body.
     const std::string names = attach_files(command, conversation);
-    row.body += row.body.empty() ? names : "";
+    if (row.body.empty()) {
+      row.body = names;
+    } else {
+      store_.details.insert_caption(location.id);
+    }
   }
   Message message = to_message_without_details(store_, row, sender);
-  // If the quoted message has been deleted in the meantime, the reply is sent as an ordinary message.
-  const auto quoted = command.reply_to.is_none() ? std::nullopt : store_.messages.location(command.reply_to);
-  const bool is_reply = quoted && quoted->conversation == conversation && can_see(store_, sender, *quoted);
+  message.details = insert_details(command, location, thread);
   store_.messages.insert(std::move(row));
-  if (is_reply || !mentioned.empty() || !command.files.empty()) {
-    MessageDetailRow details{.message = message.id, .reply_to = is_reply ? command.reply_to : MessageId()};
-    append_ids(details.mentioned, mentioned);
-    store_.details.put(details);
-    message.details = to_details(store_, details);
-  }
-  for (const AccountId account : mentioned) {
-    store_.rooms.insert_mention(conversation, account, message.id, sender);
-  }
   return message;
+}
+
+SharedDetails CommandExecutor::insert_details(const SendMessage& command, const MessageLocation& location,
+                                              const std::optional<MessageRow>& thread) {
+  const bool is_in_room = is_room_lane(location.lane);
+  Addressees addressees{location, command.principal.account};
+  if (is_in_room) {
+    addressees.mentions = command.mentions
+                              ? resolve_mentions(store_, addressees, *command.mentions, position_)
+                              : resolve_mentions_in_body(store_, addressees, command.body);
+  }
+  // If the quoted message has been deleted in the meantime, the reply is sent as an ordinary message.
+  const auto quoted = command.reply_to.is_none() ? std::nullopt : store_.messages.find(command.reply_to);
+  const bool is_reply = quoted && quoted->location.conversation == location.conversation &&
+                        can_see(store_, addressees.sender, quoted->location);
+  if (!is_reply && !thread && addressees.mentions.is_empty() && command.files.empty()) {
+    return {};
+  }
+  store_.details.put({.message = location.id,
+                      .reply_to = is_reply ? command.reply_to : MessageId(),
+                      .mentioned = addressees.mentions.encode()});
+  if (is_in_room) {
+    addressees.quoted = is_reply && has_format(StateFormat::fifth) ? quoted->sender : AccountId();
+    update_addressees(store_, limits_, addressees.cleared(), addressees, position_);
+  }
+  MessageDetails details{.is_thread_only = location.lane == kThreadLane};
+  if (thread) {
+    add_to_thread(*thread, addressees);
+    details.thread_id = thread->location.id;
+  }
+  if (is_reply || thread) {
+    details.reply_to = quote_of(store_, is_reply ? *quoted : *thread);
+  }
+  if (!command.files.empty()) {
+    details.files = store_.files.used_by(holder(location.id));
+  }
+  set_mentions(details, addressees.mentions);
+  return SharedDetails(std::move(details));
 }
 
 std::size_t CommandExecutor::erase_message(MessageId id) {

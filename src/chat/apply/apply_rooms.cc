@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "chat/apply/activity_tasks.h"
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
@@ -43,6 +44,12 @@ CommandResult CommandExecutor::apply(const UpdateRoom& command) {
   room.is_archived = command.archived.value_or(room.is_archived);
   if (room == *before) {
     return done(membership->account);
+  }
+  if (command.name) {
+    store_.rooms.keep_former_name(room.id, command.name->key, position_);
+  }
+  if (room.is_default && (room.by_invitation || room.is_archived)) {
+    store_.rooms.set_default(room.id, false);
   }
   store_.rooms.update(room, command.name ? std::optional(command.name->key) : std::nullopt);
   return done(command, EventRecord::RoomPayload{room.id});
@@ -105,6 +112,15 @@ CommandResult CommandExecutor::apply(const ChangeMembers& command) {
 }
 
 Verdict CommandExecutor::add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by) {
+  const Verdict verdict = check_new_members(room, accounts, added_by);
+  if (verdict == Verdict::done) {
+    insert_members(room, accounts, added_by);
+  }
+  return verdict;
+}
+
+Verdict CommandExecutor::check_new_members(const Room& room, std::vector<AccountId>& accounts,
+                                           AccountId added_by) {
   if (!std::ranges::all_of(accounts, [&](AccountId candidate) { return store_.is_alive(candidate); })) {
     return Verdict::no_such_account;
   }
@@ -115,30 +131,39 @@ Verdict CommandExecutor::add_members(const Room& room, std::vector<AccountId>& a
     return Verdict::too_many_memberships;
   }
   const bool is_limited = !added_by.is_none() && has_format(StateFormat::fourth);
-  const MessageId join_point(position_.value());
-  std::vector<RoomMembership> memberships;
   for (const AccountId account : accounts) {
     const std::size_t rooms = store_.rooms.count_memberships_of(account);
     if (rooms >= base::kMaxRoomsPerAccount) {
       return Verdict::too_many_memberships;
     }
-    if (is_limited && (rooms >= kMaxRoomsWhenAdded ||
-                       store_.rooms.count_additions(account, added_by) >= kMaxPendingAdditions)) {
+    if (is_limited && account != added_by &&
+        (rooms >= kMaxRoomsWhenAdded ||
+         store_.rooms.count_additions(account, added_by) >= kMaxPendingAdditions)) {
       return Verdict::too_many_additions;
     }
-    memberships.push_back({room.id, account, position_, room.hides_past ? join_point : MessageId(),
-                           join_point, room.member_count == 0});
   }
-  store_.rooms.insert_memberships(room.id, memberships);
-  if (is_limited) {
-    for (const AccountId account : accounts) {
+  return Verdict::done;
+}
+
+void CommandExecutor::insert_members(const Room& room, const std::vector<AccountId>& accounts,
+                                     AccountId added_by) {
+  const MessageId join_point(position_.value());
+  std::vector<RoomMembership> memberships;
+  for (const AccountId account : accounts) {
+    const bool is_owner = room.member_count == 0 && memberships.empty() && !room.is_group();
+    memberships.push_back(
+        {room.id, account, position_, room.hides_past ? join_point : MessageId(), join_point, is_owner});
+    if (!added_by.is_none() && account != added_by) {
       store_.rooms.insert_addition(account, room.id, added_by);
     }
+  }
+  store_.rooms.insert_memberships(room.id, memberships);
+  if (!accounts.empty() && !room.is_group()) {
+    store_.joins.insert_notice(room.id, position_, wall_unix_ms(), accounts);
   }
   if (has_format(StateFormat::fourth)) {
     ensure_owner(room.id);  // All earlier members may be disabled.
   }
-  return Verdict::done;
 }
 
 Verdict CommandExecutor::set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners) {
@@ -161,7 +186,16 @@ Verdict CommandExecutor::set_owners(RoomId room, std::vector<AccountId>& account
 
 void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& accounts) {
   store_.rooms.erase_memberships(room, accounts);
-  ensure_owner(room);
+  for (const AccountId account : accounts) {
+    on_departure(store_, {account, room, position_});
+  }
+  // The event of this position reports the removal, so a task reports the new owner.
+  if (const AccountId owner = ensure_owner(room); !owner.is_none() && has_format(StateFormat::fifth)) {
+    store_.tasks.put({.kind = TaskKind::announce_owner,
+                      .subject = room.value(),
+                      .cursor = owner.value(),
+                      .actor = accounts.front()});
+  }
   if (const auto updated_room = store_.rooms.find(room);
       updated_room->member_count == 0 && updated_room->by_invitation) {
     // An empty private room can never be joined again, so clear its key to make its name available.
@@ -175,6 +209,9 @@ std::vector<RoomMembership> CommandExecutor::owner_candidates(RoomId room, std::
 }
 
 AccountId CommandExecutor::ensure_owner(RoomId room) {
+  if (store_.rooms.find(room)->is_group()) {
+    return {};
+  }
   auto first = owner_candidates(room, 1);
   if (first.empty() || std::exchange(first.front().is_owner, true)) {
     return {};
@@ -191,8 +228,10 @@ CommandResult CommandExecutor::apply(const SetMemberState& command) {
   store_.rooms.erase_addition(before->account, before->room);
   RoomMembership membership = *before;
   if (command.read_up_to) {
-    const MessageId last =
-        store_.messages.last_below(membership.room, kRoomLane, kMaxMessageId).value_or(MessageId());
+    MessageId last;
+    for (const Lane lane : room_lanes()) {
+      last = std::max(last, store_.messages.last_below(membership.room, lane, kMaxMessageId).value_or(last));
+    }
     membership.read_up_to = std::max(
         membership.read_up_to, command.read_up_to->is_none() ? last : std::min(*command.read_up_to, last));
   }

@@ -32,11 +32,18 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 // Touches at most max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9).
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
+  if (store_.tasks.has_urgent()) {
+    sweep_tasks(budget);
+    if (has_recorded_event_) {
+      return done({});
+    }
+  }
   sweep_sessions(budget);
   budget -= store_.failed_logins.erase_expired(now_ms(), budget);
   budget -= store_.access.erase_expired(now_ms(), budget);
   while (budget > 0 && !store_.details.first_orphaned().is_none()) {
-    budget = spend(budget, erase_details(store_.details.first_orphaned()));
+    const MessageId erased = store_.details.first_orphaned();
+    budget = spend(budget, erase_details(erased) + store_.threads.erase_message(erased));
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deleted_accounts(budget);

@@ -5,11 +5,12 @@
 // The methods are defined in several .cc files, by subject. Errors from SQLite propagate as exceptions.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "chat/apply/addressees.h"
+#include "chat/apply/row_budget.h"
 #include "chat/commands/command.h"
 #include "chat/model/command_result.h"
 #include "chat/model/event.h"
@@ -45,10 +46,6 @@ class CommandExecutor {
   [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
-  // Returns the budget that remains after `cost`, but at least 0.
-  [[nodiscard]] static std::size_t spend(std::size_t budget, std::size_t cost) {
-    return budget - std::min(budget, cost);
-  }
 
   // Events (chat/apply/emit_events.cc).
   //
@@ -97,6 +94,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const MakeLink& command);
   [[nodiscard]] CommandResult apply(const RevokeLink& command);
   [[nodiscard]] CommandResult apply(const SetStanding& command);
+  [[nodiscard]] CommandResult apply(const SetChatName& command);
   // Whether the caller is an admin or the operator. The operator's commands have no principal.
   [[nodiscard]] bool may_administer(const std::optional<Principal>& principal);
   // Whether the account must remain an admin because no other admin exists.
@@ -113,12 +111,13 @@ class CommandExecutor {
   // either. Returns false if `account` could not see the message.
   [[nodiscard]] bool delete_from_view(const MessageLocation& location, AccountId account);
   [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
-  // Inserts the rows of a new message. Returns the message in the form that its event needs.
+  // Inserts the rows of a new message. `thread` is the first message of its thread, if any. Returns the
+  // message in the form that its event needs.
   [[nodiscard]] Message insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
-                                       const std::vector<AccountId>& mentioned);
-  // Returns the other members that the message mentions. For @all from an owner, returns a single none id.
-  [[nodiscard]] std::vector<AccountId> resolve_mentions(const SendMessage& command,
-                                                        const RoomMemberList& members);
+                                       const std::optional<MessageRow>& thread);
+  // Stores the details of a new message, and notifies its addressees. Returns null if it has no details.
+  [[nodiscard]] SharedDetails insert_details(const SendMessage& command, const MessageLocation& location,
+                                             const std::optional<MessageRow>& thread);
   // Both functions return the number of rows changed. erase_message() leaves the message's details to a later
   // Sweep, which calls erase_details().
   std::size_t erase_message(MessageId id);
@@ -129,10 +128,35 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ChangeMessage& command);
   [[nodiscard]] ChangeResult edit_or_retract(const ChangeMessage& command, const MessageRow& message,
                                              MessageDetailRow& details);
-  [[nodiscard]] ChangeResult change_reaction(const ChangeMessage& command);
+  void retract_mentions(const MessageRow& message, MessageDetailRow& details);
+  void edit_mentions(const Mentions& found, const MessageRow& message, MessageDetailRow& details);
+  // Replaces `emoji` with the spelling that the message's reactions already use, if there is one.
+  [[nodiscard]] ChangeResult change_reaction(const ChangeMessage& command, std::string& emoji);
   [[nodiscard]] ChangeResult change_pin(const ChangeMessage& command, ConversationId conversation,
                                         MessageDetailRow& details);
   [[nodiscard]] Verdict check_pin_limits(AccountId account, ConversationId conversation);
+
+  // Threads (chat/apply/apply_threads.cc).
+  [[nodiscard]] CommandResult apply(const FollowThread& command);
+  [[nodiscard]] CommandResult apply(const MarkThreadRead& command);
+  // Returns the first message of the thread that the command replies in, or nullopt if the caller cannot see
+  // `command.thread` in this conversation.
+  [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
+                                                          ConversationId conversation);
+  void add_to_thread(const MessageRow& first, const Addressees& reply);
+  // Returns nullopt unless the thread is in a room and the account can see its first message.
+  [[nodiscard]] std::optional<RoomMembership> membership_for_thread(MessageId thread, AccountId account);
+
+  // Marking activity as read or unread (chat/apply/apply_activity.cc).
+  [[nodiscard]] CommandResult apply(const MarkActivityRead& command);
+  [[nodiscard]] CommandResult apply(const MarkUnread& command);
+  [[nodiscard]] ChangeResult mark_direct_message_unread(AccountId account, const MessageLocation& location);
+  [[nodiscard]] ChangeResult mark_unread_in_room(AccountId account, const MessageLocation& location);
+
+  // Saved messages and preferences (chat/apply/apply_preferences.cc).
+  [[nodiscard]] CommandResult apply(const SaveMessage& command);
+  [[nodiscard]] CommandResult apply(const SetConversationPreference& command);
+  [[nodiscard]] CommandResult apply(const SetQuietHours& command);
 
   // Rooms and their members (chat/apply/apply_rooms.cc).
   [[nodiscard]] CommandResult apply(const CreateRoom& command);
@@ -143,12 +167,29 @@ class CommandExecutor {
   // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. Pass none
   // as `added_by` if the limits on adding other users to rooms do not apply.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
+  // The two halves of add_members(). The first half writes nothing.
+  [[nodiscard]] Verdict check_new_members(const Room& room, std::vector<AccountId>& accounts,
+                                          AccountId added_by);
+  void insert_members(const Room& room, const std::vector<AccountId>& accounts, AccountId added_by);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
   // Returns the members who can own the room: owners first, then the others, each by time of joining.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
   // Makes the first candidate an owner unless a candidate already is one. Returns the new owner, or none.
   AccountId ensure_owner(RoomId room);
+
+  // Groups (chat/apply/apply_groups.cc).
+  [[nodiscard]] CommandResult apply(const OpenGroup& command);
+
+  // Default rooms and the rooms of invitations (chat/apply/apply_automatic_joins.cc).
+  [[nodiscard]] CommandResult apply(const SetDefaultRoom& command);
+  [[nodiscard]] bool may_invite_to_all(const std::vector<RoomId>& rooms, AccountId creator);
+  void queue_joins(AccountId account, const std::optional<LinkRow>& invitation);
+  // Each of these two tasks handles one room in a Sweep, and returns whether it is finished.
+  [[nodiscard]] bool join_pending_rooms(std::size_t& budget);
+  [[nodiscard]] bool fill_default_room(Task& task, std::size_t& budget);
+  // Adds those accounts that can join, and records one event for all of them.
+  void join_automatically(const Room& room, std::vector<AccountId> accounts, AccountId actor);
 
   // Uploads, attachments and pictures (chat/apply/apply_uploads.cc).
   [[nodiscard]] CommandResult apply(const CreateFile& command);
@@ -184,6 +225,7 @@ class CommandExecutor {
   [[nodiscard]] bool ensure_owners(Task& task, std::size_t& budget);
   [[nodiscard]] bool delete_files(Task& task, std::size_t& budget);
   [[nodiscard]] bool review_accounts(Task& task, std::size_t& budget);
+  void announce_owner(const Task& task);
 
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.

@@ -1,5 +1,6 @@
 // The part of a Sweep that carries out tasks (chat/tables/task_table.h).
 #include "base/limits.h"
+#include "chat/apply/activity_tasks.h"
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
@@ -54,6 +55,22 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
       return announce_deleted_file(task, {});
     case TaskKind::review_accounts:
       return review_accounts(task, budget);
+    case TaskKind::announce_owner:
+      announce_owner(task);
+      return true;
+    case TaskKind::join_pending_rooms:
+      return join_pending_rooms(budget);
+    case TaskKind::fill_default_room:
+      return fill_default_room(task, budget);
+    case TaskKind::update_all_items:
+    case TaskKind::import_all_items:
+      return update_all_items(store_, limits_, task, budget);
+    case TaskKind::clear_departures:
+      return clear_departures(store_, budget);
+    case TaskKind::erase_preferences:
+      return erase_preferences(store_, AccountId(task.subject), budget);
+    case TaskKind::import_mentions:
+      return import_mentions(store_, limits_, task, budget);
   }
   throw_damaged("a stored task has an unknown kind");
 }
@@ -72,6 +89,16 @@ bool CommandExecutor::ensure_owners(Task& task, std::size_t& budget) {
     }
   }
   return false;
+}
+
+// The task's cursor holds the new owner, who may have left or been demoted since.
+void CommandExecutor::announce_owner(const Task& task) {
+  const auto membership = store_.rooms.find_membership(RoomId(task.subject), AccountId(task.cursor));
+  if (membership && membership->is_owner) {
+    record_event({.author = task.actor,
+                  .payload = EventRecord::RoomPayload{
+                      membership->room, MemberChange::make_owner, {membership->account}}});
+  }
 }
 
 bool CommandExecutor::delete_files(Task& task, std::size_t& budget) {

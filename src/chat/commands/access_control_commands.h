@@ -3,15 +3,18 @@
 // the operator, who has the rights of an admin. chat/commands/command.h explains the parts of a command.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/limits.h"
 #include "chat/commands/command_validator.h"
 #include "chat/commands/common_fields.h"
 #include "chat/commands/field_list.h"
 #include "chat/model/access_types.h"
+#include "chat/model/format_limits.h"
 #include "chat/model/types.h"
 
 namespace parley::chat {
@@ -101,16 +104,23 @@ struct MakeLink {
   std::optional<AccountRef> reset_account;
   std::uint32_t uses = 1;
   std::uint32_t days = 1;
+  std::vector<RoomId> rooms;  // The rooms that each invited account joins.
 
   using Fields =
       FieldList<Field<1, &MakeLink::request>, Field<2, &MakeLink::principal>, Field<3, &MakeLink::origin>,
                 Field<4, &MakeLink::hash>, Field<5, &MakeLink::reset_account>, Field<6, &MakeLink::uses>,
-                Field<7, &MakeLink::days>>;
+                Field<7, &MakeLink::days>, Field<8, &MakeLink::rooms>>;
   bool operator==(const MakeLink&) const = default;
+
+  [[nodiscard]] StateFormat required_format() const {
+    return std::max(rooms.empty() ? kSinceFormat : StateFormat::fifth, origin.format.value_or(kSinceFormat));
+  }
 
   void validate(CommandValidator& validator) const {
     validator.require(uses >= 1 && uses <= base::kMaxLinkUses && days >= 1 && days <= base::kMaxLinkDays,
                       "the link's number of uses or days is out of range");
+    validator.require(rooms.size() <= (reset_account ? 0 : kMaxInvitationRooms),
+                      "the link has too many rooms");
   }
 };
 
@@ -144,6 +154,23 @@ struct SetStanding {
                            Field<3, &SetStanding::origin>, Field<4, &SetStanding::target>,
                            Field<5, &SetStanding::standing>>;
   bool operator==(const SetStanding&) const = default;
+};
+
+// Sets the name of the whole chat.
+struct SetChatName {
+  static constexpr std::uint32_t kNumber = 44;
+  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+
+  RequestKey request;
+  std::optional<Principal> principal;
+  Origin origin;
+  std::string name;  // Empty removes the name.
+
+  using Fields = FieldList<Field<1, &SetChatName::request>, Field<2, &SetChatName::principal>,
+                           Field<3, &SetChatName::origin>, Field<4, &SetChatName::name>>;
+  bool operator==(const SetChatName&) const = default;
+
+  void validate(CommandValidator& validator) const { validator.require_line(name); }
 };
 
 }  // namespace parley::chat

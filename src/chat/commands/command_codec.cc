@@ -23,7 +23,7 @@ using ProtoField = google::protobuf::FieldDescriptor;
 
 constexpr std::size_t kArenaBytes = 2048;  // Enough for a decoded command, apart from its strings.
 
-static_assert(CheckedFields<SendMessage>::kCount == 8 && CheckedFields<RequestKey>::kCount == 2 &&
+static_assert(CheckedFields<SendMessage>::kCount == 11 && CheckedFields<RequestKey>::kCount == 2 &&
                   CheckedFields<Principal>::kCount == 2,
               "add the new field to encode_send_message() and decode_send_message()");
 
@@ -43,6 +43,10 @@ void encode_field(ProtoMessage& out, int number, const T& value) {
     ProtoMessage& inner = *reflection.MutableMessage(&out, field);
     for_each_field(value,
                    [&inner](int inner_number, const auto& part) { encode_field(inner, inner_number, part); });
+  } else if constexpr (Is<T, std::vector<std::string>>) {
+    for (const std::string& text : value) {
+      reflection.AddString(&out, field, text);
+    }
   } else if constexpr (IsList<T>) {
     for (const auto id : value) {
       reflection.AddUInt64(&out, field, id.value());
@@ -75,6 +79,11 @@ void encode_send_message(pb::SendMessage& out, const SendMessage& send) {
   out.set_reply_to(send.reply_to.value());
   for (const FileId file : send.files) {
     out.add_files(file.value());
+  }
+  out.set_thread(send.thread.value());
+  out.set_also_to_room(send.also_to_room);
+  if (send.mentions) {
+    encode_field(out, pb::SendMessage::kMentionsFieldNumber, *send.mentions);
   }
 }
 
@@ -110,6 +119,10 @@ class CommandDecoder {
       const ProtoMessage& inner = reflection.GetMessage(from, field);
       reject_unknown_fields(inner);
       for_each_field(value, [&](int inner_number, auto& part) { decode_field(inner, inner_number, part); });
+    } else if constexpr (Is<T, std::vector<std::string>>) {
+      for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
+        value.push_back(reflection.GetRepeatedString(from, field, at));
+      }
     } else if constexpr (IsList<T>) {
       for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
         value.emplace_back(reflection.GetRepeatedUInt64(from, field, at));
@@ -148,6 +161,11 @@ class CommandDecoder {
     send.reply_to = MessageId(from.reply_to());
     for (const std::uint64_t file : from.files()) {
       send.files.emplace_back(file);
+    }
+    send.thread = MessageId(from.thread());
+    send.also_to_room = from.also_to_room();
+    if (from.has_mentions()) {
+      decode_field(from, pb::SendMessage::kMentionsFieldNumber, send.mentions.emplace());
     }
   }
   void decode_bytes(const std::string& from, IsBytes auto& to) {

@@ -84,8 +84,20 @@ class FieldValidator : public CommandValidator {
       require(is_valid_text(*text, Origin::kMaxBytes), "a field of the origin is too long or not UTF-8");
     }
   }
+  void check(const QuietHours& hours) {
+    require(std::max(hours.start_minute, hours.end_minute) < QuietHours::kMinutesPerDay &&
+                hours.start_minute != hours.end_minute,
+            "the start or end of the quiet hours is invalid");
+    require(is_valid_text(hours.time_zone, QuietHours::kMaxTimeZoneBytes),
+            "the time zone is too long or not UTF-8");
+  }
+  void check(const std::vector<std::string>& mentioned_names) {
+    require(
+        mentioned_names.size() <= base::kMaxMentions && std::ranges::all_of(mentioned_names, is_valid_name),
+        "the mentioned names are too many or invalid");
+  }
   void check(IsList auto ids) {
-    require(!ids.empty() && ids.size() <= base::kMaxIdsPerRequest, "a list of ids is empty or too long");
+    require(ids.size() <= base::kMaxIdsPerRequest, "a list of ids is too long");
     require(std::ranges::all_of(ids, [](auto id) { return is_id(id); }), "a list contains an invalid id");
     std::ranges::sort(ids);
     require(std::ranges::adjacent_find(ids) == ids.end(), "a list contains the same id twice");

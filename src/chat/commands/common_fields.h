@@ -6,6 +6,7 @@
 #include "base/request_id.h"
 #include "chat/commands/field_list.h"
 #include "chat/model/access_types.h"
+#include "chat/model/activity_types.h"
 #include "chat/model/room_types.h"
 #include "chat/model/types.h"
 
@@ -51,6 +52,16 @@ struct FieldsOf<FileMetadata> {
   using Fields = FieldList<Field<1, &FileMetadata::name>, Field<2, &FileMetadata::media_type>,
                            Field<3, &FileMetadata::size_bytes>, Field<4, &FileMetadata::width>,
                            Field<5, &FileMetadata::height>, Field<6, &FileMetadata::preview_bytes>>;
+};
+template <>
+struct FieldsOf<Mentions> {
+  using Fields = FieldList<Field<1, &Mentions::names>, Field<2, &Mentions::all>, Field<3, &Mentions::here>,
+                           Field<4, &Mentions::online>>;
+};
+template <>
+struct FieldsOf<QuietHours> {
+  using Fields = FieldList<Field<1, &QuietHours::start_minute>, Field<2, &QuietHours::end_minute>,
+                           Field<3, &QuietHours::time_zone>>;
 };
 
 }  // namespace parley::chat

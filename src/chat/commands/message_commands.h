@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,15 +30,28 @@ struct SendMessage {
   RoomId room;  // Set instead of `recipient` for a message to a room.
   MessageId reply_to;
   std::vector<FileId> files;  // The body may be empty if there are files.
+  MessageId thread;           // The thread's first message or one of its replies, or none outside threads.
+  bool also_to_room = false;  // Whether a reply in a thread appears in the room as well.
+  // If absent, the state machine finds the mentions itself with find_mentions(). Ignored in a direct message.
+  std::optional<Mentions> mentions;
 
-  using Fields = FieldList<Field<1, &SendMessage::request>, Field<2, &SendMessage::principal>,
-                           Field<3, &SendMessage::recipient>, Field<4, &SendMessage::recipient_id>,
-                           Field<5, &SendMessage::body>, Field<6, &SendMessage::room>,
-                           Field<7, &SendMessage::reply_to>, Field<8, &SendMessage::files>>;
+  using Fields =
+      FieldList<Field<1, &SendMessage::request>, Field<2, &SendMessage::principal>,
+                Field<3, &SendMessage::recipient>, Field<4, &SendMessage::recipient_id>,
+                Field<5, &SendMessage::body>, Field<6, &SendMessage::room>, Field<7, &SendMessage::reply_to>,
+                Field<8, &SendMessage::files>, Field<9, &SendMessage::thread>,
+                Field<10, &SendMessage::also_to_room>, Field<11, &SendMessage::mentions>>;
   bool operator==(const SendMessage&) const = default;
 
   // Returns the oldest state format that supports all the fields in use.
   [[nodiscard]] StateFormat required_format() const {
+    return mentions ? StateFormat::fifth : request_format();
+  }
+  // Like required_format(), but only for the fields that come from the client's request.
+  [[nodiscard]] StateFormat request_format() const {
+    if (!thread.is_none() || also_to_room) {
+      return StateFormat::fifth;
+    }
     if (!files.empty()) {
       return StateFormat::files;
     }
@@ -64,6 +78,10 @@ struct MarkRead {
   using Fields = FieldList<Field<1, &MarkRead::request>, Field<2, &MarkRead::principal>,
                            Field<3, &MarkRead::message_ids>>;
   bool operator==(const MarkRead&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    validator.require(!message_ids.empty(), "the list of messages is empty");
+  }
 };
 
 // Deletes direct messages from the caller's own view. The other account still sees them.
@@ -78,6 +96,10 @@ struct DeleteMessages {
   using Fields = FieldList<Field<1, &DeleteMessages::request>, Field<2, &DeleteMessages::principal>,
                            Field<3, &DeleteMessages::message_ids>>;
   bool operator==(const DeleteMessages&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    validator.require(!message_ids.empty(), "the list of messages is empty");
+  }
 };
 
 // Edits or retracts a message, or changes its reactions or its pin.
@@ -90,11 +112,15 @@ struct ChangeMessage {
   MessageId message;
   MessageChange change{};
   std::string text;  // The new body for an edit, or the emoji for a reaction.
+  // The mentions in the new body. If absent, an edit keeps the message's mentions. Ignored for other changes.
+  std::optional<Mentions> mentions;
 
   using Fields = FieldList<Field<1, &ChangeMessage::request>, Field<2, &ChangeMessage::principal>,
                            Field<3, &ChangeMessage::message>, Field<4, &ChangeMessage::change>,
-                           Field<5, &ChangeMessage::text>>;
+                           Field<5, &ChangeMessage::text>, Field<6, &ChangeMessage::mentions>>;
   bool operator==(const ChangeMessage&) const = default;
+
+  [[nodiscard]] StateFormat required_format() const { return mentions ? StateFormat::fifth : kSinceFormat; }
 
   void validate(CommandValidator& validator) const {
     validator.require(change >= MessageChange::edit && change <= MessageChange::unpin,

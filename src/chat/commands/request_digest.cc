@@ -17,11 +17,12 @@ namespace {
 struct CanonicalEncoding {
   std::string encoded;
 
-  // Appends `value`, unless it only identifies the request, the caller or the caller's address.
+  // Appends `value`, unless it only identifies the request, the caller or the caller's address. Mentions
+  // are left out too: the node derives them from the text, and they can differ between attempts.
   template <class T>
   void add(const T& value) {
     if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Principal>> ||
-                  std::convertible_to<T, std::optional<Origin>>) {
+                  std::convertible_to<T, std::optional<Origin>> || Is<T, std::optional<Mentions>>) {
       return;
     } else if constexpr (IsOptional<T>) {
       encoded.push_back(value ? '1' : '0');
@@ -55,12 +56,25 @@ struct CanonicalEncoding {
     add(c.recipient);
     add(c.recipient_id);
     add(c.body);
-    if (c.required_format() >= StateFormat::teams) {
+    if (c.request_format() >= StateFormat::teams) {
       add(c.room);
       add(c.reply_to);
     }
-    if (c.required_format() >= StateFormat::files) {
+    if (c.request_format() >= StateFormat::files) {
       add(c.files);
+    }
+    if (c.request_format() >= StateFormat::fifth) {
+      add(c.thread);
+      add(c.also_to_room);
+    }
+  }
+  void add(const MakeLink& c) {
+    add(c.hash);
+    add(c.reset_account);
+    add(c.uses);
+    add(c.days);
+    if (!c.rooms.empty()) {
+      add(c.rooms);
     }
   }
 };

@@ -10,6 +10,7 @@
 #include "chat/commands/command_validator.h"
 #include "chat/commands/common_fields.h"
 #include "chat/commands/field_list.h"
+#include "chat/model/format_limits.h"
 #include "chat/model/room_types.h"
 #include "chat/model/types.h"
 
@@ -97,6 +98,7 @@ struct ChangeMembers {
   void validate(CommandValidator& validator) const {
     validator.require(change >= MemberChange::add && change <= MemberChange::make_member,
                       "the kind of member change is unknown");
+    validator.require(!accounts.empty(), "the list of accounts is empty");
     validator.require(accounts.size() <= base::kMaxMembersPerChange, "too many members are changed at once");
   }
 };
@@ -116,6 +118,42 @@ struct SetMemberState {
                            Field<3, &SetMemberState::room>, Field<4, &SetMemberState::read_up_to>,
                            Field<5, &SetMemberState::muted>>;
   bool operator==(const SetMemberState&) const = default;
+};
+
+// Finds or creates the group of the caller and other accounts, and makes all of them members.
+struct OpenGroup {
+  static constexpr std::uint32_t kNumber = 42;
+  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+
+  RequestKey request;
+  Principal principal;
+  std::vector<AccountId> accounts;
+
+  using Fields = FieldList<Field<1, &OpenGroup::request>, Field<2, &OpenGroup::principal>,
+                           Field<3, &OpenGroup::accounts>>;
+  bool operator==(const OpenGroup&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    validator.require(accounts.size() >= kMinGroupPeers && accounts.size() <= kMaxGroupPeers,
+                      "the group has too few or too many accounts");
+  }
+};
+
+// Makes a room a default room, which every account joins, or an ordinary room again.
+struct SetDefaultRoom {
+  static constexpr std::uint32_t kNumber = 43;
+  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+
+  RequestKey request;
+  std::optional<Principal> principal;
+  Origin origin;
+  RoomId room;
+  bool remove = false;
+
+  using Fields = FieldList<Field<1, &SetDefaultRoom::request>, Field<2, &SetDefaultRoom::principal>,
+                           Field<3, &SetDefaultRoom::origin>, Field<4, &SetDefaultRoom::room>,
+                           Field<5, &SetDefaultRoom::remove>>;
+  bool operator==(const SetDefaultRoom&) const = default;
 };
 
 }  // namespace parley::chat

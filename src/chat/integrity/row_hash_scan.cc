@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 30> kScannedTables = {{
+constexpr std::array<ScannedTable, 48> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -53,6 +53,33 @@ constexpr std::array<ScannedTable, 30> kScannedTables = {{
     {"space", 1, "SELECT * FROM space WHERE account > ? ORDER BY account LIMIT ?"},
     {"task", 2, "SELECT * FROM task WHERE (kind, subject) > (?, ?) ORDER BY kind, subject LIMIT ?"},
     {"addition", 2, "SELECT * FROM addition WHERE (account, room) > (?, ?) ORDER BY account, room LIMIT ?"},
+    {"activity", 3,
+     "SELECT * FROM activity WHERE (account, position, is_thread) > (?, ?, ?) ORDER BY account, position, "
+     "is_thread LIMIT ?"},
+    {"activity_count", 1, "SELECT * FROM activity_count WHERE account > ? ORDER BY account LIMIT ?"},
+    {"departure", 2, "SELECT * FROM departure WHERE (account, room) > (?, ?) ORDER BY account, room LIMIT ?"},
+    {"thread", 1, "SELECT * FROM thread WHERE id > ? ORDER BY id LIMIT ?"},
+    {"thread_reply", 1, "SELECT * FROM thread_reply WHERE message > ? ORDER BY message LIMIT ?"},
+    {"follower", 2,
+     "SELECT * FROM follower WHERE (thread, account) > (?, ?) ORDER BY thread, account LIMIT ?"},
+    {"thread_mention", 3,
+     "SELECT * FROM thread_mention WHERE (room, account, message) > (?, ?, ?) ORDER BY room, account, "
+     "message LIMIT ?"},
+    {"saved", 2, "SELECT * FROM saved WHERE (account, message) > (?, ?) ORDER BY account, message LIMIT ?"},
+    {"preference", 2,
+     "SELECT * FROM preference WHERE (account, conversation) > (?, ?) ORDER BY account, conversation LIMIT "
+     "?"},
+    {"quiet_hours", 1, "SELECT * FROM quiet_hours WHERE account > ? ORDER BY account LIMIT ?"},
+    {"default_room", 1, "SELECT * FROM default_room WHERE room > ? ORDER BY room LIMIT ?"},
+    {"room_group", 1, "SELECT * FROM room_group WHERE room > ? ORDER BY room LIMIT ?"},
+    {"former_name", 1, "SELECT * FROM former_name WHERE position > ? ORDER BY position LIMIT ?"},
+    {"join_notice", 2,
+     "SELECT * FROM join_notice WHERE (room, position) > (?, ?) ORDER BY room, position LIMIT ?"},
+    {"pending_join", 2,
+     "SELECT * FROM pending_join WHERE (room, account) > (?, ?) ORDER BY room, account LIMIT ?"},
+    {"link_rooms", 1, "SELECT * FROM link_rooms WHERE link > ? ORDER BY link LIMIT ?"},
+    {"text_setting", 1, "SELECT * FROM text_setting WHERE id > ? ORDER BY id LIMIT ?"},
+    {"caption", 1, "SELECT * FROM caption WHERE message > ? ORDER BY message LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

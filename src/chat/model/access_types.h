@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "chat/model/types.h"
 
@@ -54,6 +55,13 @@ struct Link {
   std::string created_by;  // Empty if the operator created the link.
   std::int64_t expires_at_unix_ms = 0;
   std::uint32_t uses_left = 0;
+  std::vector<std::string> rooms;  // The names of the rooms that an invited account joins.
+};
+
+// The facts about the whole chat that the login screen shows.
+struct ChatInfo {
+  std::string name;  // Empty if no name was set.
+  bool has_accounts = false;
 };
 
 // Identifies a session in the list of sessions that users see. It cannot be used to authenticate.

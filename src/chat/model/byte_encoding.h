@@ -21,6 +21,13 @@ void append_ids(std::string& out, const std::vector<Id>& ids) {
   }
 }
 
+template <class Id>
+[[nodiscard]] std::string encode_ids(const std::vector<Id>& ids) {
+  std::string out;
+  append_ids(out, ids);
+  return out;
+}
+
 // Reads consecutive fields from a byte string. Once a read runs past the end, that read and all later reads
 // return zero or empty values, and failed() returns true.
 class ByteReader {
@@ -58,5 +65,11 @@ class ByteReader {
   std::string_view rest_;
   bool failed_ = false;
 };
+
+// Reverses encode_ids(). Empty input is an empty list.
+template <class Id>
+[[nodiscard]] std::vector<Id> decode_ids(std::string_view bytes) {
+  return ByteReader(bytes).take_ids<Id>();
+}
 
 }  // namespace parley::chat

@@ -105,6 +105,18 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::too_many_hidden_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
      "This conversation has reached its limit of 250 pins, most of them on messages that you cannot see. Ask "
      "a member who can see those messages to unpin some."},
+    {Verdict::too_many_followers, Code::failed_precondition, "TOO_MANY_FOLLOWERS", "",
+     "This thread has reached its limit of 400 followers. You can still read it and reply."},
+    {Verdict::too_many_saved, Code::failed_precondition, "TOO_MANY_SAVED", "",
+     "You have saved 500 messages, which is the limit. Remove a saved message first."},
+    {Verdict::too_many_preferences, Code::failed_precondition, "TOO_MANY_PREFERENCES", "",
+     "You have preferences for 2,000 conversations, which is the limit. Reset some to the defaults first."},
+    {Verdict::room_not_open, Code::failed_precondition, "ROOM_NOT_OPEN", "room_id",
+     "A private room cannot be a default room. Make the room public first."},
+    {Verdict::too_many_default_rooms, Code::failed_precondition, "TOO_MANY_DEFAULT_ROOMS", "",
+     "The chat has reached its limit of 20 default rooms. Remove a default room first."},
+    {Verdict::group_too_small, Code::invalid_argument, "INVALID_ACCOUNT_IDS", "account_ids",
+     "A group needs at least two people besides you. To write to one person, send a direct message."},
 });
 
 }  // namespace
@@ -115,6 +127,8 @@ Error error_of(Verdict verdict) {
       return account_not_found();
     case Verdict::no_such_recipient:
       return recipient_not_found();
+    case Verdict::no_such_conversation:
+      return conversation_not_found();
     case Verdict::session_ended:
       return session_ended();
     case Verdict::password_rejected:

@@ -72,8 +72,15 @@ enum class Verdict : std::uint8_t {
   last_admin = 43,
   too_many_additions = 44,
   too_many_hidden_pins = 45,
+  no_such_conversation = 46,
+  too_many_followers = 47,
+  too_many_saved = 48,
+  too_many_preferences = 49,
+  room_not_open = 50,
+  too_many_default_rooms = 51,
+  group_too_small = 52,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::too_many_hidden_pins;
+inline constexpr Verdict kNewestVerdict = Verdict::group_too_small;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;
@@ -89,6 +96,8 @@ struct CommandResult {
   std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
   // A time that is acceptable in a new request id. It is normally the command's wall time.
   std::int64_t server_time_unix_ms = 0;
+  RoomId room;            // The group that OpenGroup found or created.
+  bool has_more = false;  // Whether MarkActivityRead left unread items that its `up_to` matches.
   bool operator==(const CommandResult&) const = default;
 };
 

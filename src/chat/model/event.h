@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "chat/model/activity_types.h"
 #include "chat/model/room_types.h"
 #include "chat/model/types.h"
 
@@ -71,6 +72,15 @@ struct ProfileChanged {
   bool operator==(const ProfileChanged&) const = default;
 };
 
+// An account has changed its own activity, threads, saved messages or preferences. Only that account receives
+// the event.
+struct PersonalChange {
+  PersonalChangeKind kind{};
+  ConversationId conversation;  // None if the change concerns no conversation, or several.
+  MessageId message;
+  bool operator==(const PersonalChange&) const = default;
+};
+
 // The part of a room membership that decides which of the room's events the member receives.
 struct RoomMember {
   AccountId account;
@@ -94,7 +104,7 @@ struct Event {
   AccountId author;                 // Only this account's watchers are shown `request_id`.
   std::string request_id;
   std::variant<MessageSent, MessagesRead, MessagesDeleted, AccountDeleted, SessionsEnded, MessageChanged,
-               RoomChanged, MemberStateChanged, ProfileChanged>
+               RoomChanged, MemberStateChanged, ProfileChanged, PersonalChange>
       payload;
   RoomMemberList room_members;  // Set instead of `audience` if the event goes to a room's members.
   bool operator==(const Event&) const = default;

@@ -38,6 +38,21 @@ inline constexpr std::size_t kMaxPendingAdditions = 200;
 // base::kMaxPins counts the pins that the caller sees. This limit bounds all pins of one conversation.
 inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
 
+// The following limits apply from state format 5 on.
+
+inline constexpr std::size_t kMaxHereMentions = 300;  // The members that one @here mentions.
+// The accounts that a thread's summary or a join notice lists.
+inline constexpr std::size_t kMaxAccountsInSummary = 5;
+inline constexpr std::size_t kMaxUnreadRepliesCounted = 100;
+// For each of the two ways in which MarkActivityRead selects items.
+inline constexpr std::size_t kMaxItemsMarkedAtOnce = 200;
+inline constexpr std::size_t kMinGroupPeers = 2;  // The accounts in a group, apart from the caller.
+inline constexpr std::size_t kMaxGroupPeers = 8;
+inline constexpr std::size_t kMaxDefaultRooms = 20;
+inline constexpr std::size_t kMaxInvitationRooms = 20;
+inline constexpr std::size_t kMaxFormerNames = 20;  // Per room.
+inline constexpr std::size_t kMaxJoinsPerPage = 200;
+
 struct FormatLimits {
   std::int64_t max_results = base::kMaxStoredResults;
   std::size_t max_results_forgotten_at_once = 64;  // How many results beyond max_results one command deletes.
@@ -49,6 +64,12 @@ struct FormatLimits {
   // How far back a watch can resume. This bounds the cost of a replay, which scans messages by id.
   std::uint64_t max_replay_positions = 1'000'000;
   std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
+  std::size_t max_activity_items = 2'000;    // Per account.
+  // In a room with more members than this, a task creates and removes the activity items for @all.
+  std::size_t max_members_notified_at_once = 300;
+  std::size_t max_followers = 400;       // Per thread.
+  std::size_t max_saved_messages = 500;  // Per account.
+  std::size_t max_preferences = 2'000;   // Per account.
 };
 
 }  // namespace parley::chat

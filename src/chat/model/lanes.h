@@ -18,8 +18,22 @@ inline constexpr Lane kLaneRead = 1;
 inline constexpr Lane kLaneHiddenFromRecipient = 2;
 inline constexpr Lane kLaneHiddenFromSender = 4;
 inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the higher id.
-// The lane of all messages in a room. Read positions in a room are stored in the room memberships instead.
+// A room has two lanes: one for the replies that belong only in a thread, and one for all other messages.
+// Read positions in a room are stored in the room memberships instead.
 inline constexpr Lane kRoomLane = 16;
+inline constexpr Lane kThreadLane = 32;
+
+[[nodiscard]] inline bool is_room_lane(Lane lane) { return lane == kRoomLane || lane == kThreadLane; }
+[[nodiscard]] inline std::vector<Lane> room_lanes(bool hides_thread_replies = false) {
+  return hides_thread_replies ? std::vector{kRoomLane} : std::vector{kRoomLane, kThreadLane};
+}
+
+// A message's conversation and lane. They are enough to decide which accounts can see the message.
+struct MessageLocation {
+  MessageId id;
+  ConversationId conversation;
+  Lane lane = 0;
+};
 
 // The two accounts of a direct conversation, ordered by id. They are equal for messages to oneself.
 struct AccountPair {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "chat/model/room_types.h"
 
@@ -18,6 +19,16 @@ namespace parley::chat {
     --end;
   }
   return body.substr(0, end);
+}
+
+// Returns `emoji` without the variation selector U+FE0F, which some keyboards add and others omit. From state
+// format 5 on, reactions with the same key are the same reaction.
+[[nodiscard]] inline std::string reaction_key(std::string emoji) {
+  constexpr std::string_view kSelector = "\xef\xb8\x8f";
+  for (auto at = emoji.find(kSelector); at != std::string::npos; at = emoji.find(kSelector, at)) {
+    emoji.erase(at, kSelector.size());
+  }
+  return emoji;
 }
 
 // Whether the change affects the message's body or its files.

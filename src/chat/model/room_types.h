@@ -38,7 +38,21 @@ struct Room {
   bool hides_past = false;     // Whether new members see only the messages sent after they joined.
   bool is_archived = false;
   std::uint32_t member_count = 0;
+  bool is_default = false;                // Whether every new account joins the room.
+  std::vector<AccountId> group_accounts;  // For a group, the accounts that it was created for, in id order.
   bool operator==(const Room&) const = default;
+
+  // A group is a private room without owners, which is identified by its set of accounts.
+  [[nodiscard]] bool is_group() const { return !group_accounts.empty(); }
+};
+
+// Reports that accounts joined a room, or were added to it.
+struct JoinNotice {
+  Position position;
+  std::int64_t at_unix_ms = 0;
+  std::vector<AccountId> accounts;  // The first kMaxAccountsInSummary of the `count` accounts.
+  std::uint32_t count = 0;
+  bool operator==(const JoinNotice&) const = default;
 };
 
 // Records that an account is a member of a room. The fields are the columns of the SQL table `seat`.
@@ -61,7 +75,8 @@ struct RoomView {
   std::uint32_t unread_count = 0;
   std::uint32_t mention_count = 0;
   Quote last_message;
-  FileId picture;  // The same for all viewers.
+  FileId picture;                    // The same for all viewers.
+  std::uint32_t activity_count = 0;  // The viewer's unread activity items in this room.
 };
 
 struct Profile {

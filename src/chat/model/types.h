@@ -32,8 +32,8 @@ using FileId = base::StrongId<struct FileIdTag>;
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
-enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::fourth;
+enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4, fifth = 5 };
+inline constexpr StateFormat kNewestStateFormat = StateFormat::fifth;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
 // itself is never stored.
@@ -97,6 +97,14 @@ struct File {
   [[nodiscard]] bool is_deleted() const { return metadata.name.empty(); }
 };
 
+// Summarizes the replies in the thread that a message starts.
+struct ThreadSummary {
+  std::uint32_t reply_count = 0;
+  std::vector<AccountId> participants;  // The first kMaxAccountsInSummary accounts that replied.
+  Quote last_reply;                     // Has only its id if the viewer cannot see the reply.
+  bool operator==(const ThreadSummary&) const = default;
+};
+
 // The optional parts of a message. They are stored separately because most messages have none of them.
 struct MessageDetails {
   Position version;  // The position of the last change to the message, or none if it is unchanged.
@@ -107,6 +115,10 @@ struct MessageDetails {
   std::vector<Reaction> reactions;
   std::vector<AccountId> mentioned;  // A none id stands for @all.
   std::vector<File> files;
+  MessageId thread_id;  // For a reply in a thread, the thread's first message.
+  bool is_thread_only = false;
+  std::optional<ThreadSummary> thread;  // Present if the message starts a thread that has replies.
+  bool mentions_here = false;
   bool operator==(const MessageDetails&) const = default;
 };
 
@@ -139,8 +151,12 @@ struct Message {
   [[nodiscard]] std::size_t size_bytes() const {
     constexpr std::size_t kFixedBytes = 256;
     constexpr std::size_t kDetailBytes = 1'024;
-    return kFixedBytes + body.size() +
-           (details ? kDetailBytes * (1 + details->reactions.size() + details->files.size()) : 0);
+    constexpr std::size_t kMentionBytes = 24;
+    if (!details) {
+      return kFixedBytes + body.size();
+    }
+    const std::size_t parts = (details->thread ? 2 : 1) + details->reactions.size() + details->files.size();
+    return kFixedBytes + body.size() + kDetailBytes * parts + kMentionBytes * details->mentioned.size();
   }
 };
 

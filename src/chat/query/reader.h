@@ -64,6 +64,26 @@ struct MessageQuery {
   PageRequest page;
   MessageId beyond;  // If set, the first page starts after this message, in the order of the list.
   bool pinned_only = false;
+  // If set, selects the replies in this message's thread. The query then needs no `peer` or `conversation`.
+  MessageId thread;
+  bool hide_thread_replies = false;  // Leaves out the replies that belong only in a thread.
+  // If present, replaces `beyond`: the first page starts at the first message that was sent at or after this
+  // time, or with `newest_first` at the last message before it. Ignored for the inbox.
+  std::optional<std::int64_t> start_at_unix_ms;
+  bool include_joins = false;
+  bool preview = false;  // Lets a non-member read an open room that does not hide its past.
+};
+struct MessagePage : Page<Message> {
+  std::vector<JoinNotice> joins;  // The joins in the range of positions that the page covers, oldest first.
+};
+struct RoomOptions {
+  // Whether the counts and the last message leave out the replies that belong only in a thread.
+  bool hide_thread_replies = false;
+  bool match_former_name = false;  // Used only when a room is looked up by its name.
+};
+struct ActivityPage {
+  Page<ActivityItem> page;
+  std::uint32_t unread_count = 0;  // The unread items on all pages.
 };
 struct ConversationSummary {
   ConversationId id;
@@ -117,24 +137,39 @@ class Reader {
   [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
   [[nodiscard]] base::Result<Page<Account>> accounts(AccountId caller, std::string_view glob,
                                                      const PageRequest& page);
-  [[nodiscard]] base::Result<Page<Message>> messages(AccountId caller, const MessageQuery& query);
+  [[nodiscard]] base::Result<MessagePage> messages(AccountId caller, const MessageQuery& query);
   [[nodiscard]] base::Result<Page<ConversationSummary>> conversations(AccountId caller,
                                                                       const PageRequest& page);
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
 
   // Returns a message with its edit history and, in a room, the members who have read it.
-  [[nodiscard]] base::Result<MessageWithHistory> message(AccountId caller, MessageId id);
-  // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name.
-  [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key);
+  [[nodiscard]] base::Result<MessageWithHistory> message(AccountId caller, MessageId id,
+                                                         bool preview = false);
+  // Returns the conversation of a message that the caller can see.
+  [[nodiscard]] base::Result<ConversationId> conversation_of(AccountId caller, MessageId id);
+  // Returns, in id order, all members of one of the caller's rooms or direct conversations.
+  [[nodiscard]] base::Result<std::vector<AccountId>> conversation_members(AccountId caller,
+                                                                          ConversationId id);
+  // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name. A none `caller` is
+  // the operator, who can look up any room.
+  [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key,
+                                            const RoomOptions& options = {});
   [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
-                                                   const PageRequest& page);
+                                                   const PageRequest& page, const RoomOptions& options = {});
   [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
                                                        const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
   // Returns the profiles whose name or display name contains `search_text`.
   [[nodiscard]] base::Result<Page<Profile>> search_profiles(std::string_view search_text,
                                                             const PageRequest& page);
+
+  [[nodiscard]] base::Result<ActivityPage> activity(AccountId caller, bool unread_only,
+                                                    const PageRequest& page);
+  // `id` is the thread's first message or one of its replies.
+  [[nodiscard]] base::Result<ThreadView> thread(AccountId caller, MessageId id);
+  [[nodiscard]] base::Result<Page<Message>> saved_messages(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<Preferences> preferences(AccountId caller);
 
   [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
   // Returns the hash of a chunk, or nullopt if the file has no such chunk. Fails if the upload is incomplete.
@@ -158,6 +193,7 @@ class Reader {
 
   // The following queries check no access rights. The service decides whether the caller may see the results.
   [[nodiscard]] base::Result<Registration> registration();
+  [[nodiscard]] base::Result<ChatInfo> chat_info();
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
   [[nodiscard]] base::Result<std::vector<Link>> links();
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);

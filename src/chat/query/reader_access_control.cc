@@ -8,14 +8,25 @@ namespace parley::chat {
 namespace {
 
 Link to_link(Store& store, const LinkRow& row) {
-  return {row.id, store.name_of(row.reset_account), store.name_of(row.creator), row.expires_at_unix_ms,
-          row.uses_left};
+  Link link{row.id, store.name_of(row.reset_account), store.name_of(row.creator), row.expires_at_unix_ms,
+            row.uses_left};
+  for (const RoomId room : store.access.rooms_of(row.id)) {
+    link.rooms.push_back(store.rooms.find(room)->name);
+  }
+  return link;
 }
 
 }  // namespace
 
 base::Result<Registration> Reader::registration() {
   return state_->query([&]() -> base::Result<Registration> { return state_->store.access.registration(); });
+}
+
+base::Result<ChatInfo> Reader::chat_info() {
+  return state_->query([&]() -> base::Result<ChatInfo> {
+    Store& store = state_->store;
+    return ChatInfo{store.access.chat_name(), !store.accounts.list_by_name({}, {}, 1).empty()};
+  });
 }
 
 base::Result<Standing> Reader::standing(AccountId account) {

@@ -133,7 +133,7 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_aft
       messages.add(member.conversation, visible_lanes(store, account, pair_of(account, member.peer)));
     }
     for (const RoomMembership& membership : store.rooms.memberships_of(account, {}, kNoRowLimit)) {
-      messages.add(membership.room, {kRoomLane}, MessageId(membership.joined_at.value()));
+      messages.add(membership.room, room_lanes(), MessageId(membership.joined_at.value()));
     }
     AccountEventCursor records(store, account, after);
     std::vector<SharedEvent> found;

@@ -1,4 +1,5 @@
 // Reader's queries for a page of messages and for a single message.
+#include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
@@ -6,67 +7,11 @@
 #include "chat/model/account_names.h"
 #include "chat/model/request_validation.h"
 #include "chat/query/lane_merge.h"
+#include "chat/query/message_selection.h"
 #include "chat/query/reader_state.h"
 
 namespace parley::chat {
 namespace {
-
-void add_pinned(LaneMerge& merge, Store& store, AccountId caller, ConversationId conversation) {
-  for (const MessageId id : store.details.pinned_in(conversation)) {
-    if (const auto place = store.messages.location(id); place && can_see(store, caller, *place)) {
-      merge.add(id);
-    }
-  }
-}
-
-base::Result<void> add_room(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
-  const auto membership = require_membership(store, query.conversation, caller);
-  if (!membership) {
-    return std::unexpected(membership.error() == Verdict::no_such_room ? conversation_not_found()
-                                                                       : error_of(membership.error()));
-  }
-  if (query.pinned_only) {
-    add_pinned(merge, store, caller, membership->room);
-  } else {
-    merge.add(membership->room, {kRoomLane},
-              query.unread_only ? membership->read_up_to : membership->visible_after);
-  }
-  return {};
-}
-
-// Adds to `merge` the lanes that `query` selects. Fails if the peer does not exist or if the caller is not a
-// member of the conversation.
-base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
-  if (query.peer.empty() && query.conversation.is_none()) {
-    for (const DirectConversationRow& member : store.conversations.of_account(caller, {}, kNoRowLimit)) {
-      merge.add(member.conversation, received_lanes(pair_of(caller, member.peer), caller, query.unread_only));
-    }
-    return {};
-  }
-  std::optional<ConversationId> conversation;
-  std::optional<AccountPair> pair;
-  if (!query.conversation.is_none()) {
-    conversation = query.conversation;
-    pair = store.conversations.members(query.conversation);
-    if (!pair || !pair->has(caller)) {
-      return add_room(merge, store, caller, query);
-    }
-  } else {
-    const auto peer = store.accounts.find_alive(fold_name(query.peer));
-    if (!peer) {
-      return std::unexpected(account_not_found("peer"));
-    }
-    pair = pair_of(caller, peer->id);
-    conversation = store.conversations.find(*pair);
-  }
-  if (conversation && query.pinned_only) {
-    add_pinned(merge, store, caller, *conversation);
-  } else if (conversation) {
-    merge.add(*conversation,
-              query.unread_only ? received_lanes(*pair, caller, true) : visible_lanes(store, caller, *pair));
-  }
-  return {};
-}
 
 std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& query) {
   std::string text = "messages";
@@ -77,7 +22,20 @@ std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& 
   // Use the peer's id rather than its name, because a deleted account's name can be registered again.
   const auto peer = store.accounts.find_alive(fold_name(query.peer));
   base::append_le(text, peer ? peer->id.value() : 0);
-  return text + (query.pinned_only ? "pinned" : "");
+  if (!query.thread.is_none()) {
+    base::append_le(text, query.thread.value());
+  }
+  return text + (query.pinned_only ? "pinned" : "") + (query.hide_thread_replies ? "without threads" : "");
+}
+
+// Returns the id after which the first page starts, in the order of the list.
+MessageId first_page_start(const MessageSelection& selection, const MessageQuery& query) {
+  const bool is_inbox = query.peer.empty() && query.conversation.is_none() && query.thread.is_none();
+  if (query.start_at_unix_ms && !is_inbox) {
+    const MessageId last_earlier = selection.last_sent_before(*query.start_at_unix_ms);
+    return query.newest_first ? last_earlier.next() : last_earlier;
+  }
+  return query.newest_first && query.beyond.is_none() ? kMaxMessageId : query.beyond;
 }
 
 Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::size_t page_size,
@@ -102,8 +60,8 @@ Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::s
 
 }  // namespace
 
-base::Result<Page<Message>> Reader::messages(AccountId caller, const MessageQuery& query) {
-  return state_->query([&]() -> base::Result<Page<Message>> {
+base::Result<MessagePage> Reader::messages(AccountId caller, const MessageQuery& query) {
+  return state_->query([&]() -> base::Result<MessagePage> {
     Store& store = state_->store;
     if (!query.peer.empty() && !query.conversation.is_none()) {
       return std::unexpected(both_peer_and_conversation());
@@ -117,21 +75,39 @@ base::Result<Page<Message>> Reader::messages(AccountId caller, const MessageQuer
     if (!last) {
       return std::unexpected(bad_page_token());
     }
-    const MessageId from = *last != 0 ? MessageId(*last) : query.beyond;
-    LaneMerge merge(store.messages, query.newest_first,
-                    query.newest_first && from.is_none() ? kMaxMessageId : from);
-    if (auto added = add_lanes(merge, store, caller, query); !added) {
-      return std::unexpected(std::move(added.error()));
+    const auto selection = MessageSelection::of(store, caller, query);
+    if (!selection) {
+      return std::unexpected(selection.error());
     }
-    return take_page(store, merge, caller, static_cast<std::size_t>(*page_size), scope);
+    const auto size = static_cast<std::size_t>(*page_size);
+    const MessageId from = *last != 0 ? MessageId(*last) : first_page_start(*selection, query);
+    LaneMerge merge = selection->merge(query.newest_first, from, size + 1);
+    MessagePage page{take_page(store, merge, caller, size, scope)};
+    if (query.include_joins) {
+      const MessageId end_of_history = query.newest_first ? MessageId() : kMaxMessageId;
+      const MessageId to = page.next_page_token.empty() ? end_of_history : page.items.back().id;
+      page.joins = selection->joins_between(std::min(from, to), std::max(from, to));
+    }
+    return page;
   });
 }
 
-base::Result<MessageWithHistory> Reader::message(AccountId caller, MessageId id) {
+base::Result<ConversationId> Reader::conversation_of(AccountId caller, MessageId id) {
+  return state_->query([&]() -> base::Result<ConversationId> {
+    const auto location = state_->store.messages.location(id);
+    if (!location || !can_see(state_->store, caller, *location)) {
+      return std::unexpected(error_of(Verdict::no_such_message));
+    }
+    return location->conversation;
+  });
+}
+
+base::Result<MessageWithHistory> Reader::message(AccountId caller, MessageId id, bool preview) {
   return state_->query([&]() -> base::Result<MessageWithHistory> {
     Store& store = state_->store;
     const auto row = store.messages.find(id);
-    if (!row || !can_see(store, caller, row->location)) {
+    if (!row || !(can_see(store, caller, row->location) ||
+                  (preview && allows_preview(store, row->location.conversation)))) {
       return std::unexpected(error_of(Verdict::no_such_message));
     }
     MessageWithHistory result{to_message(store, *row, caller), store.details.earlier_texts(id)};

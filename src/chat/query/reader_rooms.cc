@@ -1,49 +1,77 @@
 // Reader's queries about rooms, room members and profiles.
+#include <algorithm>
+
+#include "base/limits.h"
 #include "chat/model/text_normalization.h"
 #include "chat/query/reader_state.h"
 
 namespace parley::chat {
 namespace {
 
-RoomView make_room_view(Store& store, UnreadCounter& unread, const Room& room, AccountId viewer) {
-  RoomView view{room.id, room, store.rooms.find_membership(room.id, viewer)};
-  view.picture = store.files.picture_of(holder(room.id));
-  if (!view.membership) {
-    return view;
+bool may_look_up(Store& store, RoomId room, AccountId caller) {
+  return caller.is_none() ? store.rooms.find(room) != nullptr : !is_room_hidden_from(store, room, caller);
+}
+
+RoomId find_room_by_key(Store& store, AccountId caller, const std::string& key, bool match_former_name) {
+  const RoomId current = store.rooms.find_by_key(key);
+  if (match_former_name && !may_look_up(store, current, caller)) {
+    for (const RoomId former : store.rooms.find_by_former_key(key)) {
+      if (may_look_up(store, former, caller)) {
+        return former;
+      }
+    }
   }
-  view.membership->is_owner = has_owner_rights(store, *view.membership);
-  const auto last = store.messages.last_below(room.id, kRoomLane, kMaxMessageId);
-  if (last > view.membership->visible_after) {
-    view.last_message = quote_of(store, *last);
-  }
-  if (last > view.membership->read_up_to) {
-    view.unread_count = unread.count(store.messages, *view.membership, *last);
-    view.mention_count = store.rooms.count_mentions(*view.membership);
-  }
-  return view;
+  return current;
 }
 
 }  // namespace
 
-base::Result<RoomView> Reader::room(AccountId caller, RoomId id, const std::string& key) {
+RoomView Reader::State::room_view(RoomId id, AccountId viewer, const RoomOptions& options) {
+  RoomView view{id, *store.rooms.find(id), store.rooms.find_membership(id, viewer)};
+  view.picture = store.files.picture_of(holder(id));
+  if (!view.membership) {
+    return view;
+  }
+  RoomMembership& membership = *view.membership;
+  membership.is_owner = has_owner_rights(store, membership);
+  MessageId newest;
+  for (const Lane lane : room_lanes(options.hide_thread_replies)) {
+    const MessageId last = store.messages.last_below(id, lane, kMaxMessageId).value_or(MessageId());
+    newest = std::max(newest, last);
+    if (last > membership.read_up_to) {
+      UnreadCounter& unread = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
+      view.unread_count += unread.count(store.messages, membership, last);
+      view.mention_count += store.mentions.count_unread(membership, lane);
+    }
+  }
+  view.unread_count = std::min<std::uint32_t>(view.unread_count, base::kMaxUnreadCounted);
+  view.mention_count = std::min<std::uint32_t>(view.mention_count, base::kMaxUnreadCounted);
+  if (newest > membership.visible_after) {
+    view.last_message = quote_of(store, newest);
+  }
+  view.activity_count = store.activity.count_unread(membership_key(membership));
+  return view;
+}
+
+base::Result<RoomView> Reader::room(AccountId caller, RoomId id, const std::string& key,
+                                    const RoomOptions& options) {
   return state_->query([&]() -> base::Result<RoomView> {
     Store& store = state_->store;
-    id = id.is_none() ? store.rooms.find_by_key(key) : id;
-    if (is_room_hidden_from(store, id, caller)) {
+    id = id.is_none() ? find_room_by_key(store, caller, key, options.match_former_name) : id;
+    if (!may_look_up(store, id, caller)) {
       return std::unexpected(error_of(Verdict::no_such_room));
     }
-    return make_room_view(store, state_->unread, *store.rooms.find(id), caller);
+    return state_->room_view(id, caller, options);
   });
 }
 
-base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, const PageRequest& page) {
+base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, const PageRequest& page,
+                                           const RoomOptions& options) {
   const std::string query_name = (joined_only ? "rooms of " : "rooms for ") + std::to_string(caller.value());
   return state_->paged<RoomView>(query_name, page, &RoomView::id, [&](RoomId last, std::size_t limit) {
     Store& store = state_->store;
     std::vector<RoomView> views;
-    const auto add = [&](RoomId id) {
-      views.push_back(make_room_view(store, state_->unread, *store.rooms.find(id), caller));
-    };
+    const auto add = [&](RoomId id) { views.push_back(state_->room_view(id, caller, options)); };
     if (joined_only) {
       std::ranges::for_each(store.rooms.memberships_of(caller, last, limit), add, &RoomMembership::room);
     } else {
@@ -68,6 +96,24 @@ base::Result<Page<MemberView>> Reader::members(AccountId caller, RoomId room, co
           }
           return views;
         });
+  });
+}
+
+base::Result<std::vector<AccountId>> Reader::conversation_members(AccountId caller, ConversationId id) {
+  return state_->query([&]() -> base::Result<std::vector<AccountId>> {
+    Store& store = state_->store;
+    if (!is_in_conversation(store, caller, id)) {
+      return std::unexpected(conversation_not_found());
+    }
+    if (const auto pair = store.conversations.members(id)) {
+      return pair->is_self() ? std::vector{caller} : std::vector{pair->low, pair->high};
+    }
+    const RoomMemberList members = store.rooms.member_list(id);
+    std::vector<AccountId> accounts;
+    for (const RoomMember& member : *members) {
+      accounts.push_back(member.account);
+    }
+    return accounts;
   });
 }
 

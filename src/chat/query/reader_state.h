@@ -73,10 +73,13 @@ struct Reader::State {
             .query = std::move(query)};
   }
 
+  [[nodiscard]] RoomView room_view(RoomId id, AccountId viewer, const RoomOptions& options);
+
   std::unique_ptr<SQLite::Database> db;
   FormatLimits limits;
   Store store;
-  UnreadCounter unread;
+  UnreadCounter unread_in_rooms{kRoomLane};
+  UnreadCounter unread_in_threads{kThreadLane};
   bool in_snapshot = false;
 };
 

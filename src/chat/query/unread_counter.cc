@@ -14,13 +14,13 @@ std::uint32_t UnreadCounter::count(MessageTable& messages, const RoomMembership&
     newer.shrink_to_fit();
   };
   if (last > window.last) {
-    auto newer = messages.senders_in_room(membership.room, window.last, last, base::kMaxUnreadCounted);
+    auto newer = messages.senders_in_room(membership.room, lane_, window.last, last, base::kMaxUnreadCounted);
     extend(newer, cached);
     cached = std::move(newer);
     window.last = last;
   }
   if (membership.read_up_to < window.after && cached.size() < base::kMaxUnreadCounted) {
-    extend(cached, messages.senders_in_room(membership.room, membership.read_up_to, window.after,
+    extend(cached, messages.senders_in_room(membership.room, lane_, membership.read_up_to, window.after,
                                             base::kMaxUnreadCounted - cached.size()));
     window.after = membership.read_up_to;
   }

@@ -3,7 +3,8 @@
 // The count leaves out the member's own messages, and no index contains the sender, so counting from the
 // table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
 // messages instead. A room's messages are never deleted and never change their sender, so the cache stays
-// valid from one read snapshot to the next, and all members share it. Each Reader has its own UnreadCounter.
+// valid from one read snapshot to the next, and all members share it. Each Reader has its own UnreadCounter
+// for each of the two lanes of a room.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +20,10 @@ namespace parley::chat {
 
 class UnreadCounter {
  public:
-  // Counts other members' messages after `membership.read_up_to`, among the room's newest kMaxUnreadCounted
-  // messages. `last` is the room's last message in the current read snapshot.
+  explicit UnreadCounter(Lane lane = kRoomLane) : lane_(lane) {}
+
+  // Counts other members' messages after `membership.read_up_to`, among the lane's newest kMaxUnreadCounted
+  // messages. `last` is the lane's last message in the current read snapshot.
   [[nodiscard]] std::uint32_t count(MessageTable& messages, const RoomMembership& membership, MessageId last);
 
  private:
@@ -33,6 +36,7 @@ class UnreadCounter {
 
   [[nodiscard]] Window& window_of(RoomId room, MessageId last);
 
+  Lane lane_;
   // Large enough for all rooms of any one account. A full window takes 16 kB.
   BoundedCache<RoomId, std::shared_ptr<Window>> windows_{base::kMaxRoomsPerAccount};
 };

@@ -1,14 +1,18 @@
 #include "chat/tables/access_table.h"
 
+#include "chat/model/byte_encoding.h"
+
 namespace parley::chat {
 namespace {
 
-constexpr int kRegistrationSetting = 1;
+constexpr int kRegistrationSetting = 1;  // In table `setting`.
+constexpr int kChatNameSetting = 1;      // In table `text_setting`.
 
 }  // namespace
 
 AccessTable::AccessTable(SQLite::Database& db, const StateFormat& format)
     : sql_(db, format, StateFormat::teams),
+      extras_(db, format, StateFormat::fifth),
       oldest_account_(db, "SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1") {}
 
 Registration AccessTable::registration() {
@@ -18,6 +22,15 @@ Registration AccessTable::registration() {
 
 void AccessTable::set_registration(Registration registration) {
   sql_.execute("INSERT OR REPLACE INTO setting VALUES (?, ?)", kRegistrationSetting, registration);
+}
+
+std::string AccessTable::chat_name() {
+  return extras_.first<std::string>("SELECT value FROM text_setting WHERE id = ?", kChatNameSetting)
+      .value_or("");
+}
+
+void AccessTable::set_chat_name(const std::string& name) {
+  extras_.execute("INSERT OR REPLACE INTO text_setting VALUES (?, ?)", kChatNameSetting, name);
 }
 
 std::expected<std::optional<LinkRow>, Verdict> AccessTable::check_registration(
@@ -69,10 +82,22 @@ std::optional<LinkRow> AccessTable::link(const LinkHash& hash, std::int64_t now_
                              to_sql_blob(hash.bytes), now_ms);
 }
 
-void AccessTable::insert_link(const LinkRow& link, const LinkHash& hash) {
+void AccessTable::insert_link(const LinkRow& link, const LinkHash& hash, const std::vector<RoomId>& rooms) {
   clear_cache();
   sql_.execute("INSERT INTO link VALUES (?, ?, ?, ?, ?, ?, ?)", link.id, link.reset_account, link.creator,
                link.expires_ms, link.expires_at_unix_ms, link.uses_left, to_sql_blob(hash.bytes));
+  if (!rooms.empty()) {
+    extras_.execute("INSERT INTO link_rooms VALUES (?, ?)", link.id, SqlBlob{encode_ids(rooms)});
+  }
+}
+
+std::vector<RoomId> AccessTable::rooms_of(LinkId link) {
+  return decode_ids<RoomId>(
+      extras_.first<std::string>("SELECT rooms FROM link_rooms WHERE link = ?", link).value_or(""));
+}
+
+void AccessTable::erase_unused_room_lists() {
+  extras_.execute("DELETE FROM link_rooms WHERE link NOT IN (SELECT id FROM link)");
 }
 
 void AccessTable::use_link(const LinkRow& link) {
@@ -86,18 +111,25 @@ void AccessTable::use_link(const LinkRow& link) {
 void AccessTable::erase_link(LinkId id) {
   clear_cache();
   sql_.execute("DELETE FROM link WHERE id = ?", id);
+  erase_unused_room_lists();
 }
 
 void AccessTable::erase_links_of(AccountId account) {
   clear_cache();
-  sql_.execute("DELETE FROM link WHERE ? IN (creator, resets)", account);
+  if (sql_.execute("DELETE FROM link WHERE ? IN (creator, resets)", account) > 0) {
+    erase_unused_room_lists();
+  }
 }
 
 std::size_t AccessTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
   clear_cache();
-  return sql_.execute(
+  const std::size_t erased = sql_.execute(
       "DELETE FROM link WHERE id IN (SELECT id FROM link WHERE expires_ms <= ? ORDER BY id LIMIT ?)", now_ms,
       limit);
+  if (erased > 0) {
+    erase_unused_room_lists();
+  }
+  return erased;
 }
 
 std::optional<std::int64_t> AccessTable::first_expiry_ms() {

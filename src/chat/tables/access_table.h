@@ -1,4 +1,4 @@
-// AccessTable holds the registration setting, each account's status, links, and the sessions' devices.
+// AccessTable holds the chat's settings, each account's status, links, and the sessions' devices.
 //
 // The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -37,6 +37,8 @@ class AccessTable {
 
   [[nodiscard]] Registration registration();
   void set_registration(Registration registration);
+  [[nodiscard]] std::string chat_name();
+  void set_chat_name(const std::string& name);
   // Checks whether a new account may be created. On success, returns the invitation that the registration
   // uses, if any. Otherwise returns the reason for the refusal.
   [[nodiscard]] std::expected<std::optional<LinkRow>, Verdict> check_registration(
@@ -49,7 +51,9 @@ class AccessTable {
   // links() and link() return only links that have not expired.
   [[nodiscard]] std::vector<LinkRow> links(std::int64_t now_ms);
   [[nodiscard]] std::optional<LinkRow> link(const LinkHash& hash, std::int64_t now_ms);
-  void insert_link(const LinkRow& link, const LinkHash& hash);
+  void insert_link(const LinkRow& link, const LinkHash& hash, const std::vector<RoomId>& rooms);
+  // Returns the rooms that an account joins when it uses the invitation.
+  [[nodiscard]] std::vector<RoomId> rooms_of(LinkId link);
   void use_link(const LinkRow& link);
   void erase_link(LinkId id);
   // Erases the links that the account created and the links that reset its password. Call this when the
@@ -66,7 +70,11 @@ class AccessTable {
   std::size_t erase_device(const SessionHash& session);
 
  private:
+  // Erases the lists of rooms whose links no longer exist.
+  void erase_unused_room_lists();
+
   Statements sql_;
+  Statements extras_;  // For the chat's name and the rooms of invitations.
   PreparedStatement oldest_account_;
   std::optional<std::optional<std::int64_t>> first_expiry_ms_;
 };

@@ -15,6 +15,7 @@ constexpr std::uint8_t kKindMessage = 4;
 constexpr std::uint8_t kKindRoom = 5;
 constexpr std::uint8_t kKindMemberState = 6;
 constexpr std::uint8_t kKindProfile = 7;
+constexpr std::uint8_t kKindPersonal = 8;
 
 struct PayloadEncoder {
   std::string out;
@@ -54,6 +55,12 @@ struct PayloadEncoder {
     out.push_back(static_cast<char>(changed.is_muted));
   }
   void operator()(const EventRecord::ProfilePayload&) { out.push_back(static_cast<char>(kKindProfile)); }
+  void operator()(const PersonalChange& change) {
+    out.push_back(static_cast<char>(kKindPersonal));
+    out.push_back(static_cast<char>(change.kind));
+    base::append_le(out, change.conversation.value());
+    base::append_le(out, change.message.value());
+  }
 };
 
 EventRecord::ReadPayload decode_read_payload(ByteReader& in) {
@@ -93,6 +100,11 @@ void decode_payload(EventRecord& record, std::string_view details) {
       break;
     case kKindProfile:
       record.payload = EventRecord::ProfilePayload{};
+      break;
+    case kKindPersonal:
+      record.payload =
+          PersonalChange{PersonalChangeKind{in.take<std::uint8_t>()},
+                         ConversationId(in.take<std::uint64_t>()), MessageId(in.take<std::uint64_t>())};
       break;
     default:
       throw_damaged("a stored event has an unknown kind");

@@ -53,7 +53,7 @@ struct EventRecord {
   AccountId author;  // The account that caused the event, or the account that was deleted.
   base::RequestId request_id;
   std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,
-               MemberStateChanged, ProfilePayload>
+               MemberStateChanged, ProfilePayload, PersonalChange>
       payload;
 };
 

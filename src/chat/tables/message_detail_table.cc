@@ -32,12 +32,27 @@ std::size_t MessageDetailTable::erase(MessageId message) {
     return 0;
   }
   const std::size_t texts = sql_.execute("DELETE FROM earlier_text WHERE message = ?", message);
-  return 1 + texts + sql_.execute("DELETE FROM reaction WHERE message = ?", message);
+  const std::size_t captions = captions_.execute("DELETE FROM caption WHERE message = ?", message);
+  return 1 + texts + captions + sql_.execute("DELETE FROM reaction WHERE message = ?", message);
 }
 
 std::vector<MessageId> MessageDetailTable::pinned_in(ConversationId conversation) {
   return sql_.all<MessageId>(
       "SELECT message FROM detail WHERE pinned_in = ? AND pinned_in != 0 ORDER BY message", conversation);
+}
+
+std::vector<MessageDetailRow> MessageDetailTable::between(MessageId after, MessageId last,
+                                                          std::size_t limit) {
+  return sql_.all<MessageDetailRow>(
+      "SELECT * FROM detail WHERE message > ? AND message <= ? ORDER BY message LIMIT ?", after, last, limit);
+}
+
+void MessageDetailTable::insert_caption(MessageId message) {
+  captions_.execute("INSERT INTO caption VALUES (?)", message);
+}
+
+bool MessageDetailTable::has_caption(MessageId message) {
+  return captions_.first<int>("SELECT 1 FROM caption WHERE message = ?", message).has_value();
 }
 
 std::vector<EarlierText> MessageDetailTable::earlier_texts(MessageId message) {

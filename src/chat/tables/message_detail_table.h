@@ -19,7 +19,7 @@ struct MessageDetailRow {
   std::int64_t edited_at_unix_ms = 0;
   bool is_retracted = false;
   ConversationId pinned_in;  // None if not pinned. The value -1 marks an orphaned row.
-  std::string mentioned;     // Account ids, encoded by append_ids().
+  std::string mentioned;     // Encoded by StoredMentions::encode(), or empty.
 };
 
 struct ReactionRow {
@@ -36,7 +36,7 @@ struct OriginalText {
 class MessageDetailTable {
  public:
   MessageDetailTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::teams) {}
+      : sql_(db, format, StateFormat::teams), captions_(db, format, StateFormat::fifth) {}
 
   // Returns nullopt if the message has no details. It then has no edit history or reactions either.
   [[nodiscard]] std::optional<MessageDetailRow> find(MessageId message);
@@ -50,6 +50,13 @@ class MessageDetailTable {
   [[nodiscard]] MessageId first_orphaned();
   void clear_cache() { first_orphaned_.reset(); }
   [[nodiscard]] std::vector<MessageId> pinned_in(ConversationId conversation);
+  // Returns the rows of the messages with an id in (after, last], oldest first.
+  [[nodiscard]] std::vector<MessageDetailRow> between(MessageId after, MessageId last, std::size_t limit);
+
+  // A caption is text that the author sent together with files, as opposed to the generated list of the
+  // files' names. Captions are recorded from state format 5 on.
+  void insert_caption(MessageId message);
+  [[nodiscard]] bool has_caption(MessageId message);
 
   // Both functions return the oldest row first.
   [[nodiscard]] std::vector<EarlierText> earlier_texts(MessageId message);
@@ -63,6 +70,7 @@ class MessageDetailTable {
 
  private:
   Statements sql_;
+  Statements captions_;
   std::optional<MessageId> first_orphaned_;
 };
 

@@ -169,10 +169,10 @@ std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {
   return run.step() ? run.integer(0) : 0;
 }
 
-std::vector<MessageSender> MessageTable::senders_in_room(RoomId room, MessageId after, MessageId last,
-                                                         std::size_t limit) {
+std::vector<MessageSender> MessageTable::senders_in_room(RoomId room, Lane lane, MessageId after,
+                                                         MessageId last, std::size_t limit) {
   std::vector<MessageSender> senders;
-  StatementRun run(flushed(senders_), room, kRoomLane, after, last, static_cast<std::int64_t>(limit));
+  StatementRun run(flushed(senders_), room, lane, after, last, static_cast<std::int64_t>(limit));
   while (run.step()) {
     senders.push_back({.id = run.id<MessageId>(0), .sender = run.id<AccountId>(1)});
   }

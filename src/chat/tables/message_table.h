@@ -62,13 +62,6 @@ class ConversationTable {
   BoundedCache<ConversationId, AccountPair> by_id_;
 };
 
-// A message's conversation and lane. They are enough to decide which accounts can see the message.
-struct MessageLocation {
-  MessageId id;
-  ConversationId conversation;
-  Lane lane = 0;
-};
-
 struct MessageRow {
   MessageLocation location;
   AccountId sender;
@@ -110,9 +103,9 @@ class MessageTable {
   [[nodiscard]] std::vector<MessageId> oldest_in_lane(ConversationId conversation, Lane lane,
                                                       std::size_t limit);
   [[nodiscard]] std::int64_t count(ConversationId conversation, Lane lane);
-  // Returns the newest `limit` messages of a room with an id in (after, last], newest first.
-  [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, MessageId after, MessageId last,
-                                                           std::size_t limit);
+  // Returns the newest `limit` messages of a room's lane with an id in (after, last], newest first.
+  [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, Lane lane, MessageId after,
+                                                           MessageId last, std::size_t limit);
   // Returns up to `limit` messages of all conversations with an id in (after, until], oldest first.
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 

@@ -4,10 +4,25 @@
 #include <iterator>
 #include <utility>
 
-#include "base/limits.h"
 #include "chat/model/access_types.h"
+#include "chat/model/byte_encoding.h"
+#include "chat/model/format_limits.h"
 
 namespace parley::chat {
+namespace {
+
+// The columns of table `room`, without the key.
+struct RoomRow {
+  RoomId id;
+  std::string name;
+  std::string topic;
+  bool by_invitation = false;
+  bool hides_past = false;
+  bool is_archived = false;
+  std::uint32_t member_count = 0;
+};
+
+}  // namespace
 
 void RoomTable::clear_cache() {
   rooms_.clear();
@@ -18,8 +33,25 @@ std::shared_ptr<const Room> RoomTable::find(RoomId id) {
   if (const auto* const cached = rooms_.find(id)) {
     return *cached;
   }
-  auto room = sql_.first<Room>("SELECT * FROM room WHERE id = ?", id);
-  return room ? rooms_.put(id, std::make_shared<const Room>(*std::move(room))) : nullptr;
+  auto row = sql_.first<RoomRow>("SELECT * FROM room WHERE id = ?", id);
+  if (!row) {
+    return nullptr;
+  }
+  Room room{id,
+            std::move(row->name),
+            std::move(row->topic),
+            row->by_invitation,
+            row->hides_past,
+            row->is_archived,
+            row->member_count};
+  // Only a private room can be a group, and only an open room can be a default room.
+  if (room.by_invitation) {
+    room.group_accounts = decode_ids<AccountId>(
+        extras_.first<std::string>("SELECT accounts FROM room_group WHERE room = ?", id).value_or(""));
+  } else {
+    room.is_default = extras_.first<int>("SELECT 1 FROM default_room WHERE room = ?", id).has_value();
+  }
+  return rooms_.put(id, std::make_shared<const Room>(std::move(room)));
 }
 
 RoomMemberList RoomTable::member_list(RoomId id) {
@@ -45,6 +77,10 @@ std::vector<RoomId> RoomTable::visible_to(AccountId account, RoomId after, std::
 void RoomTable::insert(const Room& room, const std::string& key) {
   sql_.execute("INSERT INTO room VALUES (?, ?, ?, ?, ?, 0, 0, ?)", room.id, room.name, room.topic,
                room.by_invitation, room.hides_past, key);
+  if (room.is_group()) {
+    extras_.execute("INSERT INTO room_group VALUES (?, ?)", room.id,
+                    SqlBlob{encode_ids(room.group_accounts)});
+  }
 }
 
 void RoomTable::update(const Room& room, const std::optional<std::string>& key) {
@@ -153,17 +189,36 @@ void RoomTable::add_to_member_count(RoomId room, std::int64_t delta) {
   sql_.execute("UPDATE room SET members = members + ? WHERE id = ?", delta, room);
 }
 
-void RoomTable::insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender) {
-  sql_.execute("INSERT INTO mention VALUES (?, ?, ?, ?)", room, account, message, sender);
+std::vector<RoomId> RoomTable::default_rooms() {
+  return extras_.all<RoomId>("SELECT room FROM default_room ORDER BY room");
 }
 
-std::uint32_t RoomTable::count_mentions(const RoomMembership& membership) {
-  return sql_
-      .first<std::uint32_t>(
-          "SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) "
-          "AND message > ?3 LIMIT ?4)",
-          membership.account, membership.room, membership.read_up_to, base::kMaxUnreadCounted)
-      .value_or(0);
+void RoomTable::set_default(RoomId room, bool is_default) {
+  rooms_.erase(room);
+  if (is_default) {
+    extras_.execute("INSERT INTO default_room VALUES (?)", room);
+  } else {
+    extras_.execute("DELETE FROM default_room WHERE room = ?", room);
+  }
+}
+
+RoomId RoomTable::find_group(const std::vector<AccountId>& accounts) {
+  return extras_
+      .first<RoomId>("SELECT room FROM room_group WHERE accounts = ?", SqlBlob{encode_ids(accounts)})
+      .value_or(RoomId());
+}
+
+void RoomTable::keep_former_name(RoomId room, const std::string& new_key, Position position) {
+  extras_.execute("INSERT INTO former_name SELECT ?, id, key FROM room WHERE id = ? AND key != ?", position,
+                  room, new_key);
+  extras_.execute(
+      "DELETE FROM former_name WHERE position = (SELECT position FROM former_name WHERE room = ? ORDER BY "
+      "position DESC LIMIT 1 OFFSET ?)",
+      room, kMaxFormerNames);
+}
+
+std::vector<RoomId> RoomTable::find_by_former_key(const std::string& key) {
+  return extras_.all<RoomId>("SELECT room FROM former_name WHERE key = ? ORDER BY position DESC", key);
 }
 
 }  // namespace parley::chat

@@ -1,4 +1,4 @@
-// RoomTable holds the rooms, their memberships and mentions.
+// RoomTable holds the rooms and their memberships.
 //
 // The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -20,6 +20,7 @@ class RoomTable {
   RoomTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
       : sql_(db, format, StateFormat::teams),
         additions_(db, format, StateFormat::fourth),
+        extras_(db, format, StateFormat::fifth),
         rooms_(cache_limit),
         member_lists_(cache_limit) {}
   void clear_cache();
@@ -32,6 +33,7 @@ class RoomTable {
   [[nodiscard]] RoomId find_by_key(const std::string& key);
   // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
+  // Also stores the accounts of a group.
   void insert(const Room& room, const std::string& key);
   // Writes the name, the topic, `by_invitation` and `is_archived`, and the key if one is given.
   void update(const Room& room, const std::optional<std::string>& key);
@@ -56,16 +58,21 @@ class RoomTable {
   void erase_addition(AccountId account, RoomId room);
   [[nodiscard]] std::size_t count_additions(AccountId account, AccountId added_by);
 
-  // Pass none as `account` for a mention of @all.
-  void insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender);
-  // Counts the member's unread mentions by other accounts, up to base::kMaxUnreadCounted.
-  [[nodiscard]] std::uint32_t count_mentions(const RoomMembership& membership);
+  [[nodiscard]] std::vector<RoomId> default_rooms();
+  void set_default(RoomId room, bool is_default);
+  // Returns the group of exactly these accounts, which must be in id order, or none.
+  [[nodiscard]] RoomId find_group(const std::vector<AccountId>& accounts);
+  // Keeps the room's current key as a former name, unless it equals `new_key`. Call this before update().
+  void keep_former_name(RoomId room, const std::string& new_key, Position position);
+  // Returns the rooms that have had this key, starting with the room that was renamed last.
+  [[nodiscard]] std::vector<RoomId> find_by_former_key(const std::string& key);
 
  private:
   void add_to_member_count(RoomId room, std::int64_t delta);
 
   Statements sql_;
   Statements additions_;
+  Statements extras_;  // For default rooms, groups and former names.
   BoundedCache<RoomId, std::shared_ptr<const Room>> rooms_;
   BoundedCache<RoomId, RoomMemberList> member_lists_;
 };

@@ -301,9 +301,132 @@ CREATE INDEX addition_by_adder ON addition (account, added_by);
 CREATE INDEX standing_by_value ON standing (standing);
 )sql";
 
+constexpr const char* kFormat5Tables = R"sql(
+CREATE TABLE activity (
+  account INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  is_thread INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  kind INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  joined_at INTEGER NOT NULL,
+  unread INTEGER NOT NULL,
+  PRIMARY KEY (account, position, is_thread)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX activity_by_message ON activity (message, is_thread, account);
+CREATE INDEX activity_by_room ON activity (account, room, joined_at, unread);
+CREATE INDEX activity_unread ON activity (account, position, is_thread) WHERE unread = 1;
+
+CREATE TABLE activity_count (
+  account INTEGER PRIMARY KEY,
+  total INTEGER NOT NULL,
+  unread INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE departure (
+  account INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  PRIMARY KEY (account, room)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE thread (
+  id INTEGER PRIMARY KEY,
+  replies INTEGER NOT NULL,
+  last_reply INTEGER NOT NULL,
+  followers INTEGER NOT NULL,
+  participants BLOB NOT NULL
+) STRICT;
+
+CREATE TABLE thread_reply (
+  message INTEGER PRIMARY KEY,
+  thread INTEGER NOT NULL,
+  sender INTEGER NOT NULL
+) STRICT;
+CREATE INDEX thread_reply_by_thread ON thread_reply (thread);
+
+CREATE TABLE follower (
+  thread INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  joined_at INTEGER NOT NULL,
+  following INTEGER NOT NULL,
+  unread INTEGER NOT NULL,
+  read_up_to INTEGER NOT NULL,
+  PRIMARY KEY (thread, account)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX follower_by_unread ON follower (thread, following, unread);
+CREATE INDEX follower_by_room ON follower (account, room, joined_at);
+
+CREATE TABLE thread_mention (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  sender INTEGER NOT NULL,
+  PRIMARY KEY (room, account, message)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE saved (
+  account INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  PRIMARY KEY (account, message)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX saved_by_position ON saved (account, position);
+
+CREATE TABLE preference (
+  account INTEGER NOT NULL,
+  conversation INTEGER NOT NULL,
+  level INTEGER NOT NULL,
+  favorite INTEGER NOT NULL,
+  PRIMARY KEY (account, conversation)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE quiet_hours (
+  account INTEGER PRIMARY KEY,
+  start_minute INTEGER NOT NULL,
+  end_minute INTEGER NOT NULL,
+  time_zone TEXT NOT NULL
+) STRICT;
+
+CREATE TABLE default_room (room INTEGER PRIMARY KEY) STRICT;
+
+CREATE TABLE room_group (room INTEGER PRIMARY KEY, accounts BLOB NOT NULL) STRICT;
+CREATE UNIQUE INDEX room_group_by_accounts ON room_group (accounts);
+
+CREATE TABLE former_name (position INTEGER PRIMARY KEY, room INTEGER NOT NULL, key TEXT NOT NULL) STRICT;
+CREATE INDEX former_name_by_room ON former_name (room);
+CREATE INDEX former_name_by_key ON former_name (key);
+
+CREATE TABLE join_notice (
+  room INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  at_unix_ms INTEGER NOT NULL,
+  count INTEGER NOT NULL,
+  accounts BLOB NOT NULL,
+  PRIMARY KEY (room, position)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE pending_join (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  invited INTEGER NOT NULL,
+  PRIMARY KEY (room, account)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE link_rooms (link INTEGER PRIMARY KEY, rooms BLOB NOT NULL) STRICT;
+
+CREATE TABLE text_setting (id INTEGER PRIMARY KEY, value TEXT NOT NULL) STRICT;
+
+CREATE TABLE caption (message INTEGER PRIMARY KEY) STRICT;
+
+-- TaskKind::import_mentions, up to the newest message that can have a mention.
+INSERT INTO task SELECT 13, (SELECT max(message) FROM detail), 0, 0 WHERE EXISTS (SELECT 1 FROM mention);
+)sql";
+
 // The SQL that each state format adds to the previous format.
-constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {kFormat1Tables, kFormat2Tables,
-                                                                       kFormat3Tables, kFormat4Tables};
+constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {
+    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables, kFormat5Tables};
 
 int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

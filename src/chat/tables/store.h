@@ -9,9 +9,14 @@
 #include "chat/sqlite/sqlite.h"
 #include "chat/tables/access_table.h"
 #include "chat/tables/account_table.h"
+#include "chat/tables/attention/activity_table.h"
+#include "chat/tables/attention/mention_table.h"
+#include "chat/tables/attention/preference_table.h"
+#include "chat/tables/attention/thread_table.h"
 #include "chat/tables/audit_table.h"
 #include "chat/tables/event_table.h"
 #include "chat/tables/file_table.h"
+#include "chat/tables/join_table.h"
 #include "chat/tables/login_rate_limit_table.h"
 #include "chat/tables/message_detail_table.h"
 #include "chat/tables/message_table.h"
@@ -43,7 +48,12 @@ struct Store {
         details(db, format),
         profiles(db, format),
         files(db, format),
-        tasks(db, format) {}
+        tasks(db, format),
+        mentions(db, format),
+        activity(db, format),
+        threads(db, format),
+        preferences(db, format),
+        joins(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
   // reader moves to a new read snapshot.
@@ -112,6 +122,11 @@ struct Store {
   ProfileTable profiles;
   FileTable files;
   TaskTable tasks;
+  MentionTable mentions;
+  ActivityTable activity;
+  ThreadTable threads;
+  PreferenceTable preferences;
+  JoinTable joins;
   StateRow state_row;
 };
 

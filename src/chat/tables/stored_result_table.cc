@@ -132,6 +132,10 @@ std::string encode_result_details(const Command& command, const CommandResult& r
     base::append_le(details, as_unsigned(result.message.sent_at_unix_ms));
   } else if (const auto* requested = message_ids_of(command)) {
     details = to_bitmap(*requested, result.message_ids);
+  } else if (std::holds_alternative<OpenGroup>(command)) {
+    base::append_le(details, result.room.value());
+  } else if (std::holds_alternative<MarkActivityRead>(command)) {
+    details.push_back(static_cast<char>(result.has_more));
   }
   return details;
 }
@@ -161,6 +165,10 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
     rebuild_message(result, *send, stored, accounts);
   } else if (const auto* requested = message_ids_of(command)) {
     result.message_ids = from_bitmap(*requested, stored.details);
+  } else if (std::holds_alternative<OpenGroup>(command)) {
+    result.room = RoomId(ByteReader(stored.details).take<std::uint64_t>());
+  } else if (std::holds_alternative<MarkActivityRead>(command)) {
+    result.has_more = ByteReader(stored.details).take<std::uint8_t>() != 0;
   }
   return result;
 }

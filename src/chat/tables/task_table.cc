@@ -7,7 +7,10 @@ std::optional<Task> TaskTable::first() {
     return std::nullopt;  // Not cached, because raising the format may insert a task.
   }
   if (!first_) {
-    first_.emplace(sql_.first<Task>("SELECT * FROM task ORDER BY kind, subject"));
+    const auto urgent =
+        sql_.first<Task>("SELECT * FROM task WHERE kind BETWEEN ? AND ? ORDER BY kind, subject",
+                         kFirstUrgentTask, kLastUrgentTask);
+    first_.emplace(urgent ? urgent : sql_.first<Task>("SELECT * FROM task ORDER BY kind, subject"));
   }
   return *first_;
 }

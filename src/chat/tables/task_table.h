@@ -10,19 +10,33 @@
 
 namespace parley::chat {
 
-// The numbers are stored in the state. A task with a lower number runs first.
+// The numbers are stored in the state. Urgent tasks run first, and otherwise a task with a lower number does.
 enum class TaskKind : std::uint8_t {
   ensure_owners = 1,          // Gives each room of an account an owner who is not disabled.
   delete_unsent_files = 2,    // Deletes an account's files that no message or picture uses.
   delete_all_files = 3,       // Deletes all files of an account.
   announce_deleted_file = 4,  // Records an event for each message or picture that used a file.
   review_accounts = 5,        // Runs once after the upgrade to format 4.
+  // The following kinds exist from state format 5 on.
+  announce_owner = 6,      // Records the event for the owner that a room got when its last owner left.
+  join_pending_rooms = 7,  // Adds new accounts to the default rooms and to the rooms of their invitations.
+  fill_default_room = 8,   // Adds all accounts to a new default room.
+  update_all_items = 9,    // Creates or removes the activity items for an @all in a large room.
+  clear_departures = 10,   // Deletes the activity items and follows of accounts that have left a room.
+  erase_preferences = 11,  // Deletes the preferences and saved messages of a deleted account.
+  import_all_items = 12,   // Creates the activity items for an unread @all from an older format.
+  import_mentions = 13,    // Runs once after the upgrade to format 5.
 };
+
+// Users wait for the results of the kinds in this range, so the leader proposes Sweeps for them even under
+// load.
+inline constexpr TaskKind kFirstUrgentTask = TaskKind::announce_owner;
+inline constexpr TaskKind kLastUrgentTask = TaskKind::update_all_items;
 
 struct Task {
   TaskKind kind{};
-  std::uint64_t subject = 0;  // The id of the account or file.
-  std::uint64_t cursor = 0;   // The id of the last room, file, holder or account that was handled.
+  std::uint64_t subject = 0;  // The id of the account, file, room or message, or 0.
+  std::uint64_t cursor = 0;   // The id of the last room, file, holder, account or message that was handled.
   AccountId actor;            // The author of the task's events. None stands for the operator.
 };
 
@@ -33,6 +47,10 @@ class TaskTable {
 
   // Returns the task that runs next. The result is cached.
   [[nodiscard]] std::optional<Task> first();
+  [[nodiscard]] bool has_urgent() {
+    const auto task = first();
+    return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
+  }
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.
   void put(const Task& task);
   void erase(const Task& task);

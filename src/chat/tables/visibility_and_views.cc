@@ -26,6 +26,60 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
   return room;
 }
 
+// A viewer who previews a room is not a member, but can read all of the room's messages.
+Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
+  const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
+  const bool is_shown = row && (viewer.is_none() || can_see(store, viewer, row->location) ||
+                                allows_preview(store, row->location.conversation));
+  return is_shown ? quote_of(store, *row) : Quote{.id = id};
+}
+
+// Groups the reactions by emoji, and spells each emoji as its first reaction does.
+std::vector<Reaction> reactions_to(Store& store, MessageId message) {
+  std::vector<Reaction> reactions;
+  std::vector<std::string> keys;  // One for each element of `reactions`.
+  for (const ReactionRow& row : store.details.reactions(message)) {
+    std::string key = store.format >= StateFormat::fifth ? reaction_key(row.emoji) : row.emoji;
+    const auto index = static_cast<std::size_t>(std::ranges::find(keys, key) - keys.begin());
+    if (index == keys.size()) {
+      keys.push_back(std::move(key));
+      reactions.emplace_back(row.emoji);
+    }
+    Reaction& reaction = reactions[index];
+    // Before format 5, an account could react with both spellings.
+    if (std::ranges::find(reaction.accounts, row.account) != reaction.accounts.end()) {
+      continue;
+    }
+    reaction.accounts.push_back(row.account);
+    if (reaction.names.size() < base::kMaxNamesShown) {
+      reaction.names.push_back(store.name_of(row.account));
+    }
+  }
+  return reactions;
+}
+
+SharedDetails to_details(Store& store, const MessageDetailRow& row, Lane lane, AccountId viewer) {
+  const MessageId thread = store.threads.thread_of(row.message);
+  // Clients without support for threads show a reply in a thread as a reply to its first message.
+  const MessageId quoted = row.reply_to.is_none() && !row.is_retracted ? thread : row.reply_to;
+  MessageDetails details{.version = row.version,
+                         .reply_to = quote_for_viewer(store, quoted, viewer),
+                         .edited_at_unix_ms = row.edited_at_unix_ms,
+                         .is_retracted = row.is_retracted,
+                         .is_pinned = !row.pinned_in.is_none(),
+                         .reactions = reactions_to(store, row.message),
+                         .files = store.files.used_by(holder(row.message)),
+                         .thread_id = thread,
+                         .is_thread_only = lane == kThreadLane};
+  set_mentions(details, StoredMentions::decode(row.mentioned));
+  if (const ThreadRow summary = thread.is_none() ? store.threads.find(row.message) : ThreadRow{};
+      summary.reply_count > 0) {
+    details.thread = {summary.reply_count, decode_ids<AccountId>(summary.participants),
+                      quote_for_viewer(store, summary.last_reply, viewer)};
+  }
+  return SharedDetails(std::move(details));
+}
+
 // A visitor that builds the events for each kind of EventRecord payload.
 class EventExpander {
  public:
@@ -77,6 +131,7 @@ class EventExpander {
     }
   }
   void operator()(const MemberStateChanged& changed) { add({record_.author}, changed); }
+  void operator()(const PersonalChange& change) { add({record_.author}, change); }
   void operator()(const EventRecord::ProfilePayload&) {
     add({}, ProfileChanged{profile_of(store_, record_.author)});
   }
@@ -101,7 +156,7 @@ class EventExpander {
 }  // namespace
 
 bool can_see(Store& store, AccountId account, const MessageLocation& location) {
-  if (location.lane == kRoomLane) {
+  if (is_room_lane(location.lane)) {
     const auto membership = store.rooms.find_membership(location.conversation, account);
     return membership && location.id > membership->visible_after;
   }
@@ -110,6 +165,16 @@ bool can_see(Store& store, AccountId account, const MessageLocation& location) {
   // Messages that a deleted account received are hidden from the sender too.
   return pair.has(account) && store.is_alive(recipient) &&
          (location.lane & (account == recipient ? kLaneHiddenFromRecipient : kLaneHiddenFromSender)) == 0;
+}
+
+bool allows_preview(Store& store, RoomId room) {
+  const auto found = store.rooms.find(room);
+  return found && !found->by_invitation && !found->hides_past;
+}
+
+bool is_in_conversation(Store& store, AccountId account, ConversationId conversation) {
+  const auto pair = store.conversations.members(conversation);
+  return pair ? pair->has(account) : store.rooms.find_membership(conversation, account).has_value();
 }
 
 std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair) {
@@ -134,7 +199,8 @@ bool is_room_hidden_from(Store& store, RoomId room, AccountId account) {
 }
 
 bool has_owner_rights(Store& store, const RoomMembership& membership) {
-  return membership.is_owner || store.access.standing(membership.account) == Standing::admin;
+  return membership.is_owner || (store.access.standing(membership.account) == Standing::admin &&
+                                 !existing_room(store, membership.room)->is_group());
 }
 
 Message to_message_without_details(Store& store, MessageRow row, AccountId viewer) {
@@ -145,7 +211,7 @@ Message to_message_without_details(Store& store, MessageRow row, AccountId viewe
                   .body = std::move(row.body),
                   .sent_at_unix_ms = row.sent_at_unix_ms,
                   .read = (row.location.lane & kLaneRead) != 0};
-  if (row.location.lane == kRoomLane) {
+  if (is_room_lane(row.location.lane)) {
     message.recipient_name = existing_room(store, row.location.conversation)->name;
   } else {
     message.recipient = recipient_in(accounts_of(store, row.location), row.location.lane);
@@ -158,46 +224,31 @@ Message to_message_without_details(Store& store, MessageRow row, AccountId viewe
 }
 
 Message to_message(Store& store, MessageRow row, AccountId viewer) {
+  const Lane lane = row.location.lane;
   Message message = to_message_without_details(store, std::move(row), viewer);
   if (const auto details = store.details.find(message.id)) {
-    message.details = to_details(store, *details, viewer);
+    message.details = to_details(store, *details, lane, viewer);
   }
   return message;
 }
 
-SharedDetails to_details(Store& store, const MessageDetailRow& row, AccountId viewer) {
-  ByteReader mentioned(row.mentioned);
-  MessageDetails details{row.version,
-                         quote_of(store, row.reply_to),
-                         row.edited_at_unix_ms,
-                         row.is_retracted,
-                         !row.pinned_in.is_none(),
-                         {},
-                         mentioned.take_ids<AccountId>(),
-                         store.files.used_by(holder(row.message))};
-  if (!viewer.is_none() && !details.reply_to.sender.is_none() &&
-      !can_see(store, viewer, *store.messages.location(row.reply_to))) {
-    details.reply_to = {.id = row.reply_to};
-  }
-  for (const ReactionRow& reaction_row : store.details.reactions(row.message)) {
-    const auto same = std::ranges::find(details.reactions, reaction_row.emoji, &Reaction::emoji);
-    Reaction& reaction =
-        same != details.reactions.end() ? *same : details.reactions.emplace_back(reaction_row.emoji);
-    reaction.accounts.push_back(reaction_row.account);
-    if (reaction.names.size() < base::kMaxNamesShown) {
-      reaction.names.push_back(store.name_of(reaction_row.account));
-    }
-  }
-  return SharedDetails(std::move(details));
+void set_mentions(MessageDetails& details, const StoredMentions& mentions) {
+  details.mentioned = mentions.all ? std::vector{AccountId()} : mentions.accounts();
+  details.mentions_here = mentions.here.has_value();
 }
 
 Quote quote_of(Store& store, MessageId id) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
-  if (!row || (row->location.lane != kRoomLane &&
-               !store.is_alive(recipient_in(accounts_of(store, row->location), row->location.lane)))) {
-    return {.id = id};
+  return row ? quote_of(store, *row) : Quote{.id = id};
+}
+
+Quote quote_of(Store& store, const MessageRow& row) {
+  const MessageLocation& location = row.location;
+  if (!is_room_lane(location.lane) &&
+      !store.is_alive(recipient_in(accounts_of(store, location), location.lane))) {
+    return {.id = location.id};
   }
-  return {id, row->sender, store.name_of(row->sender), quote_text(row->body), row->sent_at_unix_ms};
+  return {location.id, row.sender, store.name_of(row.sender), quote_text(row.body), row.sent_at_unix_ms};
 }
 
 Profile profile_of(Store& store, AccountId account) {
@@ -211,7 +262,7 @@ Profile profile_of(Store& store, AccountId account) {
 }
 
 bool set_event_audience(Event& event, Store& store, const MessageLocation& location) {
-  if (location.lane == kRoomLane) {
+  if (is_room_lane(location.lane)) {
     event.room_members = store.rooms.member_list(location.conversation);
     return true;
   }

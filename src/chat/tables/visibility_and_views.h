@@ -11,6 +11,10 @@
 namespace parley::chat {
 
 [[nodiscard]] bool can_see(Store& store, AccountId account, const MessageLocation& location);
+// Whether any account may read the room without joining it: the room is open, and does not hide its past.
+[[nodiscard]] bool allows_preview(Store& store, RoomId room);
+// Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
+[[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
 // Returns the lanes of a direct conversation that `account` can see.
 [[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair);
 // Returns the account's membership in the room, or the verdict for a non-member. A private room appears not
@@ -19,7 +23,7 @@ namespace parley::chat {
                                                                         AccountId account);
 // Whether the room does not exist, or is a private room of which `account` is not a member.
 [[nodiscard]] bool is_room_hidden_from(Store& store, RoomId room, AccountId account);
-// An admin who is a member of the room has the rights of an owner.
+// An admin who is a member of the room has the rights of an owner, except in a group.
 [[nodiscard]] bool has_owner_rights(Store& store, const RoomMembership& membership);
 
 // Returns the message as `viewer` sees it. The request id is included only if `viewer` is the author. Pass
@@ -27,9 +31,11 @@ namespace parley::chat {
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 // Like to_message(), but saves a query by omitting the message's details.
 [[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);
-[[nodiscard]] SharedDetails to_details(Store& store, const MessageDetailRow& row, AccountId viewer = {});
+// Fills in `mentioned` and `mentions_here`.
+void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 // If the message is no longer available, the returned quote has only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);
+[[nodiscard]] Quote quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
 // Addresses `event` to the accounts that can see the message. Returns false if no account can see it.

@@ -1,0 +1,23 @@
+// The tasks that maintain activity items, followed threads and preferences. None of them records an event.
+// Each function that takes a `budget` spends part of it, and returns whether its task is finished.
+// Private to chat, and used only on the apply thread.
+#pragma once
+
+#include <cstddef>
+
+#include "chat/model/format_limits.h"
+#include "chat/tables/store.h"
+
+namespace parley::chat {
+
+// Discards the account's preferences for the room, and queues the deletion of its items and follows there.
+void on_departure(Store& store, const Departure& departure);
+
+// Carries out TaskKind::update_all_items and TaskKind::import_all_items.
+[[nodiscard]] bool update_all_items(Store& store, const FormatLimits& limits, Task& task,
+                                    std::size_t& budget);
+[[nodiscard]] bool clear_departures(Store& store, std::size_t& budget);
+[[nodiscard]] bool erase_preferences(Store& store, AccountId account, std::size_t& budget);
+[[nodiscard]] bool import_mentions(Store& store, const FormatLimits& limits, Task& task, std::size_t& budget);
+
+}  // namespace parley::chat

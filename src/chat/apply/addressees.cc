@@ -1,0 +1,198 @@
+#include "chat/apply/addressees.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "base/limits.h"
+#include "chat/apply/activity_items.h"
+#include "chat/model/account_names.h"
+#include "chat/tables/visibility_and_views.h"
+
+namespace parley::chat {
+namespace {
+
+bool lists_account(const std::vector<AccountId>& accounts, AccountId account) {
+  return std::ranges::find(accounts, account) != accounts.end();
+}
+
+// Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
+std::string without_punctuation(const std::string& typed) {
+  return typed.substr(0, typed.find_last_not_of("._-") + 1);
+}
+
+bool may_mention_all(Store& store, const Addressees& message) {
+  const RoomId room = message.message.conversation;
+  return store.rooms.find(room)->is_group() ||
+         has_owner_rights(store, *store.rooms.find_membership(room, message.sender));
+}
+
+// Returns the first `limit` distinct candidates that can see the message and did not send it.
+std::vector<AccountId> mentionable(Store& store, const Addressees& message,
+                                   const std::vector<AccountId>& candidates, std::size_t limit) {
+  const RoomMemberList members = store.rooms.member_list(message.message.conversation);
+  std::vector<AccountId> accounts;
+  for (const AccountId account : candidates) {
+    const RoomMember* const member = find_room_member(members, account);
+    if (accounts.size() < limit && member != nullptr && message.message.id > member->visible_after &&
+        account != message.sender && !lists_account(accounts, account)) {
+      accounts.push_back(account);
+    }
+  }
+  return accounts;
+}
+
+std::vector<AccountId> look_up_names(Store& store, const Addressees& message,
+                                     const std::vector<std::string>& names) {
+  std::vector<AccountId> candidates;
+  for (const std::string& typed : names) {
+    if (const auto account = store.accounts.find_alive(typed).or_else(
+            [&] { return store.accounts.find_alive(without_punctuation(typed)); })) {
+      candidates.push_back(account->id);
+    }
+  }
+  return mentionable(store, message, candidates, base::kMaxMentions);
+}
+
+// Returns, in id order, the accounts that the message mentions or quotes one by one.
+std::vector<AccountId> individual_addressees(const Addressees& message) {
+  std::vector<AccountId> accounts = message.mentions.accounts();
+  if (!message.quoted.is_none() && message.quoted != message.sender &&
+      !lists_account(accounts, message.quoted)) {
+    accounts.push_back(message.quoted);
+  }
+  std::ranges::sort(accounts);
+  return accounts;
+}
+
+// A message counts only once for each member, so the one row for @all replaces all other rows.
+void update_mention_rows(Store& store, const Addressees& before, const Addressees& after) {
+  const auto rows_of = [](const Addressees& message) {
+    return message.mentions.all ? std::vector{AccountId()} : individual_addressees(message);
+  };
+  const std::vector<AccountId> old_rows = rows_of(before);
+  const std::vector<AccountId> new_rows = rows_of(after);
+  for (const AccountId account : old_rows) {
+    if (!std::ranges::binary_search(new_rows, account)) {
+      store.mentions.erase(before.message, account);
+    }
+  }
+  for (const AccountId account : new_rows) {
+    if (!std::ranges::binary_search(old_rows, account)) {
+      store.mentions.insert(after.message, account, after.sender);
+    }
+  }
+}
+
+void update_item(ActivityItems& items, const RoomMember& member, const Addressees& before,
+                 const Addressees& after, Position position) {
+  const auto old_kind = before.kind_for(member);
+  const auto new_kind = after.kind_for(member);
+  if (new_kind == old_kind) {
+    return;
+  }
+  const MembershipKey key = membership_key(after.message.conversation, member);
+  if (new_kind && (!old_kind || *new_kind < *old_kind)) {
+    items.put_unread(key, after.message.id, *new_kind, position);
+  } else if (const auto item = items.find(key, after.message.id, false)) {
+    new_kind ? items.set_kind(*item, *new_kind) : items.erase(*item);
+  }
+}
+
+}  // namespace
+
+std::optional<ActivityKind> Addressees::kind_for(const RoomMember& member) const {
+  if (member.account == sender || message.id <= member.visible_after) {
+    return std::nullopt;
+  }
+  if (lists_account(mentions.named, member.account) ||
+      (mentions.here && lists_account(*mentions.here, member.account))) {
+    return ActivityKind::mention;
+  }
+  if (member.account == quoted) {
+    return ActivityKind::reply;
+  }
+  return mentions.all && member.joined_at < all_position() ? std::optional(ActivityKind::all) : std::nullopt;
+}
+
+Position Addressees::all_position() const {
+  return mentions.all_added_at.is_none() ? Position(message.id.value()) : mentions.all_added_at;
+}
+
+Addressees addressees_of(Store& store, const MessageRow& message, const MessageDetailRow& details) {
+  Addressees addressees{message.location, message.sender};
+  if (details.is_retracted) {
+    return addressees;
+  }
+  addressees.mentions = StoredMentions::decode(details.mentioned);
+  if (const auto quoted = details.reply_to.is_none() ? std::nullopt : store.messages.find(details.reply_to)) {
+    addressees.quoted = quoted->sender;
+  }
+  return addressees;
+}
+
+StoredMentions resolve_mentions(Store& store, const Addressees& before, const Mentions& found,
+                                Position position) {
+  StoredMentions mentions;
+  std::vector<std::string> names = found.names;
+  if (found.all && before.mentions.all) {
+    mentions.all = true;
+    mentions.all_added_at = before.mentions.all_added_at;
+  } else if (found.all && may_mention_all(store, before)) {
+    mentions.all = true;
+    mentions.all_added_at = position.value() == before.message.id.value() ? Position() : position;
+  } else if (found.all) {
+    names.emplace_back("all");
+  }
+  if (found.here && before.mentions.here) {
+    // Correcting a typo must not notify the members who have come online in the meantime.
+    mentions.here = before.mentions.here;
+  } else if (found.here && !store.accounts.find_alive("here")) {
+    mentions.here = mentionable(store, before, found.online, kMaxHereMentions);
+  } else if (found.here) {
+    names.emplace_back("here");
+  }
+  mentions.named = look_up_names(store, before, names);
+  return mentions;
+}
+
+StoredMentions resolve_mentions_in_body(Store& store, const Addressees& before, std::string_view body) {
+  const std::vector<std::string> names = find_mentions(body);
+  if (names.empty()) {
+    return {};
+  }
+  const auto is_all = [](const std::string& typed) { return without_punctuation(typed) == "all"; };
+  if (std::ranges::any_of(names, is_all) && may_mention_all(store, before)) {
+    return {.all = true};
+  }
+  return {.named = look_up_names(store, before, names)};
+}
+
+void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
+                       const Addressees& after, Position position) {
+  update_mention_rows(store, before, after);
+  if (store.format < StateFormat::fifth) {
+    return;
+  }
+  ActivityItems items(store, limits);
+  const RoomMemberList members = store.rooms.member_list(after.message.conversation);
+  if (before.mentions.all != after.mentions.all) {
+    if (members->size() <= limits.max_members_notified_at_once) {
+      for (const RoomMember& member : *members) {
+        update_item(items, member, before, after, position);
+      }
+      return;
+    }
+    store.tasks.put({.kind = TaskKind::update_all_items, .subject = after.message.id.value()});
+  }
+  std::vector<AccountId> affected;
+  std::ranges::set_union(individual_addressees(before), individual_addressees(after),
+                         std::back_inserter(affected));
+  for (const AccountId account : affected) {
+    if (const RoomMember* const member = find_room_member(members, account)) {
+      update_item(items, *member, before, after, position);
+    }
+  }
+}
+
+}  // namespace parley::chat

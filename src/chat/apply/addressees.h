@@ -1,0 +1,47 @@
+// Decides which members a message in a room is meant for, and keeps their mention counts and activity items
+// in step with the message when it is sent, edited or retracted. Private to chat, and used only on the apply
+// thread.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "chat/model/activity_types.h"
+#include "chat/model/format_limits.h"
+#include "chat/tables/store.h"
+
+namespace parley::chat {
+
+// The members that one version of a message is meant for.
+struct Addressees {
+  MessageLocation message;
+  AccountId sender;
+  StoredMentions mentions;
+  AccountId quoted;  // The author of the quoted message. None before format 5.
+
+  // Returns the kind of the member's activity item, or nullopt if the message is not meant for the member.
+  [[nodiscard]] std::optional<ActivityKind> kind_for(const RoomMember& member) const;
+  // Returns the position of the send or the edit that added @all.
+  [[nodiscard]] Position all_position() const;
+  // Returns the same message without any addressees.
+  [[nodiscard]] Addressees cleared() const { return {message, sender}; }
+};
+
+// Reads the addressees that a stored message has now.
+[[nodiscard]] Addressees addressees_of(Store& store, const MessageRow& message,
+                                       const MessageDetailRow& details);
+
+// Looks up the mentions that the proposing node has found. `before` describes the message before this send or
+// edit, which is at `position`.
+[[nodiscard]] StoredMentions resolve_mentions(Store& store, const Addressees& before, const Mentions& found,
+                                              Position position);
+// Finds and looks up the mentions in a new message whose command carries none. Old logs depend on this rule.
+[[nodiscard]] StoredMentions resolve_mentions_in_body(Store& store, const Addressees& before,
+                                                      std::string_view body);
+
+// Updates the mention rows and activity items for the members whom the change at `position` affects.
+void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
+                       const Addressees& after, Position position);
+
+}  // namespace parley::chat

@@ -1,0 +1,83 @@
+// Adds replies to threads, and applies FollowThread and MarkThreadRead.
+#include <algorithm>
+#include <utility>
+
+#include "chat/apply/command_executor.h"
+#include "chat/apply/thread_followers.h"
+
+namespace parley::chat {
+
+std::optional<MessageRow> CommandExecutor::find_thread_for(const SendMessage& command,
+                                                           ConversationId conversation) {
+  auto named = store_.messages.find(command.thread);
+  if (!named || named->location.conversation != conversation ||
+      !can_see(store_, command.principal.account, named->location)) {
+    return std::nullopt;
+  }
+  const MessageId thread = store_.threads.thread_of(command.thread);
+  return thread.is_none() ? std::move(named) : store_.messages.find(thread);
+}
+
+void CommandExecutor::add_to_thread(const MessageRow& first, const Addressees& reply) {
+  const MessageId thread = first.location.id;
+  const bool is_first_reply = store_.threads.add_reply(thread, reply.message.id, reply.sender);
+  // Queries look for a thread's summary only if the message has details.
+  if (is_first_reply && !store_.details.find(thread)) {
+    store_.details.put({.message = thread});
+  }
+  if (!is_room_lane(reply.message.lane)) {
+    return;
+  }
+  const RoomId room = reply.message.conversation;
+  ThreadFollowers followers(store_, limits_, thread);
+  if (const RoomMember sender = *find_room_member(store_.rooms.member_list(room), reply.sender);
+      thread > sender.visible_after) {
+    followers.follow(membership_key(room, sender), reply.message.id);
+  }
+  const MessageId just_before(reply.message.id.value() - 1);
+  if (is_first_reply) {
+    followers.follow_automatically(room, {first.sender}, just_before);
+  }
+  followers.follow_automatically(room, reply.mentions.accounts(), just_before);
+  followers.notify(room, reply.message.id, reply.sender);
+}
+
+std::optional<RoomMembership> CommandExecutor::membership_for_thread(MessageId thread, AccountId account) {
+  const auto location = store_.messages.location(thread);
+  const auto membership =
+      location ? store_.rooms.find_membership(location->conversation, account) : std::nullopt;
+  return membership && thread > membership->visible_after ? membership : std::nullopt;
+}
+
+CommandResult CommandExecutor::apply(const FollowThread& command) {
+  const MessageId thread = store_.threads.first_message_for(command.thread);
+  const auto membership = membership_for_thread(thread, command.principal.account);
+  if (!membership) {
+    return refuse(Verdict::no_such_message);
+  }
+  ThreadFollowers followers(store_, limits_, thread);
+  const MembershipKey member = membership_key(*membership);
+  if (command.remove ? !followers.unfollow(member) : followers.find(member).has_value()) {
+    return done(member.account);
+  }
+  if (!command.remove &&
+      !followers.follow(member, std::max(thread, store_.threads.find(thread).last_reply))) {
+    return refuse(Verdict::too_many_followers);
+  }
+  return done(command, PersonalChange{PersonalChangeKind::thread, member.room, thread});
+}
+
+CommandResult CommandExecutor::apply(const MarkThreadRead& command) {
+  const MessageId thread = store_.threads.first_message_for(command.thread);
+  const auto membership = membership_for_thread(thread, command.principal.account);
+  ThreadFollowers followers(store_, limits_, thread);
+  const auto follower = membership ? followers.find(membership_key(*membership)) : std::nullopt;
+  const MessageId now(position_.value());
+  if (!follower ||
+      !followers.mark_read(*follower, command.up_to.is_none() ? now : std::min(command.up_to, now))) {
+    return done(command.principal.account);
+  }
+  return done(command, PersonalChange{PersonalChangeKind::thread, follower->room, thread});
+}
+
+}  // namespace parley::chat

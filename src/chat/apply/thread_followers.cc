@@ -1,0 +1,102 @@
+#include "chat/apply/thread_followers.h"
+
+#include <algorithm>
+
+namespace parley::chat {
+
+std::optional<FollowerRow> ThreadFollowers::find(const MembershipKey& member) {
+  const auto row = store_.threads.find_follower(thread_, member.account);
+  return row && row->is_following && row->joined_at == member.joined_at ? row : std::nullopt;
+}
+
+std::optional<FollowerRow> ThreadFollowers::follow(const MembershipKey& member, MessageId read_up_to) {
+  const auto stored = store_.threads.find_follower(thread_, member.account);
+  const bool is_counted = stored && stored->is_following;
+  if (is_counted && stored->joined_at == member.joined_at) {
+    return stored;
+  }
+  if (!is_counted && store_.threads.find(thread_).follower_count >= limits_.max_followers) {
+    return std::nullopt;
+  }
+  if (stored) {
+    store_.threads.erase_follower(*stored);
+  }
+  const FollowerRow row{thread_, member.account, member.room, member.joined_at, true, false, read_up_to};
+  store_.threads.insert_follower(row);
+  return row;
+}
+
+void ThreadFollowers::follow_automatically(RoomId room, const std::vector<AccountId>& accounts,
+                                           MessageId read_up_to) {
+  const RoomMemberList members = store_.rooms.member_list(room);
+  for (const AccountId account : accounts) {
+    const RoomMember* const member = find_room_member(members, account);
+    if (member == nullptr || thread_ <= member->visible_after) {
+      continue;
+    }
+    if (const auto stored = store_.threads.find_follower(thread_, account);
+        !stored || stored->joined_at != member->joined_at) {
+      follow(membership_key(room, *member), read_up_to);
+    }
+  }
+}
+
+bool ThreadFollowers::unfollow(const MembershipKey& member) {
+  const auto stored = store_.threads.find_follower(thread_, member.account);
+  if (stored) {
+    store_.threads.erase_follower(*stored);
+  }
+  store_.threads.insert_follower({thread_, member.account, member.room, member.joined_at});
+  if (const auto item = items_.find(member, thread_, true)) {
+    items_.erase(*item);
+  }
+  return stored && stored->is_following && stored->joined_at == member.joined_at;
+}
+
+void ThreadFollowers::notify(RoomId room, MessageId reply, AccountId sender) {
+  const RoomMemberList members = store_.rooms.member_list(room);
+  for (const FollowerRow& follower : store_.threads.read_followers(thread_)) {
+    const RoomMember* const member = find_room_member(members, follower.account);
+    if (follower.account != sender && member != nullptr && member->joined_at == follower.joined_at) {
+      make_unread(follower, reply);
+    }
+  }
+}
+
+bool ThreadFollowers::mark_read(FollowerRow follower, MessageId up_to) {
+  const auto newest = store_.threads.replies(thread_, up_to.next(), true, 1);
+  const bool advances = !newest.empty() && newest.front() > follower.read_up_to;
+  if (advances) {
+    follower.read_up_to = newest.front();
+  }
+  const bool becomes_read =
+      follower.is_unread &&
+      store_.threads.replies_from_others(thread_, follower.account, follower.read_up_to, 1).empty();
+  if (becomes_read) {
+    follower.is_unread = false;
+    if (const auto item = items_.find(follower.member(), thread_, true)) {
+      items_.set_unread(*item, false);
+    }
+  }
+  if (advances || becomes_read) {
+    store_.threads.update_follower(follower);
+  }
+  return advances || becomes_read;
+}
+
+void ThreadFollowers::mark_unread(FollowerRow follower, MessageId reply) {
+  follower.read_up_to = std::min(follower.read_up_to, MessageId(reply.value() - 1));
+  if (follower.is_unread) {
+    store_.threads.update_follower(follower);
+  } else {
+    make_unread(follower, reply);
+  }
+}
+
+void ThreadFollowers::make_unread(FollowerRow follower, MessageId reply) {
+  follower.is_unread = true;
+  store_.threads.update_follower(follower);
+  items_.put_unread(follower.member(), thread_, ActivityKind::thread, Position(reply.value()));
+}
+
+}  // namespace parley::chat

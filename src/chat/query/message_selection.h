@@ -1,0 +1,56 @@
+// MessageSelection is the set of messages that a MessageQuery selects for one caller, apart from paging. It
+// is valid only within one read snapshot. Private to src/chat.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/error.h"
+#include "chat/query/lane_merge.h"
+#include "chat/query/reader.h"
+#include "chat/tables/store.h"
+
+namespace parley::chat {
+
+class MessageSelection {
+ public:
+  // Fails if the peer or the thread does not exist, or if the caller may not read the conversation.
+  [[nodiscard]] static base::Result<MessageSelection> of(Store& store, AccountId caller,
+                                                         const MessageQuery& query);
+
+  // Returns the selected messages that follow `from` in the requested order. The sequence may end after
+  // `limit` messages.
+  [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
+  // Returns the last selected message that was sent before the time, or none. The binary search assumes that
+  // times rise with ids. If a leader's clock was set back, the result is one of several possible boundaries.
+  [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
+  // Returns the joins strictly between the two positions, if the selection is a room's history.
+  [[nodiscard]] std::vector<JoinNotice> joins_between(MessageId after, MessageId before) const;
+
+ private:
+  struct Lanes {
+    ConversationId conversation;
+    std::vector<Lane> lanes;
+  };
+
+  MessageSelection(Store& store, AccountId caller) : store_(&store), caller_(caller) {}
+  [[nodiscard]] base::Result<void> select(const MessageQuery& query);
+  [[nodiscard]] base::Result<void> select_room(const MessageQuery& query);
+  [[nodiscard]] base::Result<void> select_thread(const MessageQuery& query);
+  void select_pinned(ConversationId conversation);
+  // For a message of the selected conversation.
+  [[nodiscard]] bool is_visible(MessageId id) const;
+  void add_replies(LaneMerge& replies, bool newest_first, MessageId from, std::size_t limit) const;
+
+  Store* store_;
+  AccountId caller_;
+  // Only one of the next three members is in use.
+  std::vector<Lanes> lanes_;
+  std::vector<MessageId> pinned_;
+  MessageId thread_;
+  RoomId room_;           // None unless the messages are in a room.
+  MessageId only_above_;  // In a room, only messages with a higher id are selected.
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,49 @@
+// MentionTable holds the rows from which a member's unread mentions in a room are counted. Each of a room's
+// two lanes has its own SQL table, so that a count without thread replies skips no rows.
+// Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "chat/model/lanes.h"
+#include "chat/model/room_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+// The members that a message mentions, as stored in the column `mentioned` of its details.
+struct StoredMentions {
+  std::vector<AccountId> named;
+  bool all = false;
+  // The following fields are used from state format 5 on.
+  std::optional<std::vector<AccountId>> here;  // Present if the text contains @here.
+  Position all_added_at;                       // The edit that added @all. None if the original text had it.
+
+  [[nodiscard]] bool is_empty() const { return named.empty() && !all && !here; }
+  // Returns the accounts in `named`, followed by the other accounts in `here`.
+  [[nodiscard]] std::vector<AccountId> accounts() const;
+  [[nodiscard]] std::string encode() const;
+  [[nodiscard]] static StoredMentions decode(std::string_view bytes);
+};
+
+class MentionTable {
+ public:
+  MentionTable(SQLite::Database& db, const StateFormat& format)
+      : in_room_(db, format, StateFormat::teams), in_thread_(db, format, StateFormat::fifth) {}
+
+  // Pass none as `account` for a mention of @all.
+  void insert(const MessageLocation& message, AccountId account, AccountId sender);
+  void erase(const MessageLocation& message, AccountId account);
+  // Counts the member's unread mentions by other accounts in one lane, up to base::kMaxUnreadCounted.
+  [[nodiscard]] std::uint32_t count_unread(const RoomMembership& membership, Lane lane);
+
+ private:
+  Statements in_room_;
+  Statements in_thread_;
+};
+
+}  // namespace parley::chat

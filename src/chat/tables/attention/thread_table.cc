@@ -1,0 +1,109 @@
+#include "chat/tables/attention/thread_table.h"
+
+#include <algorithm>
+
+#include "chat/model/byte_encoding.h"
+#include "chat/model/format_limits.h"
+
+namespace parley::chat {
+
+ThreadRow ThreadTable::find(MessageId thread) {
+  return sql_.first<ThreadRow>("SELECT * FROM thread WHERE id = ?", thread).value_or(ThreadRow{.id = thread});
+}
+
+void ThreadTable::put(const ThreadRow& row) {
+  sql_.execute("INSERT OR REPLACE INTO thread VALUES (?, ?, ?, ?, ?)", row.id, row.reply_count,
+               row.last_reply, row.follower_count, SqlBlob{row.participants});
+}
+
+MessageId ThreadTable::thread_of(MessageId message) {
+  return sql_.first<MessageId>("SELECT thread FROM thread_reply WHERE message = ?", message)
+      .value_or(MessageId());
+}
+
+MessageId ThreadTable::first_message_for(MessageId message) {
+  const MessageId thread = thread_of(message);
+  return thread.is_none() ? message : thread;
+}
+
+bool ThreadTable::add_reply(MessageId thread, MessageId reply, AccountId sender) {
+  sql_.execute("INSERT INTO thread_reply VALUES (?, ?, ?)", reply, thread, sender);
+  ThreadRow row = find(thread);
+  ++row.reply_count;
+  row.last_reply = reply;
+  if (auto participants = decode_ids<AccountId>(row.participants);
+      participants.size() < kMaxAccountsInSummary &&
+      std::ranges::find(participants, sender) == participants.end()) {
+    participants.push_back(sender);
+    row.participants = encode_ids(participants);
+  }
+  put(row);
+  return row.reply_count == 1;
+}
+
+std::size_t ThreadTable::erase_message(MessageId message) {
+  const std::size_t summaries = sql_.execute("DELETE FROM thread WHERE id = ?", message);
+  return summaries + sql_.execute("DELETE FROM thread_reply WHERE message = ?", message);
+}
+
+std::vector<MessageId> ThreadTable::replies(MessageId thread, MessageId from, bool newest_first,
+                                            std::size_t limit) {
+  if (newest_first) {
+    return sql_.all<MessageId>(
+        "SELECT message FROM thread_reply WHERE thread = ? AND message < ? ORDER BY message DESC LIMIT ?",
+        thread, from, limit);
+  }
+  return sql_.all<MessageId>(
+      "SELECT message FROM thread_reply WHERE thread = ? AND message > ? ORDER BY message LIMIT ?", thread,
+      from, limit);
+}
+
+std::vector<MessageId> ThreadTable::replies_from_others(MessageId thread, AccountId account, MessageId after,
+                                                        std::size_t limit) {
+  return sql_.all<MessageId>(
+      "SELECT message FROM thread_reply WHERE thread = ? AND message > ? AND sender != ? ORDER BY message "
+      "LIMIT ?",
+      thread, after, account, limit);
+}
+
+std::optional<FollowerRow> ThreadTable::find_follower(MessageId thread, AccountId account) {
+  return sql_.first<FollowerRow>("SELECT * FROM follower WHERE thread = ? AND account = ?", thread, account);
+}
+
+std::vector<FollowerRow> ThreadTable::read_followers(MessageId thread) {
+  return sql_.all<FollowerRow>(
+      "SELECT * FROM follower INDEXED BY follower_by_unread WHERE thread = ? AND following = 1 AND unread = "
+      "0 ORDER BY account",
+      thread);
+}
+
+std::vector<FollowerRow> ThreadTable::obsolete_after(const Departure& departure, std::size_t limit) {
+  return sql_.all<FollowerRow>(
+      "SELECT * FROM follower WHERE account = ? AND room = ? AND joined_at < ? ORDER BY joined_at, thread "
+      "LIMIT ?",
+      departure.account, departure.room, departure.position, limit);
+}
+
+void ThreadTable::insert_follower(const FollowerRow& row) {
+  sql_.execute("INSERT INTO follower VALUES (?, ?, ?, ?, ?, ?, ?)", row.thread, row.account, row.room,
+               row.joined_at, row.is_following, row.is_unread, row.read_up_to);
+  if (row.is_following) {
+    ThreadRow thread = find(row.thread);
+    ++thread.follower_count;
+    put(thread);
+  }
+}
+
+void ThreadTable::erase_follower(const FollowerRow& row) {
+  sql_.execute("DELETE FROM follower WHERE thread = ? AND account = ?", row.thread, row.account);
+  if (row.is_following) {
+    sql_.execute("UPDATE thread SET followers = followers - 1 WHERE id = ?", row.thread);
+  }
+}
+
+void ThreadTable::update_follower(const FollowerRow& row) {
+  sql_.execute("UPDATE follower SET unread = ?, read_up_to = ? WHERE thread = ? AND account = ?",
+               row.is_unread, row.read_up_to, row.thread, row.account);
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,78 @@
+// ThreadTable holds each thread's summary, its replies and its followers. A thread's id is the id of its
+// first message. The tables exist from state format 5 on. Private to chat, and used only on the thread that
+// owns the Store.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+#include "chat/sqlite/statements.h"
+#include "chat/tables/attention/membership_key.h"
+
+namespace parley::chat {
+
+// A thread has a row from its first reply or its first follower on.
+struct ThreadRow {
+  MessageId id;
+  std::uint32_t reply_count = 0;
+  MessageId last_reply;
+  std::uint32_t follower_count = 0;
+  std::string participants;  // Account ids, encoded by append_ids().
+};
+
+struct FollowerRow {
+  MessageId thread;
+  AccountId account;
+  RoomId room;
+  Position joined_at;  // Identifies the membership that the row belongs to.
+  // False if the account has unfollowed. The row remains, so that a mention does not make it follow again.
+  bool is_following = false;
+  bool is_unread = false;  // Whether the account has an unread activity item for the thread.
+  MessageId read_up_to;
+
+  [[nodiscard]] MembershipKey member() const { return {room, account, joined_at}; }
+};
+
+class ThreadTable {
+ public:
+  ThreadTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+
+  // Returns an empty summary if the thread has no row.
+  [[nodiscard]] ThreadRow find(MessageId thread);
+  // Returns the thread in which `message` is a reply, or none.
+  [[nodiscard]] MessageId thread_of(MessageId message);
+  // Like thread_of(), but returns `message` itself if it is not a reply in a thread.
+  [[nodiscard]] MessageId first_message_for(MessageId message);
+  // Adds the reply, and updates the summary. Returns whether this is the thread's first reply.
+  bool add_reply(MessageId thread, MessageId reply, AccountId sender);
+  // Erases the rows of an erased direct message. Returns their number.
+  std::size_t erase_message(MessageId message);
+
+  // Returns the replies that follow `from` in the requested order.
+  [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,
+                                               std::size_t limit);
+  // Returns the replies after `after` that `account` did not send, oldest first.
+  [[nodiscard]] std::vector<MessageId> replies_from_others(MessageId thread, AccountId account,
+                                                           MessageId after, std::size_t limit);
+
+  // The row may belong to an earlier membership.
+  [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
+  // Returns the followers who have no unread item for the thread.
+  [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread);
+  [[nodiscard]] std::vector<FollowerRow> obsolete_after(const Departure& departure, std::size_t limit);
+  // Both functions keep the thread's count of followers up to date.
+  void insert_follower(const FollowerRow& row);
+  void erase_follower(const FollowerRow& row);
+  // Writes `is_unread` and `read_up_to`.
+  void update_follower(const FollowerRow& row);
+
+ private:
+  void put(const ThreadRow& row);
+
+  Statements sql_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,38 @@
+// JoinTable holds the notices of past joins, and the joins of new accounts that a task has yet to carry out.
+// The tables exist from state format 5 on.
+// Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <vector>
+
+#include "chat/model/room_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+struct PendingJoin {
+  RoomId room;
+  AccountId account;
+  bool is_invited = false;  // If false, the account joins only if the room is still a default room.
+};
+
+class JoinTable {
+ public:
+  JoinTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+
+  void insert_notice(RoomId room, Position position, std::int64_t at_unix_ms,
+                     std::vector<AccountId> accounts);
+  // Returns the newest `limit` notices strictly between the two positions, oldest first.
+  [[nodiscard]] std::vector<JoinNotice> notices_between(RoomId room, Position after, Position before,
+                                                        std::size_t limit);
+
+  void put_pending(const PendingJoin& join);
+  void erase_pending(const PendingJoin& join);
+  // Returns pending joins in the order of their rooms.
+  [[nodiscard]] std::vector<PendingJoin> first_pending(std::size_t limit);
+
+ private:
+  Statements sql_;
+};
+
+}  // namespace parley::chat
