@@ -87,6 +87,10 @@ void Mutator::mutate(Message& message) {
     for (std::uint64_t i = 0; i < count; ++i) {
       reflection->AddUInt64(&message, field, random_number());
     }
+  } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
+    mutate(*reflection->MutableMessage(&message, field));
+  } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_INT64) {
+    reflection->SetInt64(&message, field, static_cast<std::int64_t>(random_number()));
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
     reflection->SetString(&message, field, random_text());
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_UINT64) {
