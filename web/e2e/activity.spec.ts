@@ -30,7 +30,7 @@ test('a returning reader finds what is meant for them, and arranges the sidebar'
   const toActivity = (): Promise<void> => list.getByRole('link', { name: /^Activity/ }).click();
 
   await test.step('the start screen, the title and the icon leave out other chatter', async () => {
-    await expect(entries).toHaveText([/Got a minute/, /Mention in.*budget is due/, /Thread in.*1 new reply/]);
+    await expect(entries).toHaveText([/Got a minute/, /Mention in.*budget is due/, /Thread in.*1 new/]);
     await expect(page).toHaveTitle('(3) Parley');
     await expect(page.locator('link[rel=icon]')).toHaveAttribute('href', /%3E3%3C/);
     await activity.getByRole('radio', { name: 'Threads' }).check();

@@ -75,7 +75,7 @@ test('the focus is always visible, and Tab reaches every control', async ({ open
   const chat = await open({ as: ann });
   await chat.open(ben.name);
   const reached = new Set<string>();
-  for (let step = 0; step < 25; ++step) {
+  for (let step = 0; step < 40; ++step) {
     await chat.page.keyboard.press('Tab');
     const focus = await chat.page.evaluate(() => {
       const element = document.activeElement;

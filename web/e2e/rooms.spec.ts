@@ -62,7 +62,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
 
   await annas.send('Welcome');
   await annas.composer.fill('Coffee, @');
-  await expect(page.getByRole('option')).toHaveText([/ben/, /dana/, /all/]);
+  await expect(page.getByRole('option')).toHaveText([/ben/, /dana/, /all/, /here/]);
   await expectAccessible(annas);
   await page.keyboard.press('Enter');
   await expect(annas.composer).toHaveValue('Coffee, @ben ');
@@ -167,6 +167,7 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   await expect(saying(anns, 'Café')).toBeInViewport();
   await page.keyboard.press('Escape');
   await expect(saying(anns, 'June')).toBeInViewport();
+  await button(page.getByRole('dialog', { name: 'Search messages' }), 'Close').click();
   await button(page, 'Pinned messages').click();
   await button(dialog(anns), /Café/).click();
   await expect(saying(anns, 'Café')).toBeInViewport();

@@ -93,6 +93,9 @@ function useWindowEvents(): void {
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const)
       document.addEventListener(type, files, { signal });
+    // Nearly every visit opens a conversation, so its code is fetched at the first sign of the user.
+    for (const type of ['pointermove', 'pointerdown', 'keydown'])
+      document.addEventListener(type, MainPane.preload, { signal, once: true });
     // Warn before leaving, also right after a send: a message and its files take a moment to reach the
     // outbox.
     window.addEventListener(
@@ -120,8 +123,6 @@ function Shell() {
   });
   useWindowEvents();
   useEffect(preloadWithoutServiceWorker, []);
-  // Nearly every visit opens a conversation, so its code is fetched as soon as the first view is shown.
-  useEffect(() => MainPane.preload(), []);
   const hasConversation = useComputed(() => view.opened.value !== null).value;
   const search = view.searchPanel.value;
   return (

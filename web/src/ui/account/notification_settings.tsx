@@ -51,7 +51,8 @@ function QuietHoursSetting() {
         setPending(next !== undefined);
         return preferences.setQuietHours(next).finally(() => setPending(undefined));
       },
-      () => setEdited(undefined),
+      // Keep a time that the user has typed meanwhile.
+      () => setEdited((now) => (next && now !== next ? now : undefined)),
     );
   };
   const isEmpty = hours !== undefined && hours.startMinute === hours.endMinute;
@@ -78,7 +79,12 @@ function QuietHoursSetting() {
               minute={hours.endMinute}
               change={(endMinute) => setEdited({ ...hours, endMinute, timeZone: localTimeZone() })}
             />
-            <button type="button" class="button" disabled={!edited || isEmpty} onClick={() => store(hours)}>
+            <button
+              type="button"
+              class="button"
+              disabled={!edited || isEmpty || pending !== undefined}
+              onClick={() => store(hours)}
+            >
               Save hours
             </button>
           </div>

@@ -10,7 +10,7 @@ import { LastMessage } from '../sidebar/conversation_row';
 import { nowSignal } from '../state/clock';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
-import { badgeText, plural } from '../text/labels';
+import { badgeText } from '../text/labels';
 
 const kReasons: Readonly<Record<ActivityKind, string>> = {
   mention: 'Mention',
@@ -18,12 +18,11 @@ const kReasons: Readonly<Record<ActivityKind, string>> = {
   reply: 'Reply to you',
   thread: 'Thread',
 };
-const kMaxCountedReplies = 100;
 
 export function ItemRow({ item }: { readonly item: ActivityItem }) {
   const view = useView();
   const { activity } = useTeam();
-  const { kind, message, peer, unread, unreadReplies } = item;
+  const { kind, message, peer, unread } = item;
   const open = (): void => {
     view.openMessage({
       ...placeOf(item),
@@ -43,14 +42,7 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
           {kReasons[kind]} in {message.threadOnly && 'a thread in '}
           <b>
             <ConversationName peer={peer} />
-          </b>{' '}
-          {unreadReplies > 0 && (
-            <span class="tag">
-              {unreadReplies >= kMaxCountedReplies
-                ? `${kMaxCountedReplies}+ new replies`
-                : plural(unreadReplies, 'new reply', 'new replies')}
-            </span>
-          )}
+          </b>
         </span>
         {kind === 'reply' && <QuotedLine of={message.replyTo} />}
         <MessageCard message={message} />

@@ -39,12 +39,18 @@ export function Tooltip() {
     const keys = (event: KeyboardEvent): void => {
       if (event.key === 'Escape') hide();
     };
+    // A finger never moves off a button, so its tooltip would outlast the view that the button closes.
+    const click = ({ target }: Event): void => {
+      if (target instanceof Element && target.closest('a, .icon-button, .me')) hide();
+    };
+    document.addEventListener('click', click);
     document.addEventListener('pointerover', show);
     document.addEventListener('focusin', show);
     document.addEventListener('focusout', hide);
     document.addEventListener('scroll', hide, { capture: true, passive: true });
     document.addEventListener('keydown', keys);
     return () => {
+      document.removeEventListener('click', click);
       document.removeEventListener('pointerover', show);
       document.removeEventListener('focusin', show);
       document.removeEventListener('focusout', hide);

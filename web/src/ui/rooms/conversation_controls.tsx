@@ -1,13 +1,12 @@
 // The user's own preferences for a conversation: the favorite mark and the notification level.
 import { useComputed } from '@preact/signals';
-import { useId, useState } from 'preact/hooks';
+import { useId, useRef, useState } from 'preact/hooks';
 import type { NotificationLevel } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Outcome } from '../../model/contract/common';
 import { Dialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
 import { BellIcon, StarIcon } from '../controls/icons';
-import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
@@ -19,15 +18,19 @@ const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint:
 
 function LevelChoice({ id, row }: { readonly id: bigint; readonly row: ConversationRow }) {
   const { preferences } = useTeam();
-  const { run, problem } = useAction();
+  const [problem, setProblem] = useState<string>();
   const name = useId();
   // Shows the user's choice while the cluster stores it.
   const [pending, setPending] = useState<NotificationLevel>();
   const levels: NotificationLevel[] = row.room ? ['all', 'mentions', 'nothing'] : ['all', 'nothing'];
+  // The arrow keys make several choices in quick succession. They are stored in order, so the last one wins.
+  const stored = useRef(Promise.resolve());
   const choose = (level: NotificationLevel): void => {
-    run(() => {
-      setPending(level);
-      return preferences.setLevel(id, level).finally(() => setPending(undefined));
+    setPending(level);
+    stored.current = stored.current.then(async () => {
+      const outcome = await preferences.setLevel(id, level);
+      setProblem(outcome.ok ? undefined : outcome.message);
+      setPending((now) => (now === level ? undefined : now));
     });
   };
   return (

@@ -110,13 +110,8 @@ function Footer() {
   const name = session.kind === 'signed_in' ? session.name : '';
   return (
     <div class="foot">
-      <button
-        type="button"
-        class="me"
-        aria-label="Your profile"
-        data-tip="Your profile"
-        onClick={show('profile')}
-      >
+      <button type="button" class="me" data-tip="Your profile" onClick={show('profile')}>
+        <span class="vh">Your profile: </span>
         <Avatar name={name} id={me} size={32} />
         <span class="me-text">
           <bdi>{profile?.displayName || name}</bdi>
