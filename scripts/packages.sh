@@ -19,7 +19,7 @@ packages_test=(
   libclang-rt-19-dev llvm-19=llvm-symbolizer-19
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
-  libnss3-tools=certutil zstd=zstd zsh=zsh fish=fish
+  libnss3-tools=certutil zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
   "${packages_package[@]}"
 )
 packages_lint=(

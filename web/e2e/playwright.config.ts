@@ -6,9 +6,29 @@ import { defineConfig } from '@playwright/test';
 const kExpect_ms = Number(process.env['PARLEY_E2E_TIMEOUT_MS'] ?? 30_000);
 const kTest_ms = 120_000;
 
+// Chromium's headless shell needs about 40% less CPU time than the full browser. It cannot show notifications
+// or install an app, so the tests of those features use the full browser.
+const kHeadlessShell = process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell';
+const kFullBrowser = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
+const kFullBrowserSpecs = /\/(?:activity|hostile_text|one_address|plain_http)\.spec\.ts$/u;
+
+const browserAt = (executablePath: string) => ({
+  launchOptions: {
+    executablePath,
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      '--no-first-run',
+    ],
+  },
+});
+
 export default defineConfig({
   testDir: '.',
-  testMatch: process.env['PARLEY_SCREENSHOTS'] === undefined ? '*.spec.ts' : 'screenshots.ts',
+  testMatch: '*.spec.ts',
   outputDir: '../../build/web/e2e',
   timeout: kTest_ms,
   expect: { timeout: kExpect_ms, toPass: { timeout: 2 * kExpect_ms } },
@@ -25,16 +45,12 @@ export default defineConfig({
     actionTimeout: kExpect_ms,
     screenshot: 'only-on-failure',
     trace: 'off',
-    launchOptions: {
-      executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium',
-      args: [
-        '--no-sandbox',
-        '--disable-gpu',
-        '--disable-background-networking',
-        '--disable-component-update',
-        '--disable-sync',
-        '--no-first-run',
-      ],
-    },
   },
+  projects:
+    process.env['PARLEY_SCREENSHOTS'] === undefined
+      ? [
+          { name: 'headless shell', testIgnore: kFullBrowserSpecs, use: browserAt(kHeadlessShell) },
+          { name: 'full browser', testMatch: kFullBrowserSpecs, use: browserAt(kFullBrowser) },
+        ]
+      : [{ name: 'screenshots', testMatch: 'screenshots.ts', use: browserAt(kFullBrowser) }],
 });

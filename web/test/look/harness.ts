@@ -70,7 +70,7 @@ export async function createHarness(): Promise<Harness> {
   });
   const server = await serve(folder);
   const browser: Browser = await chromium.launch({
-    executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium',
+    executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell',
     args: kFlags,
   });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
