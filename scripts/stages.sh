@@ -23,11 +23,14 @@ stage_log() {
   echo "$1/${name//[^a-z]/_}"
 }
 
-# run_stage LOG_FOLDER STAGE: runs the stage's command, and writes its duration and exit code to LOG.result. Unless the
-# output is a terminal, it is also written to LOG, which is renamed to LOG.failed if the command fails. .ci/run prints
-# those files at its end.
-run_stage() {
-  local log command started=$SECONDS code=0
+# children_cpu_seconds PID: prints the CPU time of the process's finished children, including their own children.
+children_cpu_seconds() { awk -v hertz="$(getconf CLK_TCK)" '{ print int(($16 + $17) / hertz) }' "/proc/$1/stat"; }
+
+# run_stage LOG_FOLDER STAGE: runs the stage's command, and writes its duration, CPU time and exit code to LOG.result.
+# Unless the output is a terminal, it is also written to LOG, which is renamed to LOG.failed if the command fails.
+# .ci/run prints those files at its end. The stage has a subshell of its own, so that its CPU time excludes the tracks'.
+run_stage() (
+  local log command started=$SECONDS code=0 pid=$BASHPID
   log=$(stage_log "$@")
   command=$(stage_field "$2" 3)
   heading "$(stage_field "$2" 1)"
@@ -37,9 +40,9 @@ run_stage() {
     ($command) 2>&1 | tee "$log" || code=$?
     ((code == 0)) || mv "$log" "$log.failed"
   fi
-  echo "$((SECONDS - started)) $code" >"$log.result"
+  echo "$((SECONDS - started)) $(children_cpu_seconds "$pid") $code" >"$log.result"
   return "$code"
-}
+)
 
 # run_track LOG_FOLDER TRACK STAGE…: runs those of the stages that belong to the track.
 run_track() {
@@ -52,28 +55,28 @@ run_track() {
   done
 }
 
-# stage_row NAME SECONDS [BUDGET RESULT]
+# stage_row NAME SECONDS [CPU_SECONDS BUDGET RESULT]
 stage_row() {
   printf '%-22s %5d.%d min' "$1" $(($2 / 60)) $(($2 % 60 / 6))
-  [[ $# == 2 ]] || printf ' %4d min  %s' "$3" "$4"
+  [[ $# == 2 ]] || printf ' %5d.%d min %4d min  %s' $(($3 / 60)) $(($3 % 60 / 6)) "$4" "$5"
   echo
 }
 
 # print_stage_results LOG_FOLDER STAGE…: prints a row for each stage. Fails if any stage failed or did not run.
 print_stage_results() {
-  local logs=$1 stage name budget file seconds code result failed=0
+  local logs=$1 stage name budget file seconds cpu_seconds code result failed=0
   for stage in "${@:2}"; do
     name=$(stage_field "$stage" 1) budget=$(stage_field "$stage" 2) file=$(stage_log "$logs" "$stage").result
     if [[ ! -f $file ]]; then
-      stage_row "$name" 0 "$budget" 'not run'
+      stage_row "$name" 0 0 "$budget" 'not run'
       failed=1
       continue
     fi
-    read -r seconds code <"$file"
+    read -r seconds cpu_seconds code <"$file"
     result=ok
     ((seconds <= budget * 60)) || result='ok, over budget'
     ((code == 0)) || result="FAILED ($code)" failed=1
-    stage_row "$name" "$seconds" "$budget" "$result"
+    stage_row "$name" "$seconds" "$cpu_seconds" "$budget" "$result"
   done
   return "$failed"
 }
@@ -102,7 +105,7 @@ run_stages() (
   [[ -z $(jobs -pr) ]] || heading 'waiting for the stages that run in the background'
   wait
 
-  heading 'stages: time taken, budget'
+  heading 'stages: time taken, CPU time, budget'
   print_stage_results "$logs" "$@" || failed=1
   [[ -z $built_at ]] || stage_row 'all since the build' $((SECONDS - built_at))
   stage_row total $((SECONDS - started))

@@ -93,7 +93,7 @@ Usage: ./dev test [--all]
 
 Without arguments, builds the release preset and runs the quick tests: the unit tests, a short simulation, the main,
 persistence and fault tolerance suites on real processes, the web app's unit tests, and one journey in Chromium.
-A table at the end shows the time and the result of each stage.
+A table at the end shows the time, the CPU time and the result of each stage.
 
   --all            also run all other tests: the other process suites and browser tests, 2,000 simulator seeds, a
                    journey in WebKit, and the unit tests and three process suites under AddressSanitizer and
