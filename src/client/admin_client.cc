@@ -4,7 +4,9 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/create_channel_posix.h>
 
+#include <algorithm>
 #include <condition_variable>
+#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -16,6 +18,22 @@
 #include "parley/v1/api.grpc.pb.h"
 
 namespace parley::client {
+namespace {
+
+// A node opens its admin socket before it bootstraps, so a script that has just started the node can be
+// early.
+constexpr std::chrono::milliseconds kMaxBootstrapWait{5'000};
+constexpr std::chrono::milliseconds kBootstrapRetryPause{50};
+
+// Returns false if a stop is requested.
+bool sleep_unless_stopped(std::chrono::milliseconds length, const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any sleeper;
+  return !sleeper.wait_for(lock, stop, length, [&stop] { return stop.stop_requested(); });
+}
+
+}  // namespace
 
 struct AdminClient::Transport {
   std::shared_ptr<grpc::Channel> channel;
@@ -43,11 +61,23 @@ AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
 std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& request,
                                                google::protobuf::Message& response,
                                                const AdminCallOptions& call) {
-  grpc::ClientContext context;
-  context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + call.timeout));
-  const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
-  const grpc::Status status = call_unary(transport_->channel, context, request, response);
-  return status.ok() ? std::nullopt : std::optional(to_attempt_error(status, "the node").error);
+  const auto began = std::chrono::steady_clock::now();
+  // The last attempt gets at least half of the timeout. A write that timed out would have an unknown outcome.
+  const auto last_retry = began + std::min(kMaxBootstrapWait, call.timeout / 2) - kBootstrapRetryPause;
+  while (true) {
+    grpc::ClientContext context;
+    context.set_deadline(to_grpc_deadline(began + call.timeout));
+    const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
+    const grpc::Status status = call_unary(transport_->channel, context, request, response);
+    if (status.ok()) {
+      return std::nullopt;
+    }
+    base::Error error = to_attempt_error(status, "the node").error;
+    if (error.reason != "NOT_FOUNDED" || std::chrono::steady_clock::now() > last_retry ||
+        !sleep_unless_stopped(kBootstrapRetryPause, call.stop)) {
+      return error;
+    }
+  }
 }
 
 base::Result<v1::GetStatusResponse> AdminClient::status(const AdminCallOptions& call) {
@@ -62,12 +92,7 @@ base::Result<void> AdminClient::back_up(
   std::optional<base::Error> watchdog_error;
   // The watchdog cancels the backup if the node stops responding to status requests.
   std::jthread watchdog([&](const std::stop_token& watchdog_stop) {
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any sleeper;
-    while (!watchdog_error &&
-           !sleeper.wait_for(lock, watchdog_stop, std::chrono::seconds(1),
-                             [&watchdog_stop] { return watchdog_stop.stop_requested(); })) {
+    while (!watchdog_error && sleep_unless_stopped(std::chrono::seconds(1), watchdog_stop)) {
       if (const auto probe_result = status({.timeout = call.timeout, .stop = watchdog_stop});
           !probe_result && probe_result.error().code == base::Code::deadline_exceeded) {
         watchdog_error = probe_result.error();

@@ -1,6 +1,7 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
 // data folder. No token is needed, because any process that can open the socket may call every method. Unlike
-// Client, it never retries. Each call blocks. Use an AdminClient from one thread.
+// Client, it retries only while a node that has just started is not part of a cluster yet, and only for a few
+// seconds. Each call blocks. Use an AdminClient from one thread.
 #pragma once
 
 #include <chrono>
@@ -58,7 +59,7 @@ class AdminClient {
                              const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece);
 
  private:
-  // Makes one unary call. Returns nullopt on success.
+  // Makes a unary call, and retries it while the node has not bootstrapped. Returns nullopt on success.
   std::optional<base::Error> invoke(const google::protobuf::Message& request,
                                     google::protobuf::Message& response, const AdminCallOptions& call);
 

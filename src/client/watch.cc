@@ -205,6 +205,7 @@ class Watch::Impl {
     }
     v1::WatchRequest request;
     request.set_all_events(start_.all_events);
+    request.set_typing(start_.typing);
     if (start_.after_position) {
       request.set_after_position(*start_.after_position);
       request.set_cluster_id(start_.cluster_id);
@@ -256,6 +257,10 @@ class Watch::Impl {
 
   // Passes a response to the handler, but drops events at or before the position that was already delivered.
   void deliver(const v1::WatchResponse& response) {
+    if (response.has_typing()) {  // A typing event is never replayed, and must not move the resume position.
+      handler_.on_event(response);
+      return;
+    }
     const bool is_new = !start_.after_position || response.position() > *start_.after_position;
     if (!is_new && !response.has_heartbeat()) {
       return;

@@ -25,7 +25,8 @@ class WatchHandler {
   // starts.
   virtual void on_connected(const std::string& server, std::uint64_t position) = 0;
   // Called for each event and heartbeat, but not for a resync. The positions of events strictly increase. A
-  // heartbeat may repeat an earlier position.
+  // heartbeat may repeat an earlier position. A typing event is not in the log, so its position means
+  // nothing.
   virtual void on_event(const v1::WatchResponse& event) = 0;
   // Called if events were missed, or the start position belongs to another cluster. The handler must reload
   // its data. The new stream is already open at this point, so no event is lost between the reload and the
@@ -43,6 +44,7 @@ struct WatchOptions {
   // The watch moves to another node if it receives nothing, not even a heartbeat, for this long.
   std::chrono::milliseconds silence_limit{6'000};
   bool all_events = false;  // See WatchRequest.all_events.
+  bool typing = false;      // See WatchRequest.typing.
 };
 
 class Watch {

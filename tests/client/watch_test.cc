@@ -173,6 +173,27 @@ Client make_client(const std::vector<base::Address>& servers) {
   return Client(std::move(options));
 }
 
+TEST(Watch, DeliversTypingEventsWithoutMovingThePosition) {
+  FakeWatchMethod method({[](const v1::WatchRequest&, Writer& writer) {
+    writer.Write(heartbeat(10));
+    for (const std::uint64_t position : {0U, 10U, 99U}) {
+      v1::WatchResponse typing;
+      typing.set_position(position);
+      typing.mutable_typing();
+      writer.Write(typing);
+    }
+    writer.Write(message(11));
+    return grpc::Status::OK;
+  }});
+  const ScriptedServer server(method.script());
+  Client client = make_client({server.address()});
+  Recorder recorder;
+  const Watch watch(client, {.typing = true}, recorder);
+  EXPECT_THAT(recorder.wait_for("event 11"),
+              ElementsAre("connected 10", "event 0", "event 10", "event 99", "event 11"));
+  EXPECT_TRUE(method.requests()[0].typing());
+}
+
 TEST(Watch, ResumesAtAnotherNodeFromLastPosition) {
   FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
