@@ -6,7 +6,7 @@ target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::f
 parley_test(parley_cli_unit_test
   SOURCES
     bench_report_test.cc chat_transcript_test.cc diagnosis_test.cc
-    interrupt_handler_test.cc line_layout_test.cc profile_test.cc progress_test.cc
+    interrupt_handler_test.cc line_layout_test.cc notification_rules_test.cc profile_test.cc progress_test.cc
     value_parsers_test.cc
   DEPENDS parley_cli)
 
@@ -32,3 +32,8 @@ parley_test(parley_cli_cluster_test
   SOURCES cluster_commands_test.cc
   DEPENDS parley_cli_runner parley_gateway parley_test_service)
 add_dependencies(parley_cli_cluster_test parley)
+
+add_custom_target(team_commands_suite)
+add_dependencies(team_commands_suite parley parleyd)
+parley_register_test(team_commands_suite COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/team_commands_suite.py
+  LABELS process TIMEOUT 300)

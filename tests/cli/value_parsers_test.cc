@@ -1,8 +1,10 @@
-// Tests the value parsers for message ids and lists of addresses.
+// Tests the value parsers for message ids, periods and lists of addresses.
 #include "cli/args/value_parsers.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "cli/args/time_parsers.h"
 
 namespace parley::cli {
 namespace {
@@ -21,6 +23,17 @@ TEST(ValueParsers, AcceptsIdsWithBracketsAndCommas) {
   EXPECT_THAT(ids, ElementsAre(12, 15, 16, 17, 18));
   EXPECT_THAT(error_from(parse("[]")), HasSubstr("\"[]\" is not a whole number"));
   EXPECT_THAT(error_from(parse("")), HasSubstr("\"\" is not a whole number"));
+}
+
+TEST(ValueParsers, DailyPeriodNeedsTwoDifferentTimes) {
+  std::optional<DailyPeriod> period;
+  const ValueParser parse = daily_period_into(period);
+  ASSERT_EQ(error_from(parse(" 9:05 - 24:00\r\n")), "");
+  EXPECT_EQ(std::pair(period->start_minute, period->end_minute), std::pair(545U, 0U));
+  for (const char* const word : {"", "22", "22-", "-7", "25-7", "22:60-7", "22-7-8", "10pm-7am"}) {
+    EXPECT_THAT(error_from(parse(word)), HasSubstr("two times of day")) << word;
+  }
+  EXPECT_THAT(error_from(parse("0-24")), HasSubstr("must not end"));
 }
 
 TEST(ValueParsers, ServerListMayContainSpaces) {

@@ -43,6 +43,17 @@ ValueParser checked_name_into(std::string& into) {
   };
 }
 
+ValueParser checked_names_into(std::vector<std::string>& into) {
+  return [&into](const std::string& value) -> ParseStatus {
+    for (const std::string_view name : base::split_list(value)) {
+      if (ParseStatus parsed = checked_name_into(into.emplace_back())(std::string(name)); !parsed) {
+        return parsed;
+      }
+    }
+    return {};
+  };
+}
+
 ValueParser link_code_into(std::string& into, LinkKind kind) {
   return [&into, kind](const std::string& value) -> ParseStatus {
     if (value.contains(kind == LinkKind::reset ? "#/invite/" : "#/reset/")) {
@@ -84,6 +95,12 @@ ValueParser ids_into(std::vector<std::uint64_t>& into) {
     // Accept ids pasted from the text output ([7]) or from JSON ("7"). One argument may hold several ids if
     // it comes from another program's output.
     std::string text = value;
+    constexpr std::string_view kLinkRoute = "#/message/";
+    if (const std::size_t route = text.find(kLinkRoute); route != std::string::npos) {
+      // A link copied from an email or a chat may end with a closing bracket or punctuation.
+      text.erase(0, route + kLinkRoute.size());
+      text.erase(text.find_last_not_of(" \t\r\n/>).,") + 1);
+    }
     std::ranges::replace_if(text, [](char c) { return std::string_view(" \t\r\n\"[]").contains(c); }, ',');
     const auto items = base::split_list(text);
     for (const std::string_view item : items.empty() ? std::vector<std::string_view>{value} : items) {

@@ -25,6 +25,8 @@ using args::words_into;
 [[nodiscard]] ValueParser name_into(std::string& into);
 // Like name_into(), but also strips a leading '@' and rejects anything that is not a valid account name.
 [[nodiscard]] ValueParser checked_name_into(std::string& into);
+// Like checked_name_into(), but accepts a comma-separated list and appends the names.
+[[nodiscard]] ValueParser checked_names_into(std::vector<std::string>& into);
 enum class LinkKind : bool { invitation, reset };
 // Accepts a complete link or only its code, and stores the code. Rejects a link of the other kind.
 [[nodiscard]] ValueParser link_code_into(std::string& into, LinkKind kind);
@@ -34,7 +36,7 @@ enum class LinkKind : bool { invitation, reset };
 [[nodiscard]] ValueParser id_into(std::uint64_t& into);
 // Accepts a position in the log, which is a whole number from 0.
 [[nodiscard]] ValueParser position_into(std::optional<std::uint64_t>& into);
-// Accepts ids in the forms in which the program prints them: 12, [12] and "12, 15".
+// Accepts ids in the forms in which the program prints them: 12, [12], "12, 15" and a message's link.
 [[nodiscard]] ValueParser ids_into(std::vector<std::uint64_t>& into);
 // Accepts a comma-separated list of HOST:PORT addresses.
 [[nodiscard]] ValueParser addresses_into(std::vector<std::string>& into);

@@ -1,5 +1,5 @@
-// The `sessions` command and all subcommands of `admin`: registration, links, accounts, the audit log and
-// file limits.
+// The `sessions` command and all subcommands of `admin`: registration, links, the chat's name, default
+// rooms, accounts, the audit log and file limits.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,7 +7,6 @@
 #include <cctype>
 #include <memory>
 
-#include "base/net/web_address.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
@@ -29,6 +28,9 @@ struct AdminArgs {
   v1::Registration registration_mode{};
   std::uint64_t uses = 0;
   std::uint64_t days = 0;
+  std::vector<std::string> rooms;
+  std::optional<std::string> chat_name;
+  bool undoes = false;
   std::uint64_t link_id = 0;
   std::uint64_t limit = 50;
   bool admins_only = false;
@@ -79,19 +81,12 @@ ExitCode show_or_set_registration(RpcHelper& rpc, const AdminArgs& args) {
 // goes to standard output, so that a script can capture it. `kind` is "invite" or "reset".
 template <class Response>
 ExitCode create_link(RpcHelper& rpc, const auto& request, std::string_view kind) {
-  const auto status = rpc.read<v1::GetStatusResponse>(v1::GetStatusRequest());
-  if (!status) {
-    return status.error();
-  }
-  std::string web_app_url;
-  for (const v1::Node& node : status->nodes()) {
-    if (const auto address = base::parse_web_address(node.http_addr());
-        address && node.id() == status->node_id()) {
-      web_app_url = base::url_of(*address);
-    }
+  const auto web_app_url = rpc.find_web_app_url();
+  if (!web_app_url) {
+    return web_app_url.error();
   }
   return rpc.write<Response>(request, [&](const Response& response) {
-    print_line(base::escape_line(fmt::format("{}#/{}/{}", web_app_url, kind, response.code())));
+    print_line(base::escape_line(fmt::format("{}#/{}/{}", *web_app_url, kind, response.code())));
     const std::uint32_t uses = response.link().uses_left();
     print_stderr(fmt::format("this link can be used {} until {}; it will not be shown again",
                              uses == 1 ? "once" : fmt::format("{} times", uses),
@@ -103,6 +98,15 @@ ExitCode invite(RpcHelper& rpc, const AdminArgs& args) {
   v1::CreateInvitationRequest request;
   request.set_uses(static_cast<std::uint32_t>(args.uses));
   request.set_days(static_cast<std::uint32_t>(args.days));
+  for (const std::string& name : args.rooms) {
+    const auto room = rpc.find_room(name);
+    if (!room) {
+      return room.error();
+    }
+    if (std::ranges::count(request.room_ids(), room->id()) == 0) {
+      request.add_room_ids(room->id());
+    }
+  }
   return create_link<v1::CreateInvitationResponse>(rpc, request, "invite");
 }
 
@@ -117,7 +121,10 @@ ExitCode list_links(RpcHelper& rpc, const AdminArgs&) {
     const std::string purpose = link.resets().empty()
                                     ? fmt::format("invitation for {}", link.uses_left())
                                     : "password reset for " + base::escape_line(link.resets());
-    return fmt::format("{}  {}, created by {}, expires {}", link.id(), purpose,
+    const std::string rooms =
+        link.rooms().empty() ? ""
+                             : base::escape_line(fmt::format(", joins #{}", fmt::join(link.rooms(), ", #")));
+    return fmt::format("{}  {}{}, created by {}, expires {}", link.id(), purpose, rooms,
                        escaped_or(link.created_by(), "the operator"), local_time(link.expires_at()));
   });
 }
@@ -221,8 +228,8 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
   add_request_id_option(registration_command, args->request_id);
   set_handler(registration_command, with_rpc_helper(args, show_or_set_registration));
 
-  Command& inviting =
-      add_command(admin, "invite", "Create an invitation link", "parley admin invite --uses 12");
+  Command& inviting = add_command(admin, "invite", "Create an invitation link",
+                                  "parley admin invite --uses 12 --room design");
   inviting.options = {{.name = "--uses",
                        .value_name = "N",
                        .help = "Allow N accounts to be created with the link (default 1)",
@@ -230,7 +237,12 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
                       {.name = "--days",
                        .value_name = "N",
                        .help = "Expire the link after N days (default 7)",
-                       .parse = integer_into(args->days, 1, base::kMaxLinkDays)}};
+                       .parse = integer_into(args->days, 1, base::kMaxLinkDays)},
+                      {.name = "--room",
+                       .value_name = "ROOM",
+                       .help = "Add each invited account to this room; can be given up to 20 times",
+                       .parse = words_into(args->rooms),
+                       .is_repeatable = true}};
   set_handler(inviting, with_rpc_helper(args, invite));
 
   Command& resetting =
@@ -249,6 +261,86 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
                          .parse = count_into(args->link_id)}};
   add_request_id_option(revoking, args->request_id);
   set_handler(revoking, with_rpc_helper(args, revoke_link));
+}
+
+std::string chat_name_line(const std::string& name) {
+  return name.empty() ? "the chat has no name" : "the chat is called " + base::escape_line(name);
+}
+
+ExitCode show_or_set_chat_name(RpcHelper& rpc, const AdminArgs& args) {
+  if (args.chat_name) {
+    v1::SetChatNameRequest request;
+    request.set_name(std::string(base::trimmed(*args.chat_name)));
+    request.set_request_id(args.request_id);
+    return rpc.write<v1::SetChatNameResponse>(request, chat_name_line(request.name()));
+  }
+  const auto response = rpc.read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest());
+  if (!response) {
+    return response.error();
+  }
+  print_line(rpc.context().json() ? to_json(*response) : chat_name_line(response->chat_name()));
+  return ExitCode::done;
+}
+
+ExitCode list_default_rooms(RpcHelper& rpc) {
+  v1::ListRoomsRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  do {
+    const auto page = rpc.read<v1::ListRoomsResponse>(request);
+    if (!page) {
+      return page.error();
+    }
+    for (const v1::Room& room : page->rooms()) {
+      if (room.is_default()) {
+        print_line(rpc.context().json() ? to_json(room) : "#" + base::escape_line(room.name()));
+      }
+    }
+    request.set_page_token(page->next_page_token());
+  } while (!request.page_token().empty());
+  return ExitCode::done;
+}
+
+ExitCode list_or_set_default_rooms(RpcHelper& rpc, const AdminArgs& args) {
+  if (args.rooms.empty()) {
+    return args.undoes ? rpc.context().fail_usage("--undo needs a ROOM") : list_default_rooms(rpc);
+  }
+  const auto room = rpc.find_room(args.rooms.front());
+  if (!room) {
+    return room.error();
+  }
+  v1::SetDefaultRoomRequest request;
+  request.set_room_id(room->id());
+  request.set_remove(args.undoes);
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::SetDefaultRoomResponse>(
+      request,
+      "#" + base::escape_line(room->name()) +
+          (args.undoes ? " is no longer a default room" : " is a default room, which everyone joins"));
+}
+
+void add_chat_setup_commands(Command& admin, const AdminArgsPtr& args) {
+  Command& naming =
+      add_command(admin, "chat-name", "Show or set the chat's name", "parley admin chat-name 'Acme Design'");
+  naming.arguments = {{.name = "NAME",
+                       .arity = Arity::optional,
+                       .help = "The new name, up to 64 characters; '' removes the name",
+                       .parse = line_into(args->chat_name)}};
+  add_request_id_option(naming, args->request_id);
+  set_handler(naming, with_rpc_helper(args, show_or_set_chat_name));
+
+  Command& defaults = add_command(admin, "default-room",
+                                  "Make every current and future account join a room, or list such rooms",
+                                  "parley admin default-room general");
+  defaults.arguments = {{.name = "ROOM",
+                         .arity = Arity::optional,
+                         .help = "A public room (default: list the default rooms)",
+                         .parse = words_into(args->rooms)}};
+  defaults.options = {{.name = "--undo",
+                       .value_name = {},
+                       .help = "Stop adding new accounts to the room; its members stay",
+                       .parse = flag_into(args->undoes)}};
+  add_request_id_option(defaults, args->request_id);
+  set_handler(defaults, with_rpc_helper(args, list_or_set_default_rooms));
 }
 
 // A subcommand that sets an account's standing (ordinary, admin or disabled).
@@ -439,13 +531,14 @@ void add_admin_commands(Command& program) {
   configure_sessions_command(
       add_command(program, "sessions", "List or end your sessions", "parley sessions --end all"), args);
   Command& admin = add_command(program, "admin",
-                               "Manage accounts, invitations, password resets, file limits and the audit log",
+                               "Manage accounts, invitations, default rooms, file limits and the audit log",
                                "parley admin invite");
   admin.options = {{.name = "--data",
                     .value_name = "DIR",
                     .help = "Act as the operator of the local node with this data folder; no login is needed",
                     .parse = path_into(args->data)}};
   add_registration_and_link_commands(admin, args);
+  add_chat_setup_commands(admin, args);
   add_account_admin_commands(admin, args);
   add_limits_command(admin, args);
   add_account_file_commands(admin, args);

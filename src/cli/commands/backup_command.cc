@@ -48,12 +48,7 @@ void warn_of_stale_backup(const CliContext& context) {
   const std::string warning =
       "this node cannot reach a majority, so the backup may lack the newest messages and files; "
       "--require-majority makes this an error";
-  if (context.json()) {
-    print_stderr(
-        fmt::format(R"({{"warning":{{"reason":"STALE_BACKUP","message":{}}}}})", json_string(warning)));
-  } else {
-    print_diagnostic("warning: " + warning);
-  }
+  print_warning("STALE_BACKUP", warning, context.json());
 }
 
 // Prints the summary of a backup, or fails if the backup lacks blobs. `extra_json` holds additional fields

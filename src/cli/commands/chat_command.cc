@@ -23,6 +23,7 @@
 #include "cli/chat/chat_worker.h"
 #include "cli/commands/program.h"
 #include "cli/context/cli_context.h"
+#include "cli/context/conversation_lookup.h"
 #include "cli/process/mailbox.h"
 #include "cli/process/signal_fd.h"
 #include "cli/terminal/line_editor.h"
@@ -302,6 +303,18 @@ base::Result<ChatParties> look_up_direct_parties(CliContext& context, const std:
                      .peer = response->account().name()};
 }
 
+base::Result<ChatParties> look_up_parties(CliContext& context, const std::string& name) {
+  if (!is_group_name(name)) {
+    return name.starts_with('#') ? look_up_room_parties(context, name)
+                                 : look_up_direct_parties(context, name);
+  }
+  const auto group = find_group(context, name);
+  if (!group) {
+    return std::unexpected(group.error());
+  }
+  return ChatParties{.own_id = context.profile().account_id, .peer = name, .room_id = group->id()};
+}
+
 ExitCode run_chat(CliContext& context, const std::string& name) {
   if (context.json()) {
     return context.fail_usage(
@@ -310,7 +323,7 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
   if (!context.require_login()) {
     return ExitCode::refused;
   }
-  if (const auto valid = check_name(name); !valid && !name.starts_with('#')) {
+  if (const auto valid = check_name(name); !valid && !name.starts_with('#') && !is_group_name(name)) {
     return context.fail(valid.error());
   }
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1) {
@@ -319,8 +332,7 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
   // Block the signals before the client starts its threads, which inherit the signal mask.
   std::optional<SignalFd> signals(std::in_place,
                                   std::initializer_list<int>{SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGCONT});
-  auto parties =
-      name.starts_with('#') ? look_up_room_parties(context, name) : look_up_direct_parties(context, name);
+  auto parties = look_up_parties(context, name);
   if (!parties) {
     // fail() may spend seconds on diagnosing the connection, so let signals end the process.
     signals.reset();
@@ -339,7 +351,9 @@ void add_chat_command(Command& program) {
   const auto name = std::make_shared<std::string>();
   Command& command =
       add_command(program, "chat", "Chat interactively with a user or in a room", "parley chat bob");
-  command.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*name)}};
+  command.arguments = {{.name = "NAME",
+                        .help = "An account name, '#room', or a group such as bob,cy",
+                        .parse = name_into(*name)}};
   set_handler(command, [name](CliContext& context) { return run_chat(context, *name); });
 }
 

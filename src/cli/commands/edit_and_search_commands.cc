@@ -1,4 +1,5 @@
-// The commands that show or change one message (show, edit, retract, react and pin), and the search command.
+// The commands that show or change one message (show, link, edit, retract, react and pin), and the search
+// command.
 #include <fmt/format.h>
 
 #include <cstring>
@@ -20,6 +21,7 @@ struct EditAndSearchArgs {
   std::vector<std::string> words;
   std::optional<std::string> emoji;
   bool removes = false;
+  bool previews = false;
   std::string request_id;
   std::uint64_t limit = 20;
   bool shows_neighbors = false;
@@ -65,6 +67,7 @@ ExitCode pin_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
 ExitCode show_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
   v1::GetMessageRequest request;
   request.set_message_id(args.id);
+  request.set_preview(args.previews);
   const auto response = rpc.read<v1::GetMessageResponse>(request);
   if (!response) {
     return response.error();
@@ -83,6 +86,23 @@ ExitCode show_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
                                                  fmt::join(response->read_by(), ", ")));
   }
   print_line(rpc.context().json() ? to_json(*response) : text);
+  return ExitCode::done;
+}
+
+ExitCode print_message_link(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  v1::GetMessageRequest request;
+  request.set_message_id(args.id);
+  request.set_preview(true);
+  if (const auto message = rpc.read<v1::GetMessageResponse>(request); !message) {
+    return message.error();
+  }
+  const auto web_app_url = rpc.find_web_app_url();
+  if (!web_app_url) {
+    return web_app_url.error();
+  }
+  const std::string url = fmt::format("{}#/message/{}", *web_app_url, args.id);
+  print_line(rpc.context().json() ? fmt::format(R"({{"url":{}}})", json_string(url))
+                                  : base::escape_line(url));
   return ExitCode::done;
 }
 
@@ -136,7 +156,7 @@ void add_edit_and_search_commands(Command& program) {
     Command& command = add_command(program, name, help, "parley " + name + " 1204" + example_suffix);
     command.arguments = {
         {.name = "ID", .help = "The message's id, as shown by parley history", .parse = id_into(args->id)}};
-    if (handler != show_message) {
+    if (handler != show_message && handler != print_message_link) {
       add_request_id_option(command, args->request_id);
     }
     set_handler(command, with_rpc_helper(args, handler));
@@ -146,8 +166,9 @@ void add_edit_and_search_commands(Command& program) {
                              .value_name = {},
                              .help = "Remove the reaction or pin instead",
                              .parse = flag_into(args->removes)};
-  add_message_command("show", "Show a message with its edit history, reactions and readers", "",
-                      show_message);
+  add_message_command("show", "Show a message with its edit history, reactions and readers", "", show_message)
+      .options.push_back(preview_option(args->previews));
+  add_message_command("link", "Print a message's permanent link to the web app", "", print_message_link);
   add_message_command("edit", "Edit one of your messages, within 24 hours of sending it", " see you at seven",
                       edit_message)
       .arguments.push_back({.name = "TEXT",

@@ -54,6 +54,18 @@ std::string escape_html(std::string_view text) {
   return html;
 }
 
+// A reply in a thread links to the thread's first message, which is the only kind of message with an anchor.
+std::string message_html(const v1::Message& message, const std::string& files_html) {
+  const v1::MessageDetails& details = message.details();
+  const std::string anchor = details.has_thread() ? fmt::format(R"( id="m{}")", message.id()) : "";
+  const std::string thread_link =
+      details.thread_id() != 0 ? fmt::format(R"( <a href="#m{0}">in thread {0}</a>)", details.thread_id())
+                               : "";
+  return fmt::format("<article{}><b>{}</b> <time>{}</time>{}{}<p dir=\"auto\">{}</p></article>\n", anchor,
+                     escape_html(message.sender()), local_time(message.sent_at()), thread_link, files_html,
+                     escape_html(message.body()));
+}
+
 class Exporter {
  public:
   Exporter(CliContext& context, ExportArgs args, base::AtomicFileWriter json, base::AtomicFileWriter html)
@@ -198,9 +210,7 @@ class Exporter {
           return std::unexpected(files.error());
         }
         json += to_json(message) + '\n';
-        html += fmt::format("<article><b>{}</b> <time>{}</time>{}<p dir=\"auto\">{}</p></article>\n",
-                            escape_html(message.sender()), local_time(message.sent_at()), *files,
-                            escape_html(message.body()));
+        html += message_html(message, *files);
         ++message_count_;
       }
       if (auto written = write(json, std::exchange(html, {})); !written) {

@@ -11,15 +11,18 @@ void group_commands(Command& program) {
   const struct {
     const char* title;
     std::vector<std::string_view> names;
-  } groups[] = {{"Your account",
-                 {"register", "login", "logout", "me", "sessions", "passwd", "reset-password",
-                  "delete-account", "export"}},
-                {"Chatting", {"chat", "open", "send", "inbox", "history", "unread", "search", "watch"}},
-                {"Working with messages", {"show", "edit", "react", "pin", "read", "retract", "delete"}},
-                {"Rooms and users", {"rooms", "join", "leave", "room", "people", "users"}},
-                {"Files", {"files", "get", "delete-file"}},
-                {"Administration", {"admin", "cluster"}},
-                {"Demo and benchmarks", {"demo", "bench"}}};
+  } groups[] = {
+      {"Your account",
+       {"register", "login", "logout", "me", "sessions", "passwd", "reset-password", "delete-account",
+        "export"}},
+      {"Chatting", {"chat", "open", "send", "inbox", "history", "thread", "unread", "search", "watch"}},
+      {"Working with messages",
+       {"show", "link", "edit", "react", "pin", "read", "mark-unread", "retract", "delete"}},
+      {"Keeping up", {"activity", "save", "saved", "favorite", "favorites", "notifications", "quiet-hours"}},
+      {"Rooms and users", {"rooms", "join", "leave", "room", "group", "people", "users"}},
+      {"Files", {"files", "get", "delete-file"}},
+      {"Administration", {"admin", "cluster"}},
+      {"Demo and benchmarks", {"demo", "bench"}}};
   std::list<Command> ungrouped;
   ungrouped.swap(program.subcommands);
   for (const auto& group : groups) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
 #include <ranges>
@@ -12,8 +13,11 @@
 #include "base/limits.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
+#include "cli/args/time_parsers.h"
 #include "cli/args/value_parsers.h"
+#include "cli/chat/missed_mentions.h"
 #include "cli/commands/program.h"
+#include "cli/context/conversation_lookup.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
@@ -26,18 +30,25 @@ struct SendOptions {
   std::vector<std::string> words;
   std::uint64_t recipient_id = 0;
   std::uint64_t reply_to = 0;
+  std::uint64_t thread_id = 0;
+  bool also_to_room = false;
   std::vector<std::string> files;
   std::optional<std::string> file_name;
   std::string request_id;
 };
 
-// Returns the room's id if `name` starts with '#', or zero if it is a valid account name. Otherwise, or if
-// the lookup fails, prints the error and returns the exit code.
+// Returns the room's id if `name` starts with '#' or names a group, or zero if it is a valid account name.
+// Otherwise, or if the lookup fails, prints the error and returns the exit code.
 std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, const std::string& name,
                                                        bool stale) {
   if (name.starts_with('#')) {
     const auto room = RpcHelper(context).find_room(name, stale);
     return room ? std::expected<std::uint64_t, ExitCode>(room->id()) : std::unexpected(room.error());
+  }
+  if (is_group_name(name)) {
+    const auto group = find_group(context, name, stale);
+    return group ? std::expected<std::uint64_t, ExitCode>(group->id())
+                 : std::unexpected(context.fail(group.error()));
   }
   if (const auto valid = check_name(name); !valid) {
     return std::unexpected(context.fail(valid.error()));
@@ -72,7 +83,7 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
       refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
     refused->error.message += room_name_hint(context, options.recipient);
   }
-  return context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
+  const ExitCode code = context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
     print_line(fmt::format(
         "sent [{}] to {}", response.message().id(),
         base::escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
@@ -81,6 +92,17 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
           "no file was sent, because --file after the text is part of the text; put --file before the text");
     }
   });
+  if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
+    // The message is sent, so a signal must only end the check, and must not change the exit code.
+    Progress checking("checking the mentions");
+    const auto warnings = describe_missed_mentions(context.client(), done->response.message(),
+                                                   checking.interrupt_handler().stop_token());
+    checking.end();
+    for (const std::string& warning : warnings) {
+      print_warning("MENTION_MISSED", warning, context.json());
+    }
+  }
+  return code;
 }
 
 // Returns the usage error in the --file and --name options, or an empty string if there is none.
@@ -147,6 +169,8 @@ ExitCode send(CliContext& context, const SendOptions& options) {
   request.set_recipient(*room == 0 ? options.recipient : "");
   request.set_room_id(*room);
   request.set_reply_to(options.reply_to);
+  request.set_thread_id(options.thread_id);
+  request.set_also_to_room(options.also_to_room);
   request.set_recipient_id(options.recipient_id);
   request.set_body(*std::move(body));
   request.set_request_id(options.request_id);
@@ -161,14 +185,96 @@ struct ListOptions {
   bool newest_first = false;
   bool stale = false;
   bool pinned = false;
+  std::optional<std::time_t> since;
+  bool hides_thread_replies = false;
+  bool shows_joins = false;
+  bool previews = false;
 };
 
-void print_message(const CliContext& context, const v1::Message& message) {
-  print_line(context.json() ? to_json(message) : format_message(message));
+// With a limit, the list has the newest messages, unless it starts at a date.
+bool fetches_newest_first(const ListOptions& options) {
+  return options.newest_first || (options.limit != 0 && !options.since);
 }
 
-// Implements `inbox` and `history`. A limit selects the newest messages. They are fetched newest first, and
-// reversed for printing unless --newest-first was given.
+v1::ListMessagesRequest make_list_request(const ListOptions& options, std::uint64_t room_id) {
+  v1::ListMessagesRequest request;
+  request.set_peer(room_id == 0 ? options.peer.value_or("") : "");
+  request.set_conversation_id(room_id);
+  request.set_pinned_only(options.pinned);
+  request.set_unread_only(options.unread_only);
+  request.set_newest_first(fetches_newest_first(options));
+  request.set_stale(options.stale);
+  request.set_hide_thread_replies(options.hides_thread_replies);
+  request.set_include_joins(options.shows_joins);
+  request.set_preview(options.previews);
+  if (options.since) {
+    request.mutable_start_at()->set_seconds(*options.since);
+  }
+  return request;
+}
+
+using AccountNames = std::map<std::uint64_t, std::string>;
+
+// Looks up the accounts that the page's joins name. If that fails, the joins are printed without names.
+AccountNames joined_account_names(client::Client& client, const v1::ListMessagesResponse& page,
+                                  const client::CallOptions& call) {
+  v1::GetProfilesRequest request;
+  request.set_stale(true);
+  for (const v1::Join& join : page.joins()) {
+    request.mutable_account_ids()->MergeFrom(join.account_ids());
+  }
+  AccountNames names;
+  if (request.account_ids().empty()) {
+    return names;
+  }
+  if (const auto response = client.read<v1::GetProfilesResponse>(request, call)) {
+    for (const v1::Profile& profile : response->profiles()) {
+      names[profile.account_id()] = profile.name();
+    }
+  }
+  return names;
+}
+
+std::string join_line(const v1::Join& join, const AccountNames& known_names, bool as_json) {
+  if (as_json) {
+    return fmt::format(R"({{"join":{}}})", to_json(join));
+  }
+  std::vector<std::string> names;
+  for (const std::uint64_t id : join.account_ids()) {
+    if (const auto name = known_names.find(id); name != known_names.end()) {
+      names.push_back(name->second);
+    }
+  }
+  if (join.count() > names.size()) {
+    const std::size_t unnamed = join.count() - names.size();
+    names.push_back(
+        fmt::format("{} {}user{}", unnamed, names.empty() ? "" : "more ", unnamed == 1 ? "" : "s"));
+  }
+  return base::escape_line(fmt::format("-- {} {} joined", local_time(join.at()), fmt::join(names, ", ")));
+}
+
+// Returns the output for the page's messages and joins, in the direction in which the page was fetched.
+std::vector<std::string> format_page(const v1::ListMessagesResponse& page, const AccountNames& names,
+                                     bool newest_first, bool as_json) {
+  std::vector<std::string> lines;
+  std::vector<v1::Join> joins(page.joins().begin(), page.joins().end());
+  if (!newest_first) {
+    std::ranges::reverse(joins);  // The next join to print is at the back.
+  }
+  for (const v1::Message& message : page.messages()) {
+    for (; !joins.empty() && (joins.back().position() > message.id()) == newest_first; joins.pop_back()) {
+      lines.push_back(join_line(joins.back(), names, as_json));
+    }
+    lines.push_back(as_json ? to_json(message) : format_message(message));
+  }
+  for (; !joins.empty(); joins.pop_back()) {
+    lines.push_back(join_line(joins.back(), names, as_json));
+  }
+  return lines;
+}
+
+// Implements `inbox` and `history`. Messages that are fetched newest first are reversed for printing, unless
+// --newest-first was given.
 ExitCode list_messages(CliContext& context, const ListOptions& options) {
   if (!context.require_login()) {
     return ExitCode::refused;
@@ -177,34 +283,30 @@ ExitCode list_messages(CliContext& context, const ListOptions& options) {
   if (!room) {
     return room.error();
   }
-  const bool is_reversed = options.limit != 0 && !options.newest_first;
-  v1::ListMessagesRequest request;
-  request.set_peer(*room == 0 ? options.peer.value_or("") : "");
-  request.set_conversation_id(*room);
-  request.set_pinned_only(options.pinned);
-  request.set_unread_only(options.unread_only);
-  request.set_newest_first(options.newest_first || options.limit != 0);
-  request.set_stale(options.stale);
-  std::vector<v1::Message> buffered;
+  v1::ListMessagesRequest request = make_list_request(options, *room);
+  const bool is_reversed = request.newest_first() && !options.newest_first;
+  std::vector<std::string> buffered;
   std::uint64_t count = 0;
   Progress progress("listing messages");
   do {
     const std::uint64_t page_size =
         options.limit == 0 ? 500 : std::min<std::uint64_t>(options.limit - count, 500);
     request.set_page_size(static_cast<std::int32_t>(page_size));
-    const auto page = context.client().list_messages(request, context.call_options(progress));
+    const client::CallOptions call = context.call_options(progress);
+    const auto page = context.client().list_messages(request, call);
     if (!page) {
       progress.end();
       return context.fail(page.error());
     }
+    const AccountNames names =
+        context.json() ? AccountNames() : joined_account_names(context.client(), *page, call);
     progress.print_above([&] {
-      for (const v1::Message& message : page->messages()) {
+      for (std::string& line : format_page(*page, names, request.newest_first(), context.json())) {
         if (is_reversed) {
-          buffered.push_back(message);
+          buffered.push_back(std::move(line));
         } else {
-          print_message(context, message);
+          print_line(line);
         }
-        ++count;
       }
       if (options.stale && request.page_token().empty()) {
         print_staleness(page->as_of(), context.json());
@@ -213,12 +315,13 @@ ExitCode list_messages(CliContext& context, const ListOptions& options) {
     if (context.interrupt_signal() != 0) {
       return ExitCode::unavailable;
     }
+    count += static_cast<std::uint64_t>(page->messages_size());
     progress.set_text(fmt::format("listing messages: {}", count));
     request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty() && (options.limit == 0 || count < options.limit));
   progress.end();
-  for (const v1::Message& message : std::views::reverse(buffered)) {
-    print_message(context, message);
+  for (const std::string& line : std::views::reverse(buffered)) {
+    print_line(line);
   }
   return ExitCode::done;
 }
@@ -344,14 +447,15 @@ void add_list_options(Command& command, ListOptions& options) {
 
 void add_send_command(Command& program) {
   const auto sending = std::make_shared<SendOptions>();
-  Command& command = add_command(program, "send", "Send a message to a user or a room",
+  Command& command = add_command(program, "send", "Send a message to a user, a room or a group",
                                  "parley send bob see you at six\n"
                                  "  parley send bob - < letter.txt\n"
                                  "  parley send bob --file report.pdf as promised\n"
+                                 "  parley send '#general' --thread 1204 I agree\n"
                                  "  parley send bob -- --json is an option, and here it is text");
   command.arguments = {
       {.name = "NAME",
-       .help = "The recipient: an account name or '#room'",
+       .help = "The recipient: an account name, '#room', or a group such as bob,cy",
        .parse = name_into(sending->recipient)},
       {.name = "TEXT",
        .arity = Arity::text,
@@ -368,6 +472,17 @@ void add_send_command(Command& program) {
        .help = "Reply to this message of the same conversation; must come before the text",
        .parse = id_into(sending->reply_to),
        .may_follow_text = false},
+      {.name = "--thread",
+       .value_name = "ID",
+       .help = "Reply in the thread of this message of the same conversation; must come before the text",
+       .parse = id_into(sending->thread_id),
+       .may_follow_text = false},
+      {.name = "--also-to-room",
+       .value_name = {},
+       .help = "Show the reply in the room as well as in the thread; must come before the text",
+       .parse = flag_into(sending->also_to_room),
+       .may_follow_text = false,
+       .needs = "--thread"},
       {.name = "--file",
        .value_name = "PATH",
        .help = "Attach a file, or - for standard input; can be given up to 10 times, before the text",
@@ -381,6 +496,38 @@ void add_send_command(Command& program) {
        .may_follow_text = false}};
   add_request_id_option(command, sending->request_id);
   set_handler(command, [sending](CliContext& context) { return send(context, *sending); });
+}
+
+void add_history_command(Command& program) {
+  const auto listing = std::make_shared<ListOptions>();
+  Command& history =
+      add_command(program, "history", "List the messages of one conversation, oldest first",
+                  "parley history bob --limit 20\n  parley history '#general' --since 2026-11-20");
+  history.arguments = {{.name = "NAME",
+                        .help = "An account name, '#room', or a group such as bob,cy",
+                        .parse = name_into(listing->peer.emplace())}};
+  add_list_options(history, *listing);
+  history.options.insert(
+      history.options.end(),
+      {{.name = "--pinned",
+        .value_name = {},
+        .help = "Show only pinned messages",
+        .parse = flag_into(listing->pinned)},
+       {.name = "--since",
+        .value_name = "DATE",
+        .help = "Start at this local date or time; --limit then selects the oldest messages",
+        .parse = local_time_into(listing->since),
+        .excludes = "--newest-first"},
+       {.name = "--hide-threads",
+        .value_name = {},
+        .help = "Leave out the replies that were sent only to a thread",
+        .parse = flag_into(listing->hides_thread_replies)},
+       {.name = "--joins",
+        .value_name = {},
+        .help = "Also show who joined the room",
+        .parse = flag_into(listing->shows_joins)},
+       preview_option(listing->previews)});
+  set_handler(history, [listing](CliContext& context) { return list_messages(context, *listing); });
 }
 
 // Adds a command whose arguments are message ids.
@@ -404,19 +551,7 @@ void add_message_commands(Command& program) {
                                "parley inbox --unread");
   add_list_options(inbox, *listing);
   set_handler(inbox, [listing](CliContext& context) { return list_messages(context, *listing); });
-  const auto peer = std::make_shared<std::string>();
-  Command& history = add_command(program, "history", "List the messages of one conversation, oldest first",
-                                 "parley history bob --limit 20");
-  history.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*peer)}};
-  add_list_options(history, *listing);
-  history.options.push_back({.name = "--pinned",
-                             .value_name = {},
-                             .help = "Show only pinned messages",
-                             .parse = flag_into(listing->pinned)});
-  set_handler(history, [listing, peer](CliContext& context) {
-    listing->peer = *peer;
-    return list_messages(context, *listing);
-  });
+  add_history_command(program);
 
   add_message_ids_command(program, "read", "Mark messages as read",
                           "Up to 1000 message ids, as shown by parley inbox", mark_read);

@@ -140,6 +140,13 @@ Option stale_option(bool& into) {
       .parse = flag_into(into)};
 }
 
+Option preview_option(bool& into) {
+  return {.name = "--preview",
+          .value_name = {},
+          .help = "Read a public room without joining it, unless the room hides its past",
+          .parse = flag_into(into)};
+}
+
 void add_request_id_option(Command& command, std::string& request_id) {
   command.options.push_back({.name = "--request-id",
                              .value_name = "UUID",
@@ -162,6 +169,8 @@ ExitCode run(int argc, char** argv) {
   add_account_commands(program);
   add_message_commands(program);
   add_edit_and_search_commands(program);
+  add_activity_commands(program);
+  add_preference_commands(program);
   add_file_commands(program);
   add_room_commands(program);
   add_people_commands(program);

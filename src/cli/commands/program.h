@@ -15,6 +15,8 @@ namespace parley::cli {
 void add_account_commands(Command& program);
 void add_message_commands(Command& program);
 void add_edit_and_search_commands(Command& program);
+void add_activity_commands(Command& program);
+void add_preference_commands(Command& program);
 void add_file_commands(Command& program);
 void add_room_commands(Command& program);
 void add_people_commands(Command& program);
@@ -36,6 +38,8 @@ Command& add_command(Command& parent, const std::string& name, const std::string
                      const std::string& example);
 // Returns the --stale option, with which a command makes stale reads.
 [[nodiscard]] Option stale_option(bool& into);
+// Returns the --preview option, with which a command reads a public room that the user has not joined.
+[[nodiscard]] Option preview_option(bool& into);
 // Adds the --request-id option, with which a user retries a write whose outcome was unknown.
 void add_request_id_option(Command& command, std::string& request_id);
 

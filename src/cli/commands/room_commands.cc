@@ -1,13 +1,14 @@
-// The room commands: rooms, join, leave and all subcommands of `room`.
+// The room commands: rooms, join, leave, group and all subcommands of `room`.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "base/text/terminal_escaping.h"
-#include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
+#include "cli/context/conversation_lookup.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
@@ -29,26 +30,28 @@ struct RoomArgs {
 };
 using RoomArgsPtr = std::shared_ptr<RoomArgs>;
 
-std::string room_line(const v1::Room& room) {
+std::string room_line(CliContext& context, const v1::Room& room) {
   const v1::Seat& membership = room.seat();
   std::string notes = fmt::format("{} member{}", room.member_count(), room.member_count() == 1 ? "" : "s");
   const auto note = [&notes](bool condition, const std::string& text) {
     notes += condition ? ", " + text : "";
   };
   note(!room.has_seat(), "not joined");
-  note(room.by_invitation(), "private");
+  note(room.by_invitation(), room.group() ? "group" : "private");
+  note(room.is_default(), "default");
   note(room.archived(), "archived");
   note(membership.muted(), "muted");
   note(membership.unread_count() != 0, fmt::format("{} unread", membership.unread_count()));
   note(membership.mention_count() != 0, fmt::format("{} for you", membership.mention_count()));
-  return base::escape_line(
-      fmt::format("#{:<20}  {}{}{}", room.name(), notes, room.topic().empty() ? "" : ": ", room.topic()));
+  return base::escape_line(fmt::format("{:<21}  {}{}{}", typed_name_of(context, room), notes,
+                                       room.topic().empty() ? "" : ": ", room.topic()));
 }
 
 ExitCode list_rooms(RpcHelper& rpc, const RoomArgs& args) {
   v1::ListRoomsRequest request;
   request.set_joined_only(args.joined_only);
-  return rpc.list(request, &v1::ListRoomsResponse::rooms, room_line);
+  return rpc.list(request, &v1::ListRoomsResponse::rooms,
+                  [&rpc](const v1::Room& room) { return room_line(rpc.context(), room); });
 }
 
 ExitCode create_room(RpcHelper& rpc, const RoomArgs& args) {
@@ -108,15 +111,11 @@ RoomCommand change_members_command(v1::MemberChange change, const char* success_
   return [change, success_text](RpcHelper& rpc, const RoomArgs& args) {
     v1::ChangeMembersRequest request;
     request.set_change(args.undoes ? v1::MEMBER_CHANGE_MAKE_MEMBER : change);
-    for (const std::string& name : args.names) {
-      v1::GetAccountRequest lookup;
-      lookup.set_name(name);
-      const auto found = rpc.read<v1::GetAccountResponse>(lookup, name + ": ");
-      if (!found) {
-        return found.error();
-      }
-      request.add_account_ids(found->account().id());
+    const auto ids = find_account_ids(rpc.context(), args.names);
+    if (!ids) {
+      return rpc.context().fail(ids.error());
     }
+    request.mutable_account_ids()->Add(ids->begin(), ids->end());
     return write_in_room<v1::ChangeMembersResponse>(rpc, args, request, success_text);
   };
 }
@@ -143,19 +142,10 @@ Option undo_option(const RoomArgsPtr& args) {
 
 void add_member_commands(Command& room, const RoomArgsPtr& args) {
   add_room_command(room, args, "members", "List a room's members", "", list_members).options.clear();
-  const Argument names{
-      .name = "NAME",
-      .arity = Arity::many,
-      .help = "Up to 200 account names",
-      .parse = [args](const std::string& value) -> ParseStatus {
-        for (const std::string_view name : base::split_list(value)) {
-          if (ParseStatus parsed = checked_name_into(args->names.emplace_back())(std::string(name));
-              !parsed) {
-            return parsed;
-          }
-        }
-        return {};
-      }};
+  const Argument names{.name = "NAME",
+                       .arity = Arity::many,
+                       .help = "Up to 200 account names",
+                       .parse = checked_names_into(args->names)};
   add_room_command(room, args, "add", "Add users to a room", " bob cy",
                    change_members_command(v1::MEMBER_CHANGE_ADD, "added to"))
       .arguments.push_back(names);
@@ -228,6 +218,43 @@ ExitCode mute_room(RpcHelper& rpc, const RoomArgs& args) {
   return write_in_room<v1::MuteRoomResponse>(rpc, args, request, args.undoes ? "unmuted" : "muted");
 }
 
+ExitCode open_group(RpcHelper& rpc, const RoomArgs& args) {
+  constexpr std::size_t kMaxOtherMembers = 8;
+  const auto ids = find_account_ids(rpc.context(), args.names);
+  if (!ids) {
+    return rpc.context().fail(ids.error());
+  }
+  v1::OpenGroupRequest request;
+  std::vector<std::string> others;
+  for (std::size_t index = 0; index < ids->size(); ++index) {
+    const std::uint64_t id = (*ids)[index];
+    if (id != rpc.context().profile().account_id && std::ranges::count(request.account_ids(), id) == 0) {
+      request.add_account_ids(id);
+      others.push_back(args.names[index]);
+    }
+  }
+  if (others.size() < 2 || others.size() > kMaxOtherMembers) {
+    return rpc.context().fail_usage(
+        fmt::format("a group needs 2 to {} other users; for one user use send, and for more create a room",
+                    kMaxOtherMembers));
+  }
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::OpenGroupResponse>(
+      request,
+      fmt::format("opened the group; to use it, pass {} to send, history or chat", fmt::join(others, ",")));
+}
+
+void add_group_command(Command& program, const RoomArgsPtr& args) {
+  Command& command = add_command(program, "group", "Open a direct conversation with several users",
+                                 "parley group bob cy\n  parley send bob,cy lunch at one?");
+  command.arguments = {{.name = "NAME",
+                        .arity = Arity::many,
+                        .help = "The account names of 2 to 8 other users",
+                        .parse = checked_names_into(args->names)}};
+  add_request_id_option(command, args->request_id);
+  set_handler(command, with_rpc_helper(args, open_group));
+}
+
 }  // namespace
 
 void add_room_commands(Command& program) {
@@ -248,6 +275,8 @@ void add_room_commands(Command& program) {
            .help = "Leave even as the last member of a private room, which nobody can then read again",
            .parse = flag_into(args->is_forced)});
 
+  add_group_command(program, args);
+
   Command& room = add_command(program, "room",
                               "Create and manage rooms; to use one, pass '#room' to send, history or chat",
                               "parley room create general");
@@ -267,7 +296,8 @@ void add_room_commands(Command& program) {
   add_member_commands(room, args);
   add_update_commands(room, args);
   add_room_command(room, args, "read", "Mark all messages in a room as read", "", read_room);
-  add_room_command(room, args, "mute", "Mute a room, except for messages that mention you by name", "",
+  add_room_command(room, args, "mute",
+                   "Mute a room, except for mentions of your name, replies to you and followed threads", "",
                    mute_room)
       .options.push_back(undo_option(args));
 }

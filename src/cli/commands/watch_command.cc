@@ -10,8 +10,8 @@
 #include <memory>
 #include <string_view>
 
-#include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
+#include "cli/chat/notifier.h"
 #include "cli/commands/program.h"
 #include "cli/process/mailbox.h"
 #include "cli/process/signal_fd.h"
@@ -30,38 +30,16 @@ struct WatchOptions {
   bool notifies = false;
 };
 
-// Rings the terminal's bell for a direct message or a mention, and requests a desktop notification with the
-// escape sequence OSC 9 or OSC 777. Both also work over ssh. A mention of everyone in a muted room is
-// skipped.
-void notify(CliContext& context, const v1::Message& message) {
-  constexpr std::size_t kShownChars = 120;
-  if (!is_addressed_to(message, context.profile().account_id)) {
-    return;
-  }
-  if (message.details().mentions_all()) {
-    v1::GetRoomRequest request;
-    request.set_room_id(message.room_id());
-    request.set_stale(true);
-    const auto response =
-        context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)});
-    if (response && response->room().seat().muted()) {
-      return;
-    }
-  }
-  const std::string text = base::escape_line(
-      fmt::format("{}: {}", message.sender(), base::utf8_prefix(message.body(), kShownChars)));
-  const bool supports_osc_9 =
-      std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
-  std::fputs(fmt::format("\x1b]{}{}\a\a", supports_osc_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),
-             stderr);
-}
-
 // Receives the watch's callbacks on the watch's thread, and posts them to the main thread, which does all
 // printing.
 class WatchPrinter final : public client::WatchHandler {
  public:
   WatchPrinter(CliContext& context, Mailbox& mailbox, const WatchOptions& options)
-      : context_(context), mailbox_(mailbox), count_(options.count), notifies_(options.notifies) {}
+      : context_(context), mailbox_(mailbox), count_(options.count) {
+    if (options.notifies) {
+      notifier_.emplace(context.client(), context.profile().account_id);
+    }
+  }
 
   void on_connected(const std::string& server, std::uint64_t position) override {
     mailbox_.post([this, server, position] {
@@ -84,14 +62,17 @@ class WatchPrinter final : public client::WatchHandler {
       } else if (!event.has_heartbeat()) {
         print_line(format_event(event));
       }
-      if (notifies_ && event.has_message()) {
-        notify(context_, event.message());
+      if (notifier_) {
+        notifier_->on_event(event);
       }
       shown_count_ += event.has_heartbeat() ? 0 : 1;
     });
   }
   void on_resync() override {
     mailbox_.post([this] {
+      if (notifier_) {
+        notifier_->forget_settings();
+      }
       print_status("events were missed because the position was too old; run inbox and history to catch up",
                    R"({"resync":{}})");
     });
@@ -128,7 +109,7 @@ class WatchPrinter final : public client::WatchHandler {
   CliContext& context_;
   Mailbox& mailbox_;
   const std::uint64_t count_;
-  const bool notifies_;
+  std::optional<Notifier> notifier_;
   std::uint64_t shown_count_ = 0;
   bool has_connected_ = false;
   bool is_disconnected_ = false;
@@ -194,11 +175,12 @@ void add_watch_command(Command& program) {
        .parse = count_into(options->count)},
       {.name = "--all",
        .value_name = {},
-       .help = "Include rooms, edits, reactions and profiles (default: only direct messages)",
+       .help =
+           "Include rooms, edits, reactions, profiles and your own settings (default: only direct messages)",
        .parse = flag_into(options->all)},
       {.name = "--notify",
        .value_name = {},
-       .help = "Like --all, with a bell and a desktop notification for direct messages and mentions",
+       .help = "Like --all, with a bell and a desktop notification as set by notifications and quiet-hours",
        .parse = flag_into(options->notifies)}};
   set_handler(command, [options](CliContext& context) { return run_watch(context, *options); });
 }

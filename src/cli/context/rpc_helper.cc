@@ -1,5 +1,6 @@
 #include "cli/context/rpc_helper.h"
 
+#include "base/net/web_address.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/context/admin_socket.h"
 
@@ -31,6 +32,25 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
     return std::unexpected(response.error());
   }
   return response->room();
+}
+
+std::expected<std::string, ExitCode> RpcHelper::find_web_app_url() {
+  auto status = read<v1::GetStatusResponse>(v1::GetStatusRequest());
+  if (admin_ && status && status->cluster_id().empty()) {
+    // The node knows no addresses before it has bootstrapped. Unlike GetStatus, this read waits for that.
+    const auto waited = read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest());
+    status = waited ? read<v1::GetStatusResponse>(v1::GetStatusRequest()) : std::unexpected(waited.error());
+  }
+  if (!status) {
+    return std::unexpected(status.error());
+  }
+  for (const v1::Node& node : status->nodes()) {
+    if (const auto address = base::parse_web_address(node.http_addr());
+        address && node.id() == status->node_id()) {
+      return base::url_of(*address);
+    }
+  }
+  return "";
 }
 
 }  // namespace parley::cli

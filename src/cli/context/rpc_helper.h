@@ -48,19 +48,22 @@ class RpcHelper {
     return *std::move(response);
   }
 
-  // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
-  // --json, the response is printed instead.
+  // Makes a write call. The caller must report the outcome.
   template <class Response>
-  ExitCode write(const auto& request, const std::function<void(const Response&)>& on_done) {
+  client::WriteOutcome<Response> write_silently(const auto& request) {
     Progress progress("waiting for a response");
     auto call = context_.call_options(progress);
     if constexpr (requires { request.request_id(); }) {
       call.previously_unknown = !request.request_id().empty();
     }
-    const auto outcome = admin_ ? admin_->write<Response>(request, {context_.timeout(), call.stop})
-                                : context_.client().write<Response>(request, call);
-    progress.end();
-    return context_.finish_write(outcome, on_done);
+    return admin_ ? admin_->write<Response>(request, {context_.timeout(), call.stop})
+                  : context_.client().write<Response>(request, call);
+  }
+  // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
+  // --json, the response is printed instead.
+  template <class Response>
+  ExitCode write(const auto& request, const std::function<void(const Response&)>& on_done) {
+    return context_.finish_write(write_silently<Response>(request), on_done);
   }
   template <class Response>
   ExitCode write(const auto& request, const std::string& success_text) {
@@ -104,6 +107,9 @@ class RpcHelper {
   // Looks up a room by its name, with or without the leading #. On failure, prints the error and returns the
   // exit code.
   [[nodiscard]] std::expected<v1::Room, ExitCode> find_room(const std::string& name, bool stale = false);
+  // Returns the URL of the responding node's web app, or an empty string if the node serves none. On failure,
+  // prints the error and returns the exit code.
+  [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
 
  private:
   CliContext& context_;

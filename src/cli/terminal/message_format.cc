@@ -14,10 +14,10 @@ namespace {
 
 constexpr std::string_view kBodyIndent = "        ";
 
-// Returns the verb for a protobuf enum value. A value that this release does not know gets the first verb.
+// Returns the word for a protobuf enum value. A value that this release does not know gets the first word.
 template <std::size_t Count>
-const char* verb_for_change(int change, const std::array<const char*, Count>& verbs) {
-  return verbs.at(static_cast<std::size_t>(change) < Count ? static_cast<std::size_t>(change) : 0);
+const char* word_for(int value, const std::array<const char*, Count>& words) {
+  return words.at(static_cast<std::size_t>(value) < Count ? static_cast<std::size_t>(value) : 0);
 }
 
 std::string format_change(const v1::MessageChanged& changed) {
@@ -33,8 +33,8 @@ std::string format_change(const v1::MessageChanged& changed) {
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
   return fmt::format("{} {} [{}]{}{}",
                      changed.actor().empty() ? "the operator" : base::escape_line(changed.actor()),
-                     verb_for_change(changed.change(), kVerbs), changed.message().id(),
-                     detail.empty() ? "" : ": ", base::escape_multiline(detail, kBodyIndent));
+                     word_for(changed.change(), kVerbs), changed.message().id(), detail.empty() ? "" : ": ",
+                     base::escape_multiline(detail, kBodyIndent));
 }
 
 std::string format_change(const v1::RoomChanged& changed) {
@@ -50,16 +50,42 @@ std::string format_change(const v1::RoomChanged& changed) {
   }
   constexpr std::array kVerbs = {"changed", "joined", "left", "became owner", "stopped being owner"};
   return base::escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(),
-                                       changed.account_ids_size(), verb_for_change(changed.change(), kVerbs),
+                                       changed.account_ids_size(), word_for(changed.change(), kVerbs),
                                        changed.actor(), room.member_count()));
+}
+
+std::string format_change(const v1::PersonalChange& change) {
+  switch (change.kind()) {
+    case v1::PERSONAL_CHANGE_KIND_ACTIVITY_READ:
+      return "you marked activity as read";
+    case v1::PERSONAL_CHANGE_KIND_MARKED_UNREAD:
+      return fmt::format("you marked [{}] as unread", change.message_id());
+    case v1::PERSONAL_CHANGE_KIND_THREAD:
+      return fmt::format("you followed, unfollowed or read thread [{}]", change.message_id());
+    case v1::PERSONAL_CHANGE_KIND_SAVED:
+      return fmt::format("you saved [{}], or removed it from your saved messages", change.message_id());
+    default:
+      return "you changed your preferences";
+  }
+}
+
+std::string format_reply_annotations(const v1::MessageDetails& details) {
+  std::string annotations =
+      details.thread_id() != 0 ? fmt::format(" (in thread [{}])", details.thread_id()) : "";
+  if (details.has_reply_to() && details.reply_to().message_id() != details.thread_id()) {
+    annotations += fmt::format(" (reply to [{}])", details.reply_to().message_id());
+  }
+  if (const std::uint32_t replies = details.thread().reply_count(); replies != 0) {
+    annotations += fmt::format(" ({} {})", replies, replies == 1 ? "reply" : "replies");
+  }
+  return annotations;
 }
 
 }  // namespace
 
 std::string format_annotations(const v1::Message& message) {
   const v1::MessageDetails& details = message.details();
-  std::string annotations =
-      details.has_reply_to() ? fmt::format(" (reply to [{}])", details.reply_to().message_id()) : "";
+  std::string annotations = format_reply_annotations(details);
   annotations += details.has_edited_at() ? " (edited)" : "";
   annotations += details.pinned() ? " (pinned)" : "";
   for (const v1::Reaction& reaction : details.reactions()) {
@@ -87,6 +113,14 @@ std::string format_message(const v1::Message& message) {
                      base::escape_multiline(message.body(), kBodyIndent));
 }
 
+std::string format_activity_item(const v1::ActivityItem& item) {
+  constexpr std::array kKinds = {"other", "mention", "reply", "@all", "thread"};
+  const std::string unread =
+      item.unread_replies() != 0 ? fmt::format("{} unread", item.unread_replies()) : std::string("unread");
+  return fmt::format("{:<7}  {:<10}  {}", word_for(item.kind(), kKinds), item.unread() ? unread : "",
+                     format_message(item.message()));
+}
+
 std::string format_event(const v1::WatchResponse& event) {
   switch (event.event_case()) {
     case v1::WatchResponse::kMessage:
@@ -108,6 +142,8 @@ std::string format_event(const v1::WatchResponse& event) {
                          event.seat_changed().muted() ? ", and muted" : "");
     case v1::WatchResponse::kProfileChanged:
       return fmt::format("{} updated their profile", base::escape_line(event.profile_changed().name()));
+    case v1::WatchResponse::kPersonalChange:
+      return format_change(event.personal_change());
     default:
       return fmt::format("unknown event at position {}; upgrade parley to display it", event.position());
   }

@@ -16,6 +16,8 @@ namespace parley::cli {
 [[nodiscard]] std::string format_annotations(const v1::Message& message);
 // Returns only the annotations for attached files, such as " (file 17, report.pdf, 2 MB)".
 [[nodiscard]] std::string format_file_annotations(const v1::Message& message);
+// Formats an item as its kind, whether it is unread, and its message.
+[[nodiscard]] std::string format_activity_item(const v1::ActivityItem& item);
 [[nodiscard]] std::string format_event(const v1::WatchResponse& event);
 [[nodiscard]] std::string format_profile(const v1::Profile& profile);
 

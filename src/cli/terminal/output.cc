@@ -46,6 +46,15 @@ void print_error(const base::Error& error, bool as_json) {
   }
 }
 
+void print_warning(std::string_view reason, std::string_view message, bool as_json) {
+  if (as_json) {
+    print_stderr(fmt::format(R"({{"warning":{{"reason":{},"message":{}}}}})", json_string(reason),
+                             json_string(message)));
+  } else {
+    print_diagnostic(fmt::format("warning: {}", message));
+  }
+}
+
 void print_error_after_write(const base::Error& error, bool as_json) {
   const std::string message = "the command succeeded, but " + error.message;
   if (!as_json) {

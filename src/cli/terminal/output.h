@@ -24,6 +24,8 @@ void print_diagnostic(std::string_view text);
 void print_stderr(std::string_view line);
 // Prints an error to standard error, as text or as JSON.
 void print_error(const base::Error& error, bool as_json);
+// Prints a warning to standard error, as text or as {"warning":{"reason":…,"message":…}}.
+void print_warning(std::string_view reason, std::string_view message, bool as_json);
 // Prints an error that occurred after a successful write, as "the command succeeded, but …". The JSON form
 // has no outcome field, because a reader would take that for the outcome of the write.
 void print_error_after_write(const base::Error& error, bool as_json);

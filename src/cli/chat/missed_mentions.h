@@ -1,0 +1,25 @@
+// Finds the mentions in a sent room message that notified nobody, so that `send` can warn about them.
+//
+// Only the nodes decide what is a mention. This file merely finds the words that the writer probably meant as
+// mentions, and compares them with the stored message. Any thread may use it.
+#pragma once
+
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/client.h"
+
+namespace parley::cli {
+
+// Returns, in lower case, the distinct names that follow an "@" at the start of a word outside backticks.
+[[nodiscard]] std::vector<std::string> intended_mentions(std::string_view body);
+
+// Returns one sentence for each intended mention that notified nobody. The message was sent in any case, so
+// a failed read only ends the check early.
+[[nodiscard]] std::vector<std::string> describe_missed_mentions(client::Client& client,
+                                                                const v1::Message& sent,
+                                                                const std::stop_token& stop);
+
+}  // namespace parley::cli

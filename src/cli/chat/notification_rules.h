@@ -1,0 +1,30 @@
+// Decides whether a message notifies an account. The nodes only store notification levels and quiet hours, so
+// each client applies them. These functions make no calls, and any thread may use them.
+#pragma once
+
+#include <cstdint>
+#include <ctime>
+#include <string>
+
+#include "parley/v1/api.pb.h"
+
+namespace parley::cli {
+
+// An account's settings for the conversation and the thread of one message.
+struct NotificationSettings {
+  v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
+  bool is_group = false;
+  bool is_muted = false;  // Muting silences @all, and the messages that are not meant for the account.
+  bool follows_thread = false;
+};
+
+[[nodiscard]] bool should_notify(const v1::Message& message, std::uint64_t account_id,
+                                 const NotificationSettings& settings);
+
+// True if `name` is an IANA name in this machine's time zone database.
+[[nodiscard]] bool is_known_time_zone(const std::string& name);
+
+// True if `now` is within the quiet hours. Uses the local time if their time zone is empty or unknown.
+[[nodiscard]] bool is_quiet_time(const v1::QuietHours& hours, std::time_t now);
+
+}  // namespace parley::cli

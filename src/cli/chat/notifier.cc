@@ -1,0 +1,124 @@
+#include "cli/chat/notifier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+
+#include "base/text/terminal_escaping.h"
+#include "cli/terminal/message_format.h"
+
+namespace parley::cli {
+namespace {
+
+// No event is printed while a setting is being read, so such a read must not take long.
+constexpr std::chrono::seconds kSettingReadTimeout{2};
+
+// Uses the escape sequence OSC 9 or OSC 777. Both also work over ssh.
+void show_notification(const v1::Message& message) {
+  constexpr std::size_t kShownChars = 120;
+  const std::string text = base::escape_line(
+      fmt::format("{}: {}", message.sender(), base::utf8_prefix(message.body(), kShownChars)));
+  const bool supports_osc_9 =
+      std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
+  std::fputs(fmt::format("\x1b]{}{}\a\a", supports_osc_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),
+             stderr);
+}
+
+}  // namespace
+
+void Notifier::on_event(const v1::WatchResponse& event) {
+  if (event.has_message()) {
+    notify_if_wanted(event.message());
+  } else if (event.message_changed().change() == v1::MESSAGE_CHANGE_EDITED) {
+    if (has_edit_added_mention(event.message_changed().message(), event.position())) {
+      notify_if_wanted(event.message_changed().message());
+    }
+  } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_PREFERENCES) {
+    are_preferences_current_ = false;
+  } else if (event.has_seat_changed()) {
+    rooms_.erase(event.seat_changed().room_id());
+  } else if (event.has_room_changed()) {
+    rooms_.erase(event.room_changed().room().id());
+    are_preferences_current_ = false;  // Leaving a room discards its preferences.
+  }
+}
+
+void Notifier::forget_settings() {
+  are_preferences_current_ = false;
+  rooms_.clear();
+}
+
+void Notifier::notify_if_wanted(const v1::Message& message) {
+  if (message.sender_id() == account_id_) {
+    return;
+  }
+  refresh_preferences();
+  const bool is_quiet =
+      preferences_.has_quiet_hours() && is_quiet_time(preferences_.quiet_hours(), std::time(nullptr));
+  if (!is_quiet && should_notify(message, account_id_, settings_for(message))) {
+    show_notification(message);
+  }
+}
+
+NotificationSettings Notifier::settings_for(const v1::Message& message) {
+  NotificationSettings settings;
+  const auto preference = std::ranges::find(preferences_.conversations(), message.conversation_id(),
+                                            &v1::ConversationPreference::conversation_id);
+  if (preference != preferences_.conversations().end()) {
+    settings.level = preference->level();
+  }
+  if (message.room_id() == 0) {
+    return settings;
+  }
+  if (const auto room = find_room(message.room_id())) {
+    settings.is_group = room->group();
+    settings.is_muted = room->seat().muted();
+  }
+  // A reply can make the account follow its thread without a separate event, so this is never cached.
+  if (message.details().thread_id() != 0) {
+    v1::GetThreadRequest request;
+    request.set_thread_id(message.details().thread_id());
+    const auto thread = client_.read<v1::GetThreadResponse>(request, {.timeout = kSettingReadTimeout});
+    settings.follows_thread = thread && thread->following();
+  }
+  return settings;
+}
+
+// The event does not say whom the earlier text mentioned. But an edit that adds a mention creates an activity
+// item at the edit's position.
+bool Notifier::has_edit_added_mention(const v1::Message& message, std::uint64_t position) {
+  if (message.room_id() == 0 || !is_addressed_to(message, account_id_)) {
+    return false;
+  }
+  v1::ListActivityRequest request;
+  request.set_unread_only(true);
+  const auto page = client_.read<v1::ListActivityResponse>(request, {.timeout = kSettingReadTimeout});
+  return page && std::ranges::count(page->items(), position, &v1::ActivityItem::order_id) != 0;
+}
+
+void Notifier::refresh_preferences() {
+  if (are_preferences_current_) {
+    return;
+  }
+  auto response =
+      client_.read<v1::GetPreferencesResponse>(v1::GetPreferencesRequest(), {.timeout = kSettingReadTimeout});
+  if (response) {
+    preferences_ = *std::move(response);
+    are_preferences_current_ = true;
+  }
+}
+
+std::optional<v1::Room> Notifier::find_room(std::uint64_t room_id) {
+  if (const auto known = rooms_.find(room_id); known != rooms_.end()) {
+    return known->second;
+  }
+  v1::GetRoomRequest request;
+  request.set_room_id(room_id);
+  const auto response = client_.read<v1::GetRoomResponse>(request, {.timeout = kSettingReadTimeout});
+  return response ? std::optional(rooms_[room_id] = response->room()) : std::nullopt;
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,40 @@
+// Notifier rings the terminal's bell and requests a desktop notification for the events of a watch that are
+// meant for the account. It reads the account's settings when it needs them, and keeps them until an event
+// reports a change.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "cli/chat/notification_rules.h"
+#include "client/client.h"
+
+namespace parley::cli {
+
+class Notifier {
+ public:
+  Notifier(client::Client& client, std::uint64_t account_id) : client_(client), account_id_(account_id) {}
+
+  // The watch must have `all_events` set.
+  void on_event(const v1::WatchResponse& event);
+  // Call this after the watch has missed events.
+  void forget_settings();
+
+ private:
+  void notify_if_wanted(const v1::Message& message);
+  [[nodiscard]] NotificationSettings settings_for(const v1::Message& message);
+  [[nodiscard]] bool has_edit_added_mention(const v1::Message& message, std::uint64_t position);
+  void refresh_preferences();
+  [[nodiscard]] std::optional<v1::Room> find_room(std::uint64_t room_id);
+
+  client::Client& client_;
+  const std::uint64_t account_id_;
+  v1::GetPreferencesResponse preferences_;  // If a refresh fails, the last known preferences still apply.
+  bool are_preferences_current_ = false;
+  std::map<std::uint64_t, v1::Room> rooms_;
+};
+
+}  // namespace parley::cli

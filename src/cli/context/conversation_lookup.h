@@ -1,0 +1,40 @@
+// Translates between the names that a user types for conversations and their ids. The user writes a room as
+// "#room", a direct conversation as the other account's name, and a group as its other members: "bob,cy".
+//
+// These functions print no errors. Used only on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "cli/context/cli_context.h"
+
+namespace parley::cli {
+
+// True if `name` is a comma-separated list of at least two valid account names.
+[[nodiscard]] bool is_group_name(std::string_view name);
+
+// Returns the ids of the accounts with these names. An error starts with the name that caused it.
+[[nodiscard]] base::Result<std::vector<std::uint64_t>> find_account_ids(
+    CliContext& context, const std::vector<std::string>& names);
+
+// Returns the joined group that `name` stands for. Fails with GROUP_NOT_FOUND instead of creating the group.
+[[nodiscard]] base::Result<v1::Room> find_group(CliContext& context, std::string_view name,
+                                                bool stale = false);
+
+// Returns the id of the room, group or direct conversation. A direct conversation has an id only after its
+// first message.
+[[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
+
+// Returns "bob,cy" for a group, and "#room" for any other room. A group also gets the second form if the
+// first would not identify it, because a member's name cannot be found. The result is not escaped.
+[[nodiscard]] std::string typed_name_of(CliContext& context, const v1::Room& room);
+
+// Returns the typed name of each of the caller's conversations, by id. The names are not escaped.
+[[nodiscard]] base::Result<std::map<std::uint64_t, std::string>> list_conversation_names(CliContext& context);
+
+}  // namespace parley::cli

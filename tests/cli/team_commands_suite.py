@@ -1,0 +1,252 @@
+"""Tests the CLI's commands for activity, threads, preferences, groups and default rooms on a real node.
+
+All tests share one node. Each test has its own accounts and its own room, so they do not depend on each other.
+"""
+import itertools
+import json
+import os
+import pty
+import re
+import select
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "operating"))
+from fixtures import BUILD, PASSWORD, TIMEOUT_S, Cluster, request_id, wait_until  # noqa: E402
+
+HOSTILE = "\x1b[2J\u202e"
+ESCAPED = r"\x1b[2J\u{202e}"
+
+
+class User:
+    """Runs the CLI with one account's profile. `errors` is the standard error of the last command."""
+
+    def __init__(self, node, name):
+        self.name = name
+        self.command = [str(BUILD / "parley"), "--servers", node.client_addresses(), "--timeout", "60", "--profile", name]
+        self.environment = {"XDG_CONFIG_HOME": str(node.folder), "LANG": "C.UTF-8", "TZ": "UTC"}
+        self.errors = ""
+
+    def run(self, *arguments, code=0):
+        done = subprocess.run([*self.command, *map(str, arguments)], input=PASSWORD + "\n", capture_output=True, text=True,
+                              env=self.environment, timeout=TIMEOUT_S)
+        assert done.returncode == code, f"{arguments} exited with {done.returncode}\n{done.stdout}{done.stderr}"
+        self.errors = done.stderr
+        return done.stdout
+
+    def refusal(self, *arguments, code=1):
+        self.run(*arguments, code=code)
+        return self.errors
+
+    def rows(self, *arguments):
+        return [json.loads(line) for line in self.run("--json", *arguments).splitlines()]
+
+    def send(self, *arguments):
+        return self.rows("send", *arguments)[0]["position"]
+
+    def ids(self, *arguments):
+        return [row["id"] for row in self.rows(*arguments)]
+
+    def activity(self, *options):
+        return [(row["kind"].removeprefix("ACTIVITY_KIND_"), row["message"]["id"]) for row in self.rows("activity", *options)]
+
+
+class TeamCommands(unittest.TestCase):
+    numbers = itertools.count()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.node = cls.enterClassContext(Cluster(BUILD, cls.folder, 1))
+        cls.node.start()
+        cls.admin = cls.register("admin")
+
+    @classmethod
+    def register(cls, prefix, *options):
+        user = User(cls.node, f"{prefix}{next(cls.numbers)}")
+        user.run("register", user.name, "--password-stdin", *options)
+        return user
+
+    def setUp(self):
+        self.ann, self.bob = self.register("ann"), self.register("bob")
+        self.room = f"#room-{self.ann.name}"
+        self.ann.run("room", "create", self.room)
+        self.bob.run("join", self.room)
+
+    def test_activity_lists_mentions_and_replies_until_they_are_marked(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        question = bob.send(room, "lunch?")
+        mention = ann.send(room, f"@{bob.name} look {HOSTILE}")
+        reply = ann.send("--reply-to", question, room, "yes")
+        self.assertEqual(bob.activity(), [("REPLY", reply), ("MENTION", mention)])
+        self.assertRegex(bob.run("activity"), rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$")
+        retry = request_id()
+        bob.run("activity", "--mark-read", mention, "--request-id", retry)
+        self.assertEqual(bob.activity("--unread"), [("REPLY", reply)])
+        self.assertEqual(bob.run("activity", "--mark-read", "all"), "marked all activity as read\n")
+        self.assertEqual(bob.activity("--unread"), [])
+
+        bob.run("room", "read", room)
+        bob.run("mark-unread", mention)
+        bob.run("activity", "--mark-read", mention, "--request-id", retry)
+        self.assertEqual(bob.activity("--unread"), [("MENTION", mention)], "a retry must not mark the item again")
+        self.assertEqual(bob.ids("history", room, "--unread"), [mention, reply])
+
+    def test_threads_are_shown_followed_and_exported(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        first = ann.send(room, "plan")
+        self.assertEqual(bob.run("thread", "follow", first), f"following thread [{first}]\n")
+        hidden = ann.send(room, "--thread", first, "step one")
+        shared = ann.send(room, "--thread", hidden, "--also-to-room", "done")
+        self.assertRegex(bob.run("thread", "show", shared),
+                         rf"^.*\(2 replies\): plan\n-- you follow .*\n.*\(in thread \[{first}\]\): step one\n.*: done\n$")
+        self.assertEqual(bob.ids("history", room, "--hide-threads"), [first, shared])
+        self.assertRegex(bob.run("activity"), rf"^thread +2 unread +\[{first}\]")
+        bob.run("activity", "--mark-read", first)
+        self.assertIn(f"parley thread read {first}", bob.errors)
+        bob.run("thread", "read", first)
+        self.assertEqual((bob.activity("--unread"), bob.activity()), ([], [("THREAD", first)]))
+        bob.run("thread", "unfollow", hidden)
+        self.assertEqual((bob.rows("thread", "show", first)[0]["following"], bob.activity()), (False, []))
+        self.assertIn("--thread", ann.refusal("send", room, "--also-to-room", "text", code=2))
+
+        export = self.folder / "export"
+        bob.run("export", export)
+        messages = map(json.loads, (export / "messages.jsonl").read_text().splitlines())
+        self.assertEqual([each["details"]["threadId"] for each in messages], ["0", first, first])
+        self.assertRegex((export / "messages.html").read_text(), f'(?s)<article id="m{first}">.*<a href="#m{first}">')
+
+    def test_a_link_identifies_a_message_that_can_be_saved(self):
+        ann, bob = self.ann, self.bob
+        first, second = ann.send(self.room, "one"), ann.send(bob.name, "two")
+        link = bob.run("link", first).strip()
+        self.assertEqual(link, f"http://127.0.0.1:{self.node.http[1]}/#/message/{first}")
+        self.assertEqual(bob.rows("link", first), [{"url": link}])
+        bob.run("save", second)
+        bob.run("save", f"<{link}>.")
+        self.assertEqual(bob.ids("saved"), [first, second])
+        bob.run("save", second, "--remove")
+        self.assertEqual(bob.ids("saved"), [first])
+        self.assertEqual(self.admin.run("link", second, code=1), "")
+
+    def test_preferences_are_stored(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        self.assertIn("no messages with", bob.refusal("favorite", ann.name))
+        ann.send(bob.name, "hello")
+        bob.run("favorite", ann.name)
+        bob.run("favorite", room)
+        bob.run("notifications", room, "nothing")
+        bob.run("favorite", room, "--remove")
+        self.assertEqual(bob.run("favorites"), ann.name + "\n")
+        self.assertEqual(bob.run("notifications"), f"nothing   {room}\n")
+        self.assertEqual(bob.rows("notifications", ann.name)[0]["level"], "NOTIFICATION_LEVEL_UNSPECIFIED")
+        self.assertIn("expected all, mentions", bob.refusal("notifications", room, "loud", code=2))
+        bob.run("quiet-hours", "22-7:30", "--time-zone", "Asia/Tokyo")
+        self.assertEqual(bob.run("quiet-hours"), "quiet hours are 22:00-07:30, in Asia/Tokyo\n")
+        self.assertIn("unknown time zone", bob.refusal("quiet-hours", "22-7", "--time-zone", "Mars/Olympus", code=2))
+        bob.run("quiet-hours", "off")
+        self.assertEqual(bob.run("quiet-hours"), "quiet hours are off\n")
+
+    def test_a_group_is_addressed_by_its_members(self):
+        ann, bob, cy = self.ann, self.bob, self.admin
+        self.assertIn(f"group {bob.name} {cy.name}", ann.refusal("send", f"{bob.name},{cy.name}", "hello"))
+        self.assertIn("2 to 8", ann.refusal("group", bob.name, ann.name, bob.name, code=2))
+        group = ann.rows("group", bob.name, "@" + cy.name)[0]["roomId"]
+        self.assertEqual(bob.rows("group", f"{cy.name},{ann.name}")[0]["roomId"], group)
+        message = ann.send(f"{bob.name}, {cy.name}", "hello")
+        self.assertEqual(bob.ids("history", f"{cy.name},{ann.name}"), [message])
+        self.assertRegex(bob.run("rooms", "--joined"), f"(?m)^{cy.name},{ann.name} +3 members, group, 1 unread")
+
+    def test_history_starts_at_a_date_and_previews_a_room(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        first, second = ann.send(room, "one"), ann.send(room, "two")
+        self.assertEqual(bob.ids("history", room, "--since", "2020-02-29", "--limit", 1), [first])
+        self.assertEqual(bob.ids("history", room, "--since", "2200-01-01 08:00"), [])
+        self.assertIn("expected a date", bob.refusal("history", room, "--since", "2021-02-29", code=2))
+        self.admin.refusal("history", room)
+        self.assertEqual(self.admin.ids("history", room, "--preview"), [first, second])
+        self.assertIn(": two", self.admin.run("show", second, "--preview"))
+        self.admin.run("join", room)
+        ann.send(room, "three")
+        for options in ((), ("--limit", 2)):
+            self.assertRegex(bob.run("history", room, "--joins", *options), f": two\n-- .* {self.admin.name} joined\n.*: three\n$")
+
+    def test_new_accounts_join_default_rooms_and_invitation_rooms(self):
+        operator = ("admin", "--data", self.folder / "n1")
+        self.admin.run("admin", "chat-name", "Acme <b>")
+        self.assertEqual(self.admin.run(*operator, "chat-name"), "the chat is called Acme <b>\n")
+        self.ann.run("room", "create", "secret", "--private")
+        self.ann.refusal("admin", "default-room", self.room)
+        self.admin.run(*operator, "default-room", self.room)
+        self.addCleanup(self.admin.run, "admin", "default-room", self.room, "--undo")
+        self.assertEqual(self.admin.run("admin", "default-room"), self.room + "\n")
+        link = self.admin.run(*operator, "invite", "--room", "secret").strip()
+        self.assertIn("joins #secret", self.admin.run("admin", "links"))
+        guest = self.register("guest", "--invitation", link)
+        wait_until(lambda: {"#" + row["name"] for row in guest.rows("rooms", "--joined")} == {self.room, "#secret"},
+                   "the guest is in both rooms")
+
+    def test_send_warns_about_mentions_that_notify_nobody(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        bob.run("send", room, f"@{ann.name}. and @{bob.name}, not `@code` or me@example.org")
+        self.assertEqual(bob.errors, "")
+        bob.run("send", room, f"@{self.admin.name} @nobody @all @here")
+        self.assertRegex(bob.errors, f"^.*@{self.admin.name} was not notified.*\n.*@nobody .*no account.*\n.*@all .*owners.*\n.*@here .*\n$")
+        ann.send(room, "@nobody")
+        self.assertEqual(json.loads(ann.errors)["warning"]["reason"], "MENTION_MISSED")
+
+    def watch_notifications(self, user):
+        """Starts `watch --notify`. Returns a function that returns the texts that notified since its last call."""
+        ours, theirs = pty.openpty()
+        process = subprocess.Popen([*user.command, "watch", "--notify"], stdout=theirs, stderr=theirs, env=user.environment)
+        os.close(theirs)
+        for step in (lambda: os.close(ours), process.wait, process.kill):
+            self.addCleanup(step)
+
+        def read_until(text):
+            screen = bytearray()
+
+            def has_appeared():
+                screen.extend(os.read(ours, 65_536) if select.select([ours], [], [], 0)[0] else b"")
+                return text.encode() in screen
+            wait_until(has_appeared, f"the terminal shows {text!r}")
+            return screen.decode()
+
+        def notifications():
+            # The watch handles events in order, so it has notified of all others when it prints this message.
+            user.send(user.name, "marker")
+            screen = read_until(": marker")
+            self.assertNotIn("unknown event", screen)
+            return re.findall(r"\x1b]777;notify;Parley;\w+: (.*?)\a\a", screen)
+        read_until("watching at")
+        return notifications
+
+    def test_watch_notifies_according_to_the_preferences(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        notifications = self.watch_notifications(bob)
+        question, chatter = bob.send(room, "question"), ann.send(room, "chatter")
+        ann.send(room, "--reply-to", question, "answer")
+        ann.send(room, "--thread", question, "followed")
+        ann.send(room, "--thread", chatter, "not followed")
+        ann.run("edit", chatter, f"added @{bob.name}")
+        self.assertEqual(notifications(), ["answer", "followed", f"added @{bob.name}"])
+        ann.run("edit", chatter, f"kept @{bob.name}")
+        bob.run("notifications", room, "all")
+        ann.send(room, "everything")
+        self.assertEqual(notifications(), ["everything"])
+        bob.run("notifications", room, "nothing")
+        ann.send(room, f"silenced @{bob.name}")
+        ann.send(bob.name, "direct")
+        self.assertEqual(notifications(), ["direct"])
+        hour = time.gmtime().tm_hour
+        bob.run("quiet-hours", f"{(hour - 2) % 24}-{(hour + 2) % 24}")
+        ann.send(bob.name, "at night")
+        self.assertEqual(notifications(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
