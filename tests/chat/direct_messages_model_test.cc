@@ -208,7 +208,7 @@ void run_model_check(std::uint64_t seed) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   ChatHarness harness;
   Model model;
-  RandomWorkload workload(harness, seed);
+  RandomWorkload workload(harness, seed, testing::WorkloadScope::direct_messages);
   std::size_t entries_modelled = harness.position().value();
   for (int step = 0; step < 400 && !::testing::Test::HasFailure(); ++step) {
     workload.step();

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace parley::chat::testing {
 namespace {
 
 constexpr std::uint64_t kUsers = 6;
+// The log starts with direct messages only, so that the state is upgraded while it has data.
+constexpr Position kFirstTeamPosition{20};
 
 }  // namespace
 
@@ -32,10 +35,13 @@ void RandomWorkload::change_accounts() {
   } else if (choice < 6 && users_.size() < kUsers) {
     // Names come from a small set, so the name of a deleted account is often reused by a new account.
     User user{.name = "user" + std::to_string(pick(kUsers)), .session = harness_.new_session()};
-    const auto result = harness_.apply(CreateAccount{.request = harness_.new_request_key(),
-                                                     .name = user.name,
-                                                     .password_hash = "h" + std::to_string(++counter_),
-                                                     .session = user.session});
+    const auto result =
+        harness_.apply(CreateAccount{.request = harness_.new_request_key(),
+                                     .name = user.name,
+                                     .password_hash = "h" + std::to_string(++counter_),
+                                     .session = user.session,
+                                     .origin = invitation_ ? std::optional(Origin()) : std::nullopt,
+                                     .invitation = std::exchange(invitation_, std::nullopt)});
     if (result.verdict == Verdict::done) {
       user.id = result.account;
       users_.push_back(user);
@@ -54,6 +60,124 @@ void RandomWorkload::change_accounts() {
   }
 }
 
+const Message& RandomWorkload::random_room_message() {
+  return room_messages_[room_messages_.size() - 1 - pick(std::min<std::size_t>(room_messages_.size(), 6))];
+}
+
+Mentions RandomWorkload::random_mentions() {
+  Mentions mentions{.all = pick(6) == 0, .here = pick(6) == 0};
+  for (const User& user : users_) {
+    if (pick(3) == 0) {
+      mentions.names.push_back(user.name);
+    }
+    if (mentions.here && pick(2) == 0) {
+      mentions.online.push_back(user.id);
+    }
+  }
+  return mentions;
+}
+
+void RandomWorkload::change_rooms(const User& user) {
+  const std::string text = "text " + std::to_string(++counter_);
+  const std::uint64_t choice = rooms_.empty() ? 0 : pick(16);
+  if (choice == 0) {
+    const auto result =
+        harness_.apply_as<CreateRoom>(user, NormalizedName{text, text}, "", false, pick(3) == 0);
+    rooms_.emplace_back(result.position.value());
+  } else if (choice == 1) {
+    (void)harness_.apply_as<UpdateRoom>(user, random_room(), NormalizedName{text, text});
+  } else if (choice < 4 && users_.size() > 2) {
+    std::vector<AccountId> others;
+    for (const User& other : users_) {
+      if (other.id != user.id && others.size() < kMaxGroupPeers) {
+        others.push_back(other.id);
+      }
+    }
+    if (const auto result = harness_.apply_as<OpenGroup>(user, others); result.verdict == Verdict::done) {
+      rooms_.push_back(result.room);
+    }
+  } else if (choice < 6) {
+    (void)harness_.apply(
+        SetDefaultRoom{.request = harness_.new_request_key(), .room = random_room(), .remove = pick(3) == 0});
+  } else if (choice == 6) {
+    (void)harness_.apply(
+        SetChatName{.request = harness_.new_request_key(), .name = pick(4) == 0 ? "" : text});
+  } else if (choice == 7) {
+    invitation_ = hash_link_code(text);
+    (void)harness_.apply(
+        MakeLink{.request = harness_.new_request_key(), .hash = *invitation_, .rooms = {random_room()}});
+  } else {
+    (void)harness_.apply_as<JoinOrLeave>(user, random_room(), pick(4) != 0);
+  }
+}
+
+void RandomWorkload::write_in_room(const User& user) {
+  SendMessage command{.request = harness_.new_request_key(),
+                      .principal = user.principal(),
+                      .body = "body " + std::to_string(++counter_),
+                      .room = random_room(),
+                      .mentions = random_mentions()};
+  if (!room_messages_.empty() && pick(3) != 0) {
+    const Message& earlier = random_room_message();
+    if (earlier.sender == user.id && pick(2) == 0) {
+      (void)(pick(3) == 0 ? harness_.apply_as<ChangeMessage>(user, earlier.id, MessageChange::retract)
+                          : harness_.apply_as<ChangeMessage>(user, earlier.id, MessageChange::edit,
+                                                             command.body, command.mentions));
+      return;
+    }
+    command.room = earlier.conversation;
+    (pick(3) == 0 ? command.reply_to : command.thread) = earlier.id;
+    command.also_to_room = !command.thread.is_none() && pick(3) == 0;
+  }
+  if (const auto result = harness_.apply(command); result.verdict == Verdict::done) {
+    room_messages_.push_back(result.message);
+  }
+}
+
+void RandomWorkload::change_personal_data(const User& user) {
+  const MessageId message = random_room_message().id;
+  const bool removes = pick(3) == 0;
+  switch (pick(7)) {
+    case 0:
+      (void)harness_.apply_as<MarkActivityRead>(user, std::vector{message},
+                                                pick(2) == 0 ? message : MessageId());
+      break;
+    case 1:
+      (void)harness_.apply_as<MarkUnread>(user, pick(3) == 0 ? random_message_ids().front() : message);
+      break;
+    case 2:
+      (void)harness_.apply_as<FollowThread>(user, message, removes);
+      break;
+    case 3:
+      (void)harness_.apply_as<MarkThreadRead>(user, message, random_room_message().id);
+      break;
+    case 4:
+      (void)harness_.apply_as<SaveMessage>(user, message, removes);
+      break;
+    case 5:
+      (void)harness_.apply_as<SetConversationPreference>(user, random_room(),
+                                                         static_cast<NotificationLevel>(pick(4)), !removes);
+      break;
+    default:
+      const QuietHours hours{.end_minute = static_cast<std::uint32_t>(1 + pick(600)),
+                             .time_zone = "Europe/Berlin"};
+      (void)harness_.apply_as<SetQuietHours>(user, removes ? std::nullopt : std::optional(hours));
+  }
+}
+
+void RandomWorkload::change_team_data(const User& user) {
+  const std::uint64_t choice = pick(20);
+  if (harness_.machine().has_sweep_work() && choice < 4) {
+    (void)harness_.apply(Sweep{});
+  } else if (rooms_.empty() || choice < 6) {
+    change_rooms(user);
+  } else if (room_messages_.empty() || choice < 14) {
+    write_in_room(user);
+  } else {
+    change_personal_data(user);
+  }
+}
+
 void RandomWorkload::step() {
   harness_.timestamp().cluster_time_ms += static_cast<std::int64_t>(pick(50));
   harness_.timestamp().wall_unix_ms += static_cast<std::int64_t>(pick(50));
@@ -63,7 +187,9 @@ void RandomWorkload::step() {
   }
   const std::uint64_t choice = pick(100);
   const User& user = users_[pick(users_.size())];
-  if (choice < 50) {
+  if (scope_ == WorkloadScope::everything && harness_.position() >= kFirstTeamPosition && pick(5) < 3) {
+    change_team_data(user);
+  } else if (choice < 50) {
     (void)harness_.try_send(user, users_[pick(users_.size())].name, "body " + std::to_string(++counter_));
   } else if (choice < 53) {
     (void)harness_.try_send(user, "nobody");

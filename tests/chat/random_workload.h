@@ -1,8 +1,9 @@
-// RandomWorkload applies a random sequence of account and direct-message commands to a ChatHarness. The seed
-// determines the sequence. Used only on the test's thread.
+// RandomWorkload applies a random sequence of commands to a ChatHarness. The seed determines the sequence.
+// Used only on the test's thread.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <random>
 #include <vector>
 
@@ -10,9 +11,15 @@
 
 namespace parley::chat::testing {
 
+enum class WorkloadScope : std::uint8_t {
+  direct_messages,  // Only accounts and direct messages, so the state keeps its first format.
+  everything,       // Also rooms, mentions, threads, activity, preferences, groups and default rooms.
+};
+
 class RandomWorkload {
  public:
-  RandomWorkload(ChatHarness& harness, std::uint64_t seed) : harness_(harness), random_(seed) {}
+  RandomWorkload(ChatHarness& harness, std::uint64_t seed, WorkloadScope scope = WorkloadScope::everything)
+      : harness_(harness), random_(seed), scope_(scope) {}
 
   // Applies one more log entry. Some entries are refused commands, retries or sweeps.
   void step();
@@ -23,10 +30,22 @@ class RandomWorkload {
  private:
   void change_accounts();
   std::vector<MessageId> random_message_ids();
+  void change_team_data(const User& user);
+  void change_rooms(const User& user);
+  void write_in_room(const User& user);
+  void change_personal_data(const User& user);
+  [[nodiscard]] Mentions random_mentions();
+  [[nodiscard]] RoomId random_room() { return rooms_[pick(rooms_.size())]; }
+  // Prefers recent messages, so that several commands concern the same message.
+  [[nodiscard]] const Message& random_room_message();
 
   ChatHarness& harness_;
   std::mt19937_64 random_;
+  const WorkloadScope scope_;
   std::vector<User> users_;
+  std::vector<RoomId> rooms_;
+  std::vector<Message> room_messages_;
+  std::optional<LinkHash> invitation_;  // If set, the next account is created with this invitation.
   std::uint64_t counter_ = 0;
 };
 
