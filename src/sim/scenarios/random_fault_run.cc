@@ -15,6 +15,7 @@
 
 #include "base/crc32c.h"
 #include "base/ensure.h"
+#include "sim/cluster/activity_client.h"
 #include "sim/cluster/file_checker.h"
 #include "sim/cluster/simulated_cluster.h"
 #include "sim/cluster/simulated_operator.h"
@@ -82,6 +83,7 @@ class RandomFaultRun {
   SimulatedOperator operator_;
   Nemesis nemesis_;
   Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
+  ActivityClient activity_client_{cluster_, Rng(~options_.seed).fork()};
 };
 
 // Some seeds get tiny flow limits, to exercise paths that the defaults rarely reach: waiting, splitting
@@ -106,6 +108,10 @@ bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
 // With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
+
+// These are half of the seeds with extra commands. The other half still passes through the older state
+// formats.
+bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
 
 // Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
 // a joint configuration.
@@ -184,11 +190,13 @@ void RandomFaultRun::require_progress(const std::string& failure_message) {
 void RandomFaultRun::require_equal_states() {
   cluster_.clients->stop();
   uploader_.stop();
+  activity_client_.stop();
   nemesis_.cancel_pending_crashes();
   // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
   Time next_check{0};
   const auto are_equal = [this, &next_check] {
-    if (!cluster_.clients->are_idle() || cluster_.scheduler.now() < next_check) {
+    if (!cluster_.clients->are_idle() || !activity_client_.is_idle() ||
+        cluster_.scheduler.now() < next_check) {
       return false;
     }
     next_check = cluster_.scheduler.now() + Duration(100'000);
@@ -226,6 +234,9 @@ void RandomFaultRun::run_fault_phase() {
   if (uploads_files(options_.seed)) {
     cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });
     uploader_.start();
+  }
+  if (checks_activity(options_.seed)) {
+    activity_client_.start();
   }
   nemesis_.start();
   if (options_.seed % 4 == 1) {  // The extra commands raise the state format during the faults.

@@ -1,0 +1,296 @@
+#include "sim/cluster/activity_client.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstring>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace parley::sim {
+namespace {
+
+constexpr Duration kLongestActivityPause{40'000};
+constexpr Duration kActivityRetryPause{30'000};
+constexpr Duration kActivityAttemptTimeout{500'000};  // The deadline that the node gets for one attempt.
+constexpr Duration kActivityClientTimeout{600'000};   // A node that crashes never responds.
+constexpr std::uint64_t kRepeatedWritesPercent = 25;
+constexpr std::uint64_t kComparisonsPercent = 30;
+constexpr const char* kReaderName = "reader";
+
+// Inverts `flag` and returns its new value.
+bool toggle(bool& flag) {
+  flag = !flag;
+  return flag;
+}
+
+}  // namespace
+
+void ActivityClient::start() {
+  is_running_ = true;
+  begin_later();
+}
+
+void ActivityClient::retry_after(Duration delay, std::function<void()> retry) {
+  cluster_.scheduler.after(delay, [this, attempt = ++attempt_, retry = std::move(retry)] {
+    if (attempt == attempt_) {
+      retry();
+    }
+  });
+}
+
+void ActivityClient::begin_later() {
+  retry_after(rng_.between(Duration(0), kLongestActivityPause), [this] { begin(); });
+}
+
+void ActivityClient::begin() {
+  if (continue_setup()) {
+    return;
+  }
+  if (is_stopping_ || rng_.chance(kComparisonsPercent)) {
+    compare_state();
+  } else if (!completed_.empty() && rng_.chance(kRepeatedWritesPercent)) {
+    repeat_earlier_write();
+  } else {
+    constexpr std::array kChanges = {&ActivityClient::change_mentions, &ActivityClient::change_thread,
+                                     &ActivityClient::change_settings, &ActivityClient::change_rooms};
+    (this->*kChanges.at(rng_.below(kChanges.size())))();
+  }
+}
+
+chat::RequestKey ActivityClient::new_request() {
+  const std::uint64_t number = rng_.next();
+  std::array<std::uint8_t, 10> random{};
+  std::memcpy(random.data() + 2, &number, sizeof number);
+  return {.id = base::make_request_id(cluster_.context.wall_clock().count(), random),
+          .content_digest = number};
+}
+
+bool ActivityClient::continue_setup() {
+  if (reader_.account.is_none()) {
+    create_account(reader_, kReaderName);
+  } else if (writer_.account.is_none()) {
+    create_account(writer_, "writer");
+  } else if (bystander_.account.is_none()) {
+    create_account(bystander_, "bystander");
+  } else if (room_.is_none()) {
+    write(chat::CreateRoom{new_request(), writer_, {"activity", "activity"}},
+          [this](const chat::CommandResult& result) { room_ = chat::RoomId(result.position.value()); });
+  } else if (!std::exchange(has_reader_joined_, true)) {
+    write(chat::JoinOrLeave{new_request(), reader_, room_, true});
+  } else if (thread_.is_none()) {
+    write(new_message(), [this](const chat::CommandResult& result) {
+      thread_ = result.message.id;
+      completed_.clear();  // Only the commands after the setup are repeated.
+    });
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void ActivityClient::create_account(chat::Principal& principal, const std::string& name) {
+  const std::uint64_t secret = rng_.next();
+  std::memcpy(principal.session.bytes.data(), &secret, sizeof secret);
+  write(chat::CreateAccount{.request = new_request(),
+                            .name = name,
+                            .password_hash = "$argon2id$fake",
+                            .session = principal.session},
+        [&principal](const chat::CommandResult& result) { principal.account = result.account; });
+}
+
+chat::SendMessage ActivityClient::new_message() {
+  return {.request = new_request(),
+          .principal = writer_,
+          .body = fmt::format("activity {}", attempt_),
+          .room = room_,
+          .mentions = chat::Mentions()};
+}
+
+void ActivityClient::change_mentions() {
+  if (mentions_.empty() || rng_.chance(30)) {
+    chat::SendMessage message = new_message();
+    message.mentions->names = {kReaderName};
+    write(message, [this](const chat::CommandResult& result) {
+      mentions_.push_back(result.message.id);
+      expected_.unread_mentions.insert(result.message.id);
+    });
+  } else if (const chat::MessageId mention = rng_.pick(mentions_);
+             expected_.unread_mentions.erase(mention) != 0) {
+    write(chat::MarkActivityRead{new_request(), reader_, {mention}});
+  } else {
+    expected_.unread_mentions.insert(mention);
+    write(chat::MarkUnread{new_request(), reader_, mention});
+  }
+}
+
+void ActivityClient::change_thread() {
+  if (rng_.coin()) {
+    chat::SendMessage reply = new_message();
+    reply.thread = thread_;
+    reply.also_to_room = rng_.coin();
+    ++expected_.replies;
+    if (expected_.follows && expected_.unread_replies < chat::kMaxUnreadRepliesCounted) {
+      ++expected_.unread_replies;
+    }
+    write(reply);
+    return;
+  }
+  expected_.unread_replies = 0;
+  if (expected_.follows && rng_.chance(60)) {
+    write(chat::MarkThreadRead{new_request(), reader_, thread_});
+  } else {
+    write(chat::FollowThread{new_request(), reader_, thread_, !toggle(expected_.follows)});
+  }
+}
+
+void ActivityClient::change_settings() {
+  switch (rng_.below(4)) {
+    case 0:
+      write(chat::SaveMessage{new_request(), reader_, thread_, !toggle(expected_.has_saved)});
+      break;
+    case 1:
+      write(
+          chat::SetConversationPreference{new_request(), reader_, room_, {}, toggle(expected_.is_favorite)});
+      break;
+    case 2:
+      expected_.quiet_hours =
+          chat::QuietHours{.end_minute = static_cast<std::uint32_t>(rng_.between(1, 1'000))};
+      write(chat::SetQuietHours{new_request(), reader_, expected_.quiet_hours});
+      break;
+    default:
+      expected_.chat_name = fmt::format("chat {}", attempt_);
+      write(chat::SetChatName{.request = new_request(), .name = expected_.chat_name});
+  }
+}
+
+void ActivityClient::change_rooms() {
+  if (rng_.coin()) {
+    write(chat::SetDefaultRoom{
+        .request = new_request(), .room = room_, .remove = !toggle(expected_.is_default_room)});
+  } else if (toggle(expected_.is_in_group)) {
+    write(chat::OpenGroup{new_request(), writer_, {reader_.account, bystander_.account}},
+          [this](const chat::CommandResult& result) {
+            if (!group_.is_none() && result.room != group_) {
+              cluster_.history.report_violation("a second group was created for the same accounts");
+            }
+            group_ = result.room;
+          });
+  } else {
+    write(chat::JoinOrLeave{new_request(), reader_, group_, false});
+  }
+}
+
+void ActivityClient::write(const chat::Command& command, OnResult on_done) {
+  send_until_answered(
+      command, [this, command, on_done = std::move(on_done)](const chat::CommandResult& result) {
+        const std::size_t number = command.index() + 1;
+        if (result.verdict != chat::Verdict::done) {
+          cluster_.history.report_violation(
+              fmt::format("the activity client's command {} was refused with verdict {}", number,
+                          static_cast<int>(result.verdict)));
+        }
+        cluster_.trace.record("the activity client's command {} is acknowledged at position {}", number,
+                              result.position.value());
+        completed_.push_back({command, result});
+        if (on_done) {
+          on_done(result);
+        }
+      });
+}
+
+void ActivityClient::repeat_earlier_write() {
+  const CompletedWrite earlier = rng_.pick(completed_);
+  send_until_answered(earlier.command, [this, first = earlier.result](const chat::CommandResult& result) {
+    cluster_.history.count_event("activity_command_repeated");
+    if (result.verdict != first.verdict || result.position != first.position || result.room != first.room) {
+      cluster_.history.report_violation(
+          fmt::format("the activity client's command at position {} had another result when it was retried",
+                      first.position.value()));
+    }
+  });
+}
+
+void ActivityClient::send_until_answered(const chat::Command& command, const OnResult& on_result) {
+  const auto retry = [this, command, on_result] { send_until_answered(command, on_result); };
+  retry_after(kActivityClientTimeout, retry);
+  rng_.pick(cluster_.nodes)
+      ->write(command, kActivityAttemptTimeout,
+              [this, attempt = attempt_, retry, on_result](const base::Result<chat::CommandResult>& result) {
+                if (attempt != attempt_) {
+                  return;
+                }
+                if (result) {
+                  on_result(*result);
+                  begin_later();
+                } else {
+                  retry_after(kActivityRetryPause, retry);
+                }
+              });
+}
+
+void ActivityClient::compare_state() {
+  const auto retry = [this] { compare_state(); };
+  retry_after(kActivityClientTimeout, retry);
+  rng_.pick(cluster_.nodes)
+      ->read(kActivityAttemptTimeout,
+             [this, attempt = attempt_, retry](base::Result<chat::Reader*> reader, const node::AsOf&) {
+               if (attempt != attempt_) {
+                 return;
+               }
+               const auto view = reader ? read_view(**reader) : std::unexpected(reader.error());
+               if (!view && (!reader || view.error().code == base::Code::unavailable)) {
+                 retry_after(kActivityRetryPause, retry);
+                 return;
+               }
+               cluster_.history.count_event("activity_compared");
+               if (view != expected_) {
+                 cluster_.history.report_violation(fmt::format(
+                     "at position {}, the activity client's commands have not taken effect exactly once",
+                     (*reader)->applied().value()));
+               }
+               if (is_stopping_) {
+                 ++attempt_;
+                 is_running_ = false;
+               } else {
+                 begin_later();
+               }
+             });
+}
+
+base::Result<ActivityClient::View> ActivityClient::read_view(chat::Reader& reader) const {
+  const auto activity = reader.activity(reader_.account, true, {.page_size = base::kMaxPageSize});
+  const auto thread = reader.thread(reader_.account, thread_);
+  const auto preferences = reader.preferences(reader_.account);
+  const auto rooms = reader.rooms(reader_.account, true, {});
+  const auto info = reader.chat_info();
+  if (!activity || !thread || !preferences || !rooms || !info) {
+    return std::unexpected(!activity      ? activity.error()
+                           : !thread      ? thread.error()
+                           : !preferences ? preferences.error()
+                           : !rooms       ? rooms.error()
+                                          : info.error());
+  }
+  const chat::SharedDetails& details = thread->message.details;
+  View view{.replies = details && details->thread ? details->thread->reply_count : 0,
+            .follows = thread->is_following,
+            .has_saved = !preferences->saved_messages.empty(),
+            .is_favorite = !preferences->conversations.empty(),
+            .quiet_hours = preferences->quiet_hours,
+            .chat_name = info->name};
+  for (const chat::ActivityItem& item : activity->page.items) {
+    if (item.kind == chat::ActivityKind::thread) {
+      view.unread_replies = item.unread_replies;
+    } else {
+      view.unread_mentions.insert(item.message.id);
+    }
+  }
+  for (const chat::RoomView& room : rooms->items) {
+    view.is_in_group = view.is_in_group || room.id == group_;
+    view.is_default_room = view.is_default_room || (room.id == room_ && room.room.is_default);
+  }
+  return view;
+}
+
+}  // namespace parley::sim
