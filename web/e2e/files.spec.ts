@@ -24,6 +24,10 @@ const kPhone = {
 } as const;
 const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
 
+// Two frames of 200 by 150 pixels.
+const kAnimatedWebp =
+  'UklGRpAAAABXRUJQVlA4WAoAAAACAAAAxwAAlQAAQU5JTQYAAAD/////AABBTk1GLgAAAAAAAAAAAMcAAJUAACwBAAJWUDhMFQAAAC/HQCUABxCFjv4HABTp/3+K6H9KKgBBTk1GLgAAAAAAAAAAAMcAAJUAACwBAABWUDhMFQAAAC/HQCUABxBR6P4HABTp/3+K6H9KKgA=';
+
 const button = (within: Page | Locator, name: string | RegExp): Locator =>
   within.getByRole('button', { name, exact: true }).last();
 const link = (within: Page | Locator, name: string | RegExp): Locator =>
@@ -258,6 +262,59 @@ test('on a phone a narrow picture is centered in its bubble, and the upload prog
     (await middleOf(chat.log().locator('.bubble')))[0]!,
     -1,
   );
+});
+
+test('a strip is shown whole, a white drawing is visible, an animation is not flattened, and a CSV file is saved', async ({
+  open,
+  person,
+}) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, ...kCalm, locale: 'en-US' });
+  const { page } = chat;
+  // A picture whose left half is white and whose right half is transparent.
+  const halfWhite = async (width: number, height: number): Promise<Buffer> => {
+    const url = await page.evaluate(
+      (size) => {
+        const canvas = Object.assign(document.createElement('canvas'), size);
+        const graphics = canvas.getContext('2d')!;
+        graphics.fillStyle = '#fff';
+        graphics.fillRect(0, 0, size.width / 2, size.height);
+        return canvas.toDataURL();
+      },
+      { width, height },
+    );
+    return Buffer.from(url.split(',')[1]!, 'base64');
+  };
+  const send = async (name: string, mimeType: string, buffer: Buffer): Promise<Locator> => {
+    await chat.attach({ name, mimeType, buffer });
+    await button(page, 'Send').click();
+    await expect(chat.messages.last().getByLabel(name)).toBeVisible();
+    return chat.messages.last();
+  };
+  await chat.open(ann.name);
+
+  const strip = (await send('strip.png', 'image/png', await halfWhite(900, 40))).locator('img');
+  await expect(strip).toHaveJSProperty('naturalWidth', 800);
+  const { ratio, contrast } = await strip.evaluate((picture: HTMLImageElement) => {
+    const graphics = new OffscreenCanvas(800, 30).getContext('2d')!;
+    graphics.drawImage(picture, 0, 0);
+    const greenAt = (x: number): number => graphics.getImageData(x, 10, 1, 1).data[1]!;
+    return { ratio: picture.width / picture.height, contrast: greenAt(200) - greenAt(600) };
+  });
+  expect(ratio).toBeGreaterThan(20);
+  expect(contrast).toBeGreaterThan(100);
+
+  const tall = await send('tall.png', 'image/png', await halfWhite(70, 500));
+  await expect(tall.locator('time')).toHaveJSProperty('offsetHeight', 16);
+
+  await send('clip.webp', 'image/webp', Buffer.from(kAnimatedWebp, 'base64'));
+  await expect
+    .poll(async () => (await uploadsOf(ann))[0])
+    .toMatchObject({ name: 'clip.webp', previewBytes: 0 });
+  await expect(chat.messages.last().locator('img')).toHaveJSProperty('naturalWidth', 200);
+
+  await send('sales.csv', 'text/csv', Buffer.from('J\xf6rg;K\xf6ln', 'latin1'));
+  await expect(link(page, /^Save sales/)).toHaveAttribute('download');
 });
 
 test('people and rooms have pictures, and a file can be deleted', async ({ open, person, cluster }) => {

@@ -43,7 +43,7 @@ test('a thread is started, followed and summarized, and messages are linked, sav
     await chat.threadComposer.press('Enter');
     await chat.expectThreadBodies(['When do we ship?', 'On Friday', 'Not on a Friday', 'Monday then']);
     await chat.expectBodies(['When do we ship?', 'Monday then']);
-    expect(await audit(page)).toEqual([]);
+    expect.soft(await audit(page)).toEqual([]);
     await button(thread, 'Unfollow').click();
     await expect(button(thread, 'Follow')).toBeVisible();
     await expect.poll(() => ann.follows(question)).toBe(false);
@@ -78,10 +78,14 @@ test('a thread is started, followed and summarized, and messages are linked, sav
     await chat.visit(`#/message/${String(results[80]!.position)}`);
     await expect(chat.message('note 80')).toHaveAttribute('data-jump-target');
     await expect(chat.message('note 80')).toBeInViewport();
-    await button(page, /^Jump to next mention/).click();
+    await button(page, /^Jump to Next mention/).click();
     await expect(page.locator('.message-mentions-me')).toBeInViewport();
     await expect.poll(() => ann.unreadActivity()).toEqual([]);
     expect(await unreadCount()).toBe(unread);
+    // The user's own scrolling ends the pause. A sideways turn of the wheel leaves the list where it is.
+    await chat.message('note 12').hover();
+    await page.mouse.wheel(1, 0);
+    await expect.poll(unreadCount).toBeLessThan(unread!);
   });
 
   await test.step('the scroll position and the reply target survive a look elsewhere', async () => {

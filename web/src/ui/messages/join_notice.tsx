@@ -12,22 +12,24 @@ export function JoinNotice({ join }: { readonly join: Join }) {
     index === 0 ? '' : index === people.length - 1 && others === 0 ? ' and ' : ', ';
   return (
     <p class="join-notice">
-      {people.map((person, index) => (
-        <>
-          {separator(index)}
-          <button
-            type="button"
-            tabIndex={-1}
-            onClick={(event) => view.showProfile(person, event.currentTarget)}
-          >
-            <bdi>{person.displayName || person.name}</bdi>
-          </button>
-        </>
-      ))}
-      {people.length === 0
-        ? plural(others, 'person', 'people')
-        : others > 0 && ` and ${plural(others, 'other', 'others')}`}{' '}
-      joined
+      <bdi dir="ltr">
+        {people.map((person, index) => (
+          <>
+            {separator(index)}
+            <button
+              type="button"
+              tabIndex={-1}
+              onClick={(event) => view.showProfile(person, event.currentTarget)}
+            >
+              <bdi>{person.displayName || person.name}</bdi>
+            </button>
+          </>
+        ))}
+        {people.length === 0
+          ? plural(others, 'person', 'people')
+          : others > 0 && ` and ${plural(others, 'other', 'others')}`}{' '}
+        joined
+      </bdi>
     </p>
   );
 }

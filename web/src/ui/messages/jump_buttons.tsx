@@ -36,8 +36,8 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
     });
   };
   return (
-    <button type="button" class="jump" aria-label={`Jump to next mention, ${count} unread`} onClick={jump}>
-      <span class="badge badge-at">@{badgeText(count)}</span>Next mention
+    <button type="button" class="jump" onClick={jump}>
+      <span class="vh">Jump to </span>Next mention <span class="badge badge-at">@{badgeText(count)}</span>
     </button>
   );
 }

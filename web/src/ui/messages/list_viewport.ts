@@ -7,8 +7,10 @@ import { ScrollController } from './scroll_controller';
 
 const kLoadAhead = 1.5; // More messages are loaded within this many viewport heights of an end.
 const kLoadAheadAtRest = 0.1; // The same until the user scrolls, so that opening loads only what it shows.
-const kLowRow_px = 32;
-const kGrowAtRest_ms = 1_000; // After this time, all loaded messages are rendered, for the browser's search.
+const kLowRow_px = 38;
+// A conversation that is loaded completely is rendered completely after this time, even without scrolling, so
+// that the browser's search finds all of it.
+const kGrowAtRest_ms = 1_000;
 const kPrefetchBelow = 50; // The next page is requested once fewer loaded messages than this are not rendered.
 const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 
@@ -168,6 +170,7 @@ export class ListViewport {
 
   #scheduleGrowth(): void {
     if (this.range.hiddenAbove + this.range.hiddenBelow === 0) return;
+    if (!this.isGrowing_ && this.timeline_.hasOlder.peek()) return;
     this.growTimer_ ??= window.setTimeout(
       () => {
         this.growTimer_ = undefined;

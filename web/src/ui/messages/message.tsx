@@ -104,9 +104,14 @@ function senderLine({ message, sender, actions }: MessageProps) {
   );
 }
 
-function classesOf({ message, beginsGroup, endsGroup }: MessageProps, isRow: boolean): string {
+function classesOf(
+  { message, beginsGroup, endsGroup }: MessageProps,
+  isRow: boolean,
+  wasUnsent: boolean,
+): string {
   const classes = ['message', isRow ? 'message-row' : 'message-bubble'];
   if (message.mine) classes.push('message-mine');
+  if (wasUnsent) classes.push('message-just-sent');
   if (message.retracted) classes.push('message-retracted');
   else if (message.mentions?.me) classes.push('message-mentions-me');
   if (beginsGroup) classes.push('message-group-start');
@@ -119,13 +124,14 @@ function classesOf({ message, beginsGroup, endsGroup }: MessageProps, isRow: boo
 function MessageView(props: MessageProps) {
   const { message, sender, beginsGroup, active, isNewest, actions, rules } = props;
   const [wasHovered, setHovered] = useState(false);
+  const [wasUnsent] = useState(message.id === undefined);
   const isRow = rules.inRoom || rules.threadId !== undefined;
   const showsSender = isRow && beginsGroup;
   const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
   const files = message.files && <Attachments files={message.files} active={active} view={actions.view} />;
   return (
     <article
-      class={classesOf(props, isRow)}
+      class={classesOf(props, isRow, wasUnsent)}
       data-key={message.key}
       tabIndex={active ? 0 : -1}
       onPointerEnter={() => setHovered(true)}

@@ -12,6 +12,7 @@ import { useIsNear, usePicture } from '../state/picture_hooks';
 import { useTeam } from '../state/team_context';
 import { plainText } from '../text/plain_text';
 import { clockLabel, dayNumber, rowLabel } from '../text/time_format';
+import { isHiddenFirstMessage, kHiddenFirstMessage } from './message_permissions';
 import { ThreadSummary } from './thread_summary';
 import '../styles/message_card.css';
 
@@ -46,7 +47,9 @@ export interface MessageCardProps {
 }
 
 export function MessageCard({ message, place, body, markName }: MessageCardProps) {
-  const { id, sender = '', senderId, at, files, thread } = message;
+  const { id, senderId, at, files, thread } = message;
+  const isHidden = isHiddenFirstMessage(message);
+  const sender = isHidden ? 'Thread' : (message.sender ?? '');
   return (
     <span class="message-card">
       <Avatar name={sender} id={senderId} size={36} />
@@ -58,8 +61,11 @@ export function MessageCard({ message, place, body, markName }: MessageCardProps
         {at && <time dateTime={at.toISOString()}>{timeLabel(at, nowSignal.value)}</time>}
       </span>{' '}
       {!message.hasOnlyFiles && (
-        <span class={message.retracted ? 'card-text card-text-retracted' : 'card-text'} dir="auto">
-          {body ?? plainText(message.body)}
+        <span
+          class={message.retracted || isHidden ? 'card-text card-text-retracted' : 'card-text'}
+          dir="auto"
+        >
+          {isHidden ? kHiddenFirstMessage : (body ?? plainText(message.body))}
         </span>
       )}{' '}
       {files && files.length > 0 && (

@@ -2,7 +2,7 @@
 // confirmations.
 import { ConfirmDialog, Dialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
-import { lazyComponent } from '../state/on_demand';
+import { EmojiPicker } from '../emoji/emoji_picker';
 import { useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
@@ -10,8 +10,6 @@ import { namesText } from '../text/labels';
 import { dateTimeLabel } from '../text/time_format';
 import type { MessageDialogProps } from './message_actions';
 import { MessageMenu } from './message_menu';
-
-const EmojiPicker = lazyComponent(async () => (await import('../emoji/emoji_picker')).EmojiPicker);
 
 function HistoryDialog({ kind, message, close }: MessageDialogProps) {
   const { messages } = useTeam();

@@ -2,7 +2,7 @@
 import { Stroke } from '../controls/icons';
 
 const Icon = ({ path }: { readonly path: string }) => (
-  <Stroke>
+  <Stroke size={18}>
     <path d={path} />
   </Stroke>
 );

@@ -18,7 +18,7 @@ import { useMarkdownReady } from './markdown_renderer';
 import { Message } from './message';
 import { jumpTargetOf, type MessageActions } from './message_actions';
 import { rowsOf, type Row } from './message_grouping';
-import type { ConversationRules } from './message_permissions';
+import { isHiddenFirstMessage, kHiddenFirstMessage, type ConversationRules } from './message_permissions';
 import { useSeen } from './seen_messages';
 import { useTouchGestures } from './touch_gestures';
 
@@ -94,6 +94,12 @@ function useRowViews({ timeline, actions, rules }: ListProps, viewport: ListView
       case 'join':
         return <JoinNotice key={row.key} join={row.join} />;
       case 'message':
+        if (isHiddenFirstMessage(row.message))
+          return (
+            <p key={row.key} class="log-start">
+              {kHiddenFirstMessage}
+            </p>
+          );
         return (
           <Message
             key={row.key}

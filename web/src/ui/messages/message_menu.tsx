@@ -19,6 +19,7 @@ import { Menu, menuItem } from './menu';
 import { ownReaction, type MessageDialogProps, type OpenDialog } from './message_actions';
 import { LinkIcon, PersonIcon, ThreadIcon, UnreadIcon } from './message_icons';
 import { allowedActions } from './message_permissions';
+import { Quote } from './quote';
 
 const kQuickReactions = 6;
 
@@ -60,6 +61,9 @@ export function MessageMenu(props: MessageDialogProps) {
     });
   return (
     <Menu title="Message" near={near} close={close}>
+      <p class="menu-quote" aria-hidden="true">
+        <Quote of={{ messageId: message.id ?? 0n, sender: sender ?? '', senderId, text: message.body }} />
+      </p>
       <div class="menu-group">
         {allowed.reply && <QuickReactions {...props} />}
         {allowed.reply && item(<ReactIcon />, 'More reactions', 'react')}

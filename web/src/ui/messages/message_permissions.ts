@@ -23,6 +23,12 @@ export function rulesOf(room: Room | undefined, peerGone: boolean, hasActivity: 
   };
 }
 
+// In a room that hides its past, a newer member sees a placeholder instead of an older thread's first message.
+export const isHiddenFirstMessage = ({ senderId, thread }: ShownMessage): boolean =>
+  senderId === 0n && thread !== undefined;
+
+export const kHiddenFirstMessage = 'The first message was sent before you joined.';
+
 export function allowedActions(message: ShownMessage, rules: ConversationRules, now: Date) {
   const isCommitted = message.id !== undefined;
   // Also applies to reactions and pins.

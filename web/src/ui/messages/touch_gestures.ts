@@ -23,6 +23,7 @@ interface Touch {
   readonly x: number;
   readonly y: number;
   readonly timer: number | undefined;
+  readonly maySwipe: boolean;
   isSwiping: boolean;
 }
 
@@ -53,7 +54,12 @@ class TouchGestures {
     preloadMessageDialogs();
     // A link keeps the browser's own menu.
     const timer = target.closest('a') ? undefined : window.setTimeout(() => this.#showMenu(), kLongPress_ms);
-    this.touch_ = { element, message, x: clientX, y: clientY, timer, isSwiping: false };
+    // Wide code and tables scroll sideways instead.
+    const wide = target.closest('pre, .table-scroller');
+    const maySwipe =
+      allowedActions(message, this.target_.rules, new Date()).reply &&
+      !(wide && wide.scrollWidth > wide.clientWidth);
+    this.touch_ = { element, message, x: clientX, y: clientY, timer, maySwipe, isSwiping: false };
   }
 
   #move({ isPrimary, clientX, clientY }: PointerEvent): void {
@@ -62,10 +68,7 @@ class TouchGestures {
     const [dx, dy] = [clientX - touch.x, clientY - touch.y];
     if (!touch.isSwiping) {
       if (Math.hypot(dx, dy) < kSlop_px) return;
-      if (
-        Math.abs(dx) < Math.abs(dy) ||
-        !allowedActions(touch.message, this.target_.rules, new Date()).reply
-      ) {
+      if (Math.abs(dx) < Math.abs(dy) || !touch.maySwipe) {
         this.#end();
         return;
       }
