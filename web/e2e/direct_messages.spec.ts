@@ -72,6 +72,7 @@ test('two browsers chat live through two different nodes, without polling', asyn
       'MarkRead',
       'GetUnreadCounts',
       'SendMessage',
+      'SendTyping',
       'GetStatus',
       'Watch',
       'GetAccount',

@@ -10,7 +10,7 @@ const kTest_ms = 120_000;
 // or install an app, so the tests of those features use the full browser.
 const kHeadlessShell = process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell';
 const kFullBrowser = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-const kFullBrowserSpecs = /\/(?:activity|hostile_text|one_address|plain_http)\.spec\.ts$/u;
+const kFullBrowserSpecs = /\/(?:activity|direct_messages|hostile_text|one_address|plain_http)\.spec\.ts$/u;
 
 const browserAt = (executablePath: string) => ({
   launchOptions: {

@@ -26,6 +26,9 @@ function visiblePositions(scroller: HTMLElement): ItemPosition[] {
   return positions;
 }
 
+const sizeOf = ({ clientWidth, clientHeight, scrollHeight }: HTMLElement): string =>
+  [clientWidth, clientHeight, scrollHeight].join();
+
 export class ScrollController {
   // Whether the rendered rows include the conversation's newest message. Only then does the list stick to its
   // end.
@@ -35,6 +38,7 @@ export class ScrollController {
   private visible_: readonly ItemPosition[] = [];
   private isFollowing_ = true;
   private ownScrollTop_ = 0;
+  private restoredSize_ = '';
 
   // Whether the list is at the newest message, and scrolls along with new ones.
   get isFollowing(): boolean {
@@ -60,7 +64,8 @@ export class ScrollController {
   attach(scroller: HTMLElement, content: HTMLElement, onResize: () => void): () => void {
     this.scroller_ = scroller;
     const resized = new ResizeObserver(() => {
-      this.restore();
+      // A render has already made its correction. Repeating it would undo any scrolling since then.
+      if (sizeOf(scroller) !== this.restoredSize_) this.restore();
       onResize();
     });
     resized.observe(scroller);
@@ -84,6 +89,7 @@ export class ScrollController {
   restore(): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
+    this.restoredSize_ = sizeOf(scroller);
     if (this.isFollowing_ && this.reachesNewest) {
       this.#scrollTo(scroller, scroller.scrollHeight);
       return;
@@ -98,6 +104,8 @@ export class ScrollController {
 
   toEnd(): void {
     this.isFollowing_ = true;
+    this.anchors_ = [];
+    this.restoredSize_ = this.scroller_ ? sizeOf(this.scroller_) : '';
     if (this.scroller_) this.#scrollTo(this.scroller_, this.scroller_.scrollHeight);
   }
 
