@@ -90,13 +90,13 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await button(page, /^ben Online/).click();
   await expectAccessible(annas);
   await button(page, 'Remove from room').click();
-  await expect(button(page, /^ben/)).toHaveCount(0);
+  await expect(button(dialog(annas), /^ben/)).toHaveCount(0);
   await expect(bens.page.getByText("You're not in this room")).toBeVisible();
   await button(bens.page, 'Back to conversations').tap();
   await button(bens.page, 'Browse').tap();
   await button(bens.page, 'Join kitchen').tap();
   await expect(bens.composer).toHaveValue('a draft');
-  await button(page, /^ben/).click();
+  await button(dialog(annas), /^ben/).click();
   await button(page, 'Make owner').click();
   await page.getByLabel('Mute').click();
   await expect(annas.page.locator('.row-quiet')).toContainText('muted');

@@ -58,6 +58,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
     },
   ],
   ['list', ''],
+  ['Activity', '#/activity'],
   ['nothing yet', '?scene=empty'],
   ['conversation', '#/with/amara/100'],
   ['every mark, read-only', '?scene=marks#/with/amara/100'],
@@ -87,6 +88,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
       await page.evaluate(() => {
         document.querySelector<HTMLElement>('[aria-label=Settings]')?.click();
       });
+      await page.getByRole('dialog').waitFor();
     },
   ],
   [
@@ -105,6 +107,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
     '',
     async (page) => {
       await page.keyboard.press('?');
+      await page.getByRole('dialog').waitFor();
     },
   ],
   [
@@ -125,6 +128,9 @@ test.each(sizes)(
     const found: string[] = [];
     for (const [name, scene, act] of views) {
       const page = await harness.open(scene, { viewport, colorScheme: 'light', reducedMotion: 'reduce' });
+      // These panes are loaded on demand.
+      if (scene.includes('#/with/')) await page.locator('.message').first().waitFor({ state: 'attached' });
+      if (scene.endsWith('/cluster')) await page.locator('.side-pane').waitFor();
       await act?.(page);
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
