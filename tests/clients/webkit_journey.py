@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""One journey through the web app in WebKit, Safari's engine: register, chat, send and open a file, and fail over.
+"""One journey through the web app in WebKit, Safari's engine: register, answer in a thread, chat, share a file, and fail over.
 
 Usage: xvfb-run -a webkit_journey.py BUILD
 
@@ -38,6 +38,9 @@ class Journey:
     def find(self, selector):
         return self.wait.until(lambda browser: browser.find_element(By.CSS_SELECTOR, selector), selector)
 
+    def click_when_found(self, xpath):
+        self.wait.until(lambda browser: browser.find_element(By.XPATH, xpath).click() is None, xpath)
+
     def expect_text(self, selector, text):
         self.wait.until(lambda browser: text in browser.find_element(By.CSS_SELECTOR, selector).get_property("innerText"),
                         f"{selector} shows {text}")
@@ -51,15 +54,30 @@ class Journey:
 
     def register(self):
         self.browser.get(f"http://127.0.0.1:{self.cluster.http[self.first_node]}/")
-        self.wait.until(lambda browser: browser.find_element(By.XPATH, "//button[.='Create an account']"), "the login screen").click()
+        self.click_when_found("//button[.='Create an account']")
         self.expect_text("h1", "Create an account")
         self.find("input[name=username]").send_keys("ann")
         self.find("input[name=password]").send_keys(PASSWORD + Keys.ENTER)
         self.find("nav")
 
+    def answer_mention_in_thread(self):
+        def as_bob(method, **fields):
+            return self.cluster.call(method, self.bob, self.survivor, **fields)
+
+        room = as_bob("RoomService/CreateRoom", name="plans")["roomId"]
+        ann = as_bob("AccountService/GetAccount", name="ann")["account"]["id"]
+        as_bob("RoomService/ChangeMembers", roomId=room, change="MEMBER_CHANGE_ADD", accountIds=[ann])
+        thread = as_bob("MessageService/SendMessage", roomId=room, body="When do we ship?")["position"]
+        as_bob("MessageService/SendMessage", roomId=room, threadId=thread, body="@ann, is **Friday** possible?")
+        self.click_when_found("//button[contains(@class, 'activity-item') and contains(., 'Mention')]")
+        self.expect_text(".thread-panel", "is Friday possible?")
+        self.find(".thread-panel .composer textarea").send_keys("It is" + Keys.ENTER)
+        wait_until(lambda: as_bob("MessageService/ListMessages", threadId=thread)["messages"][-1]["body"] == "It is", "the answer is in the thread")
+        self.find(".thread-close").click()
+
     def chat(self):
         self.cluster.call("MessageService/SendMessage", self.bob, self.survivor, recipient="ann", body="Hello, Ann")
-        self.find("nav a[href*='bob']").click()
+        self.click_when_found("//nav//a[contains(@href, 'bob')]")
         self.expect_text("[role=log]", "Hello, Ann")
         self.send("Hello, Bob")
         self.expect_sent(1)
@@ -114,8 +132,8 @@ class Journey:
         assert content == NOTES.encode(), content
 
     def run(self):
-        for step in (self.register, self.chat, self.send_file, self.fail_over, self.take_screenshot, self.open_file,
-                     self.open_file_with_expired_link, self.check_what_bob_received):
+        for step in (self.register, self.answer_mention_in_thread, self.chat, self.send_file, self.fail_over, self.take_screenshot,
+                     self.open_file, self.open_file_with_expired_link, self.check_what_bob_received):
             step()
             print("ok", step.__name__, flush=True)
 
