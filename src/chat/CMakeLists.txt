@@ -7,7 +7,7 @@ parley_library(parley_chat
     apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
     apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
-    apply/sweep_tasks.cc apply/thread_followers.cc
+    apply/addressee_change.cc apply/sweep_tasks.cc apply/thread_followers.cc
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
@@ -24,7 +24,7 @@ parley_library(parley_chat
     tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
     tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc
-    tables/attention/thread_table.cc
+    tables/attention/deferred_change_table.cc tables/attention/thread_table.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

@@ -501,7 +501,10 @@ bool StateMachine::has_sweep_work() const {
 }
 
 bool StateMachine::has_urgent_sweep_work() const {
-  return state_->query_or_defer_error([&] { return state_->store.tasks.has_urgent(); }).value_or(false);
+  return state_
+      ->query_or_defer_error(
+          [&] { return state_->store.tasks.has_urgent() || !state_->store.deferred_changes.is_empty(); })
+      .value_or(false);
 }
 
 bool StateMachine::take_blobs_changed() {

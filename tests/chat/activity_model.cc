@@ -23,12 +23,6 @@ std::optional<ActivityKind> kind_for(const ModelMessage& message, AccountId acco
   return message.all_since > member.joined_at ? std::optional(ActivityKind::all) : std::nullopt;
 }
 
-void make_thread_unread(ModelMember& member, MessageId thread, MessageId reply) {
-  if (!member.thread_items.contains(thread) || !member.thread_items.at(thread).is_unread) {
-    member.thread_items[thread] = {.order = reply, .kind = ActivityKind::thread, .message = thread};
-  }
-}
-
 }  // namespace
 
 std::set<AccountId> ModelMessage::mentioned() const {
@@ -46,6 +40,11 @@ bool ActivityModel::can_see(AccountId account, MessageId id) const {
   const ModelConversation& conversation = conversations.at(messages.at(id).conversation);
   return conversation.members.contains(account) &&
          (!conversation.hides_past || id > conversation.members.at(account).joined_at);
+}
+
+bool ActivityModel::can_see_thread(AccountId account, MessageId id) const {
+  return can_see(account, id) ||
+         std::ranges::any_of(replies(id), [&](MessageId reply) { return can_see(account, reply); });
 }
 
 std::vector<MessageId> ActivityModel::replies(MessageId thread) const {
@@ -96,31 +95,47 @@ void ActivityModel::update_items(const ModelMessage& before, const ModelMessage&
     if (!kind || !can_see(account, after.id)) {
       state.message_items.erase(after.id);
     } else if (!old_kind || *kind < *old_kind || is_newly_addressed_by_all) {
-      state.message_items[after.id] = {.order = now, .kind = *kind, .message = after.id};
+      put_item(account, {.order = now, .kind = *kind, .message = after.id});
     } else if (state.message_items.contains(after.id)) {
       state.message_items.at(after.id).kind = *kind;
     }
   }
 }
 
-void ActivityModel::drop_oldest_items() {
-  for (auto& [id, conversation] : conversations) {
-    for (auto& [account, state] : conversation.members) {
-      const std::vector<ModelItem> items = activity(account);
-      for (std::size_t index = limits_.max_activity_items; index < items.size(); ++index) {
-        const ModelItem& item = items[index];
-        ModelMember& holder = *member(messages.at(item.message).conversation, account);
-        (item.kind == ActivityKind::thread ? holder.thread_items : holder.message_items).erase(item.message);
-      }
+void ActivityModel::put_item(AccountId account, const ModelItem& item) {
+  const auto room_of = [&](const ModelItem& one) { return messages.at(one.message).conversation; };
+  const auto holder_of = [&](const ModelItem& one) -> std::map<MessageId, ModelItem>& {
+    ModelMember& state = *member(room_of(one), account);
+    return one.kind == ActivityKind::thread ? state.thread_items : state.message_items;
+  };
+  const bool is_new = holder_of(item).insert_or_assign(item.message, item).second;
+  const std::vector<ModelItem> items = activity(account);
+  if (!is_new || items.size() <= limits_.max_activity_items) {
+    return;
+  }
+  std::vector<ModelItem> evictable = items;
+  std::erase_if(evictable, [](const ModelItem& one) { return one.is_unread; });
+  if (evictable.empty()) {
+    evictable = items;
+    std::erase_if(evictable, [&](const ModelItem& one) { return room_of(one) != room_of(item); });
+    if (evictable.size() <= limits_.unread_items_kept_per_room) {
+      return;
     }
+  }
+  holder_of(evictable.back()).erase(evictable.back().message);
+}
+
+void ActivityModel::make_thread_unread(AccountId account, MessageId thread, MessageId reply) {
+  const auto& items = member(messages.at(thread).conversation, account)->thread_items;
+  if (!items.contains(thread) || !items.at(thread).is_unread) {
+    put_item(account, {.order = reply, .kind = ActivityKind::thread, .message = thread});
   }
 }
 
-void ActivityModel::follow_automatically(AccountId account, MessageId thread, MessageId read_up_to) {
+bool ActivityModel::follow_automatically(AccountId account, MessageId thread, MessageId read_up_to) {
   ModelMember* const state = member(messages.at(thread).conversation, account);
-  if (can_see(account, thread) && !state->unfollowed.contains(thread)) {
-    state->followed.try_emplace(thread, read_up_to);
-  }
+  return state != nullptr && !state->unfollowed.contains(thread) &&
+         state->followed.try_emplace(thread, read_up_to).second;
 }
 
 void ActivityModel::add_reply(const ModelMessage& reply) {
@@ -129,12 +144,9 @@ void ActivityModel::add_reply(const ModelMessage& reply) {
   if (replies(reply.thread).size() == 1) {
     follow_automatically(messages.at(reply.thread).sender, reply.thread, position_before(reply.id));
   }
-  for (const AccountId account : reply.mentioned()) {
-    follow_automatically(account, reply.thread, position_before(reply.id));
-  }
-  for (auto& [account, state] : conversations.at(reply.conversation).members) {
+  for (const auto& [account, state] : conversations.at(reply.conversation).members) {
     if (account != reply.sender && state.followed.contains(reply.thread)) {
-      make_thread_unread(state, reply.thread, reply.id);
+      make_thread_unread(account, reply.thread, reply.id);
     }
   }
 }
@@ -144,7 +156,7 @@ bool ActivityModel::send(ModelMessage message, const ModelText& text) {
     return false;
   }
   if (!message.thread.is_none()) {
-    if (!can_see(message.sender, message.thread)) {
+    if (!can_see_thread(message.sender, message.thread)) {
       return false;
     }
     message.thread = messages.at(message.thread).thread_root();
@@ -155,11 +167,15 @@ bool ActivityModel::send(ModelMessage message, const ModelText& text) {
     return true;
   }
   set_text(stored, text, stored.id);
-  update_items({}, stored, stored.id);
-  drop_oldest_items();  // If this drops the item of the message's own thread, the reply creates it again.
   if (!stored.thread.is_none()) {
     add_reply(stored);
-    drop_oldest_items();
+  }
+  update_items({}, stored, stored.id);
+  for (const AccountId account : stored.mentioned()) {
+    if (!stored.thread.is_none() &&
+        follow_automatically(account, stored.thread, position_before(stored.id))) {
+      make_thread_unread(account, stored.thread, stored.id);
+    }
   }
   return true;
 }
@@ -180,7 +196,6 @@ bool ActivityModel::edit(AccountId caller, MessageId id, const ModelText& text, 
       follow_automatically(account, message.thread, now);
     }
   }
-  drop_oldest_items();
   return true;
 }
 
@@ -226,23 +241,22 @@ bool ActivityModel::mark_unread(AccountId caller, MessageId id) {
     message.is_read = message.is_read && message.sender == caller;
   } else if (!message.is_thread_only) {
     state.read_up_to = std::min(state.read_up_to, position_before(id));
-  } else if (can_see(caller, message.thread)) {
+  } else {
     state.unfollowed.erase(message.thread);
     MessageId& read_up_to = state.followed.try_emplace(message.thread, id).first->second;
     read_up_to = std::min(read_up_to, position_before(id));
-    make_thread_unread(state, message.thread, id);
+    make_thread_unread(caller, message.thread, id);
   }
   if (state.message_items.contains(id)) {
     state.message_items.at(id).is_unread = true;
   }
-  drop_oldest_items();
   return true;
 }
 
 bool ActivityModel::follow(AccountId caller, MessageId id, bool removes, MessageId now) {
   const MessageId thread = messages.at(id).thread_root();
   const ConversationId room = messages.at(id).conversation;
-  if (!can_see(caller, thread) || conversations.at(room).kind == ModelConversation::Kind::direct) {
+  if (!can_see_thread(caller, thread) || conversations.at(room).kind == ModelConversation::Kind::direct) {
     return false;
   }
   ModelMember& state = *member(room, caller);

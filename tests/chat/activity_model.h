@@ -98,6 +98,8 @@ class ActivityModel {
   // Returns nullptr if the account is not a member.
   [[nodiscard]] ModelMember* member(ConversationId id, AccountId account);
   [[nodiscard]] bool can_see(AccountId account, MessageId id) const;
+  // Whether the account can see the message or any reply in the thread that it starts.
+  [[nodiscard]] bool can_see_thread(AccountId account, MessageId id) const;
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread) const;
   // Returns the replies from other accounts after `position`.
   [[nodiscard]] std::vector<MessageId> replies_for(AccountId account, MessageId thread,
@@ -113,9 +115,11 @@ class ActivityModel {
  private:
   void set_text(ModelMessage& message, const ModelText& text, MessageId now);
   void update_items(const ModelMessage& before, const ModelMessage& after, MessageId now);
-  void follow_automatically(AccountId account, MessageId thread, MessageId read_up_to);
+  // Returns whether the account starts to follow.
+  bool follow_automatically(AccountId account, MessageId thread, MessageId read_up_to);
   void add_reply(const ModelMessage& reply);
-  void drop_oldest_items();
+  void make_thread_unread(AccountId account, MessageId thread, MessageId reply);
+  void put_item(AccountId account, const ModelItem& item);  // Evicts another item if necessary.
 
   const FormatLimits limits_;
 };

@@ -285,7 +285,7 @@ class ActivityModelCheck {
   }
   void mark_thread(const User& user) {
     const ModelMessage message = pick_message();
-    if (model_.can_see(user.id, message.thread_root())) {
+    if (model_.can_see_thread(user.id, message.thread_root())) {
       model_.mark_thread_read(user.id, message.id, message.id);
       apply_as<MarkThreadRead>(user, true, message.thread_root(), message.id);
     }
@@ -509,9 +509,9 @@ class ActivityModelCheck {
       if (message.conversation == id && model_.can_see(account, message_id) &&
           !(hides && message.is_thread_only)) {
         expected.push_back(expected_facts(message).describe());
-        if (message.thread.is_none()) {
-          compare_thread(reader, account, message);
-        }
+      }
+      if (message.conversation == id && message.thread.is_none()) {
+        compare_thread(reader, account, message);
       }
     }
     std::vector<std::string> listed;
@@ -526,7 +526,16 @@ class ActivityModelCheck {
 
   void compare_thread(Reader& reader, AccountId account, const ModelMessage& first) {
     SCOPED_TRACE(fmt::format("thread {}", first.id.value()));
-    const ThreadView view = reader.thread(account, first.id).value();
+    const auto found = reader.thread(account, first.id);
+    ASSERT_EQ(found.has_value(), model_.can_see_thread(account, first.id));
+    if (!found) {
+      return;
+    }
+    const ThreadView& view = *found;
+    std::vector<MessageId> visible = model_.replies(first.id);
+    std::erase_if(visible, [&](MessageId reply) { return !model_.can_see(account, reply); });
+    EXPECT_EQ(facts_of(view.message).reply_count, visible.size());
+    EXPECT_EQ(view.message.body.empty(), !model_.can_see(account, first.id));
     const auto& followed = model_.member(first.conversation, account)->followed;
     ASSERT_EQ(view.is_following, followed.contains(first.id));
     if (view.is_following) {
@@ -539,7 +548,7 @@ class ActivityModelCheck {
           return reader.messages(account, {.page = request, .thread = first.id}).value();
         },
         [&](const Message& reply) { listed.push_back(reply.id); });
-    EXPECT_EQ(numbers_of(listed), numbers_of(model_.replies(first.id)));
+    EXPECT_EQ(numbers_of(listed), numbers_of(visible));
   }
 
   const bool sweeps_at_once_;
@@ -568,8 +577,12 @@ TEST(ModelCheck, ActivityMatchesTheModel) {
     // "within moments".
     constexpr std::array kLimits = {
         FormatLimits(), FormatLimits{.max_members_notified_at_once = 3},
-        FormatLimits{.max_activity_items = 12, .max_saved_messages = 3, .max_preferences = 2}};
-    ActivityModelCheck check(seed, kLimits.at(seed % 3), seed % 3 != 0);
+        FormatLimits{.max_activity_items = 12,
+                     .unread_items_kept_per_room = 4,
+                     .max_saved_messages = 3,
+                     .max_preferences = 2},
+        FormatLimits{.max_rows_per_command = 8, .item_budget_per_second = 20, .max_items_outside_budget = 0}};
+    ActivityModelCheck check(seed, kLimits.at(seed % kLimits.size()), seed % kLimits.size() != 0);
     for (int step = 1; step <= 400 && !HasFailure(); ++step) {
       check.step();
       if (runs == 1 || step % 40 == 0) {

@@ -82,6 +82,14 @@ TEST_F(Activity, EditsAndRetractionsAddAndRemoveMentions) {
   }
 }
 
+TEST_F(Activity, AnEditThatReplacesANameWithAllReachesAMemberWhoLostTheItem) {
+  const MessageId id = mention(ann_, {{"bob"}});
+  expect_done<JoinOrLeave>(bob_, room_, false);
+  expect_done<JoinOrLeave>(bob_, room_, true);
+  edit(ann_, id, {.all = true});
+  EXPECT_EQ(items(bob_), (Items{{ActivityKind::all, id, kUnread}}));
+}
+
 TEST_F(Activity, AnEditDoesNotMentionAMemberWhoCannotSeeTheMessage) {
   const RoomId room = create_room(ann_, "board", false, true);
   const MessageId id = post(ann_, {.room = room});
@@ -191,13 +199,15 @@ class ActivityLimits : public testing::TeamFixture {
   ActivityLimits()
       : TeamFixture({.max_rows_per_command = 6,
                      .max_activity_items = 3,
+                     .unread_items_kept_per_room = 2,
                      .max_members_notified_at_once = 3,
                      .max_followers = 2,
                      .max_saved_messages = 1,
                      .max_preferences = 1}) {}
 };
 
-TEST_F(ActivityLimits, ATaskCreatesAndRemovesTheItemsForAllInALargeRoom) {
+TEST_F(ActivityLimits, SweepsCreateAndRemoveTheItemsForAllInALargeRoom) {
+  expect_done<JoinOrLeave>(harness_.create_account("eve"), room_, true);
   const MessageId id = mention(ann_, {{"bob"}, true});
   EXPECT_EQ(items(bob_), (Items{{ActivityKind::mention, id, kUnread}}));
   EXPECT_EQ(items(dan_), Items{});
@@ -225,6 +235,30 @@ TEST_F(ActivityLimits, AnAccountKeepsItsNewestItemsAndStillFollowsItsThreads) {
   EXPECT_EQ(items(bob_), (Items{{ActivityKind::thread, thread, kUnread},
                                 {ActivityKind::mention, ids[2], kUnread},
                                 {ActivityKind::mention, ids[1], kUnread}}));
+}
+
+TEST_F(ActivityLimits, ReadItemsAreEvictedFirst) {
+  const MessageId oldest = mention(ann_, {{"bob"}});
+  expect_done<MarkActivityRead>(bob_, Ids{mention(ann_, {{"bob"}})});
+  mention(ann_, {{"bob"}});
+  mention(ann_, {{"bob"}});
+  EXPECT_EQ(items(bob_).size(), 3U);
+  EXPECT_EQ(items(bob_).back(), Item(ActivityKind::mention, oldest, kUnread));
+}
+
+TEST_F(ActivityLimits, ABusyRoomEvictsOnlyItsOwnUnreadItems) {
+  const RoomId quiet = create_room(ann_, "quiet");
+  expect_done<JoinOrLeave>(bob_, quiet, true);
+  post(ann_, {.body = "@bob", .room = quiet});
+  const auto counts_after_flood = [&] {
+    for (int i = 0; i < 5; ++i) {
+      mention(ann_, {{"bob"}});
+    }
+    return std::pair(view(bob_, quiet).activity_count, view(bob_).activity_count);
+  };
+  EXPECT_EQ(counts_after_flood(), std::pair(1U, 2U));
+  post(ann_, {.body = "@bob", .room = quiet});
+  EXPECT_EQ(counts_after_flood(), std::pair(2U, 2U)) << "a full list still admits another room's items";
 }
 
 TEST_F(ActivityLimits, FollowersSavedMessagesAndPreferencesAreLimited) {

@@ -156,10 +156,39 @@ TEST_F(SettlingIn, AGroupIsFoundByItsAccountsAndHasNoOwners) {
   create_room(dan_, "ann, bob, cat");
   const CommandResult reopened = run_as<OpenGroup>(bob_, Accounts{ann_.id, cat_.id});
   EXPECT_EQ(reopened.room, group);
-  EXPECT_EQ(view(cat_, group).room.name, "ann, bob, cat (" + std::to_string(reopened.position.value()) + ")");
+  EXPECT_EQ(view(cat_, group).room.name, "ann, bob, cat");
   const MessagePage page =
       harness_.read().messages(cat_.id, {.conversation = group, .include_joins = true}).value();
   EXPECT_EQ(std::tuple(page.items.size(), page.joins.size()), std::tuple(1U, 0U));
+}
+
+TEST_F(SettlingIn, OnlyMembersFindAGroupByItsName) {
+  const std::string name = "ann, bob, cat";
+  const auto find = [&](const testing::User& user, const std::string& key) {
+    return harness_.read().room(user.id, {}, key).value_or(RoomView{}).id;
+  };
+  const RoomId group = run_as<OpenGroup>(ann_, Accounts{bob_.id, cat_.id}).room;
+  EXPECT_EQ(find(dan_, name), RoomId());
+  const RoomId namesake = create_room(dan_, name);
+  EXPECT_EQ(find(dan_, name), namesake);
+  EXPECT_EQ(find(bob_, name), group);
+
+  harness_.delete_account(cat_);
+  const RoomId second = run_as<OpenGroup>(ann_, Accounts{bob_.id, harness_.create_account("cat").id}).room;
+  EXPECT_EQ(find(bob_, name), group);
+  EXPECT_EQ(find(bob_, name + " (" + std::to_string(second.value()) + ")"), second);
+}
+
+TEST_F(SettlingIn, LinksNameOnlyTheRoomsThatTheViewerMaySee) {
+  const RoomId hidden = create_room(bob_, "hidden", true);
+  const auto listed = [&](AccountId viewer) { return harness_.read().links(viewer).value().at(0).rooms; };
+  expect_done<SetStanding>(ann_, Origin{}, AccountRef{"bob"}, Standing::admin);
+  EXPECT_EQ(invite(bob_.principal(), "a", {room_, hidden}), Verdict::done);
+  EXPECT_THAT(listed(ann_.id), ::testing::ElementsAre("general"));
+  EXPECT_THAT(listed(bob_.id), ::testing::ElementsAre("general", "hidden"));
+  EXPECT_THAT(listed(AccountId()), ::testing::ElementsAre("general", "hidden"));
+  expect_done<JoinOrLeave>(bob_, hidden, false);
+  EXPECT_THAT(harness_.read().link(hash_link_code("a"))->rooms, ::testing::ElementsAre("general"));
 }
 
 TEST_F(SettlingIn, GroupsCountTowardsTheLimitOnAdditions) {

@@ -379,6 +379,14 @@ void exercise_activity(ChatHarness& harness, const User& owner, const User& othe
               reader.messages(other.id, {.conversation = room, .include_joins = true}));
   harness.apply_as<MarkActivityRead>(other, std::vector<MessageId>{}, reply);
   harness.apply_as<SaveMessage>(other, reply, true);
+  harness.apply_as<ChangeMessage>(owner, harness.send_to_room(owner, room, "@all").message.id,
+                                  MessageChange::retract);
+  harness.apply_as<MarkUnread>(other, reply);
+  for (int i = 0; i < 3; ++i) {  // Exceeds the limit of items.
+    harness.send_to_room(owner, room, mention);
+  }
+  reply_in_thread(harness, other, room, thread);
+  harness.apply_as<MarkThreadRead>(other, thread, reply);
   harness.apply_as<ChangeMessage>(owner, reply, MessageChange::retract);
   harness.apply_as<ChangeMessage>(owner, thread, MessageChange::retract);
   harness.apply_as<JoinOrLeave>(other, room, false);
@@ -504,7 +512,11 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   std::erase_if(in_source, is_buffered_insert);
   ASSERT_GE(in_source.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
   StatementTracer tracer;
-  ChatHarness harness({.max_results = 20, .max_events = 15, .max_audit_entries = 2, .max_activity_items = 2});
+  ChatHarness harness({.max_results = 20,
+                       .max_events = 15,
+                       .max_audit_entries = 2,
+                       .max_activity_items = 2,
+                       .max_members_notified_at_once = 1});
   tracer.start();
   const QueryArguments arguments = exercise_all_commands(harness);
   Reader& reader = harness.read();
@@ -694,6 +706,55 @@ std::int64_t measure_reply_cost(int followers) {
 
 TEST(SqlCost, AThreadReplyDoesNotDependOnTheNumberOfFollowers) {
   EXPECT_EQ(measure_reply_cost(100), measure_reply_cost(2));
+}
+
+TEST(SqlCost, AThreadReplyRunsFiveStatementsMoreThanASend) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
+  harness.apply_as<JoinOrLeave>(bob, room, true);
+  const MessageId thread = harness.send_to_room(bob, room, "thread").message.id;
+  reply_in_thread(harness, ada, room, thread);
+  ASSERT_TRUE(harness.machine().commit());
+  tracer.start();
+  for (int i = 0; i < 256; ++i) {
+    ++harness.timestamp().wall_unix_ms;
+    reply_in_thread(harness, ada, room, thread);
+  }
+  tracer.stop();
+  EXPECT_EQ(tracer.statements.size(), 1 + 2 * 256 / 32 + 5 * 256)
+      << "BEGIN; messages and results; for each reply the first message, details, reply, summary and "
+         "followers";
+}
+
+// Returns the number of SQLite instructions for counting and reading the replies around a member's own
+// replies.
+std::int64_t measure_cost_after_own_replies(int own_replies) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
+  harness.apply_as<JoinOrLeave>(bob, room, true);
+  const MessageId thread = harness.send_to_room(ada, room, "thread").message.id;
+  const MessageId first = reply_in_thread(harness, bob, room, thread);
+  for (int i = 0; i < own_replies; ++i) {
+    reply_in_thread(harness, ada, room, thread);
+  }
+  reply_in_thread(harness, bob, room, thread);
+  Reader& reader = harness.read();
+  tracer.start();
+  EXPECT_EQ(reader.activity(ada.id, true, {}).value().page.items.at(0).unread_replies, 2U);
+  harness.apply_as<MarkThreadRead>(ada, thread, first);
+  tracer.stop();
+  EXPECT_EQ(harness.read().activity(ada.id, true, {}).value().page.items.at(0).unread_replies, 1U);
+  return tracer.steps;
+}
+
+TEST(SqlCost, UnreadRepliesDoNotDependOnTheNumberOfOwnReplies) {
+  EXPECT_EQ(measure_cost_after_own_replies(400), measure_cost_after_own_replies(150));
 }
 
 TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {

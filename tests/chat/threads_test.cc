@@ -119,14 +119,47 @@ TEST_F(Threads, FollowTheRulesOfVisibility) {
   expect_done<ChangeMembers>(ann_, room, MemberChange::add, Accounts{bob_.id});
   EXPECT_EQ(try_post(bob_, {.room = room, .thread = secret}).verdict, Verdict::no_such_message);
   EXPECT_EQ(run_as<FollowThread>(bob_, secret).verdict, Verdict::no_such_message);
+  EXPECT_FALSE(harness_.read().thread(bob_.id, secret));
 
   const MessageId visible = post(ann_, {.room = room, .thread = secret, .mentions = Mentions{{"bob"}}});
   const MessageId own = post(bob_, {.room = room, .thread = visible});
-  EXPECT_FALSE(harness_.read().thread(bob_.id, visible));
-  EXPECT_EQ(items(bob_), (Items{{ActivityKind::mention, visible, kUnread}}));
+  EXPECT_FALSE(harness_.read().message(bob_.id, secret));
+  EXPECT_EQ(items(bob_),
+            (Items{{ActivityKind::thread, secret, kUnread}, {ActivityKind::mention, visible, kUnread}}));
   EXPECT_EQ(details(bob_, visible).reply_to, Quote{.id = secret});
   EXPECT_EQ(harness_.message_ids(bob_, {.thread = secret}), (Ids{visible, own}));
   EXPECT_EQ(harness_.message_ids(bob_, {.newest_first = true, .thread = secret}), (Ids{own, visible}));
+}
+
+TEST_F(Threads, ANewcomerFollowsAThreadWhoseStartIsHidden) {
+  const RoomId room = create_room(ann_, "board", false, true);
+  expect_done<JoinOrLeave>(cat_, room, true);
+  const MessageId secret = post(ann_, {.body = "secret", .room = room});
+  post(cat_, {.room = room, .thread = secret});
+  expect_done<JoinOrLeave>(bob_, room, true);
+  expect_done<JoinOrLeave>(dan_, room, true);
+  const std::int64_t first_visible_at = harness_.timestamp().wall_unix_ms += 5'000;
+  post(ann_, {.room = room, .thread = secret});
+  post(bob_, {.room = room, .thread = secret});
+  expect_done<FollowThread>(dan_, secret);
+  const MessageId answer = post(ann_, {.body = "answer", .room = room, .thread = secret});
+
+  const ThreadSummary summary{3, {ann_.id, bob_.id}, details(ann_, secret).thread->last_reply};
+  const Message placeholder{.id = secret,
+                            .conversation = room,
+                            .recipient_name = "board",
+                            .sent_at_unix_ms = first_visible_at,
+                            .details = SharedDetails(MessageDetails{.thread = summary})};
+  for (const testing::User& user : {bob_, dan_}) {
+    EXPECT_EQ(harness_.read().thread(user.id, secret).value().message, placeholder);
+    const ActivityItem item = activity(user).at(0);
+    EXPECT_EQ(item.message, placeholder);
+    EXPECT_EQ(std::pair(item.is_unread, item.unread_replies), std::pair(kUnread, 1U));
+    expect_done<MarkThreadRead>(user, secret);
+    EXPECT_EQ(items(user), (Items{{ActivityKind::thread, secret, kRead}}));
+    expect_done<MarkUnread>(user, answer);
+    EXPECT_EQ(items(user), (Items{{ActivityKind::thread, secret, kUnread}}));
+  }
 }
 
 TEST_F(Threads, InADirectConversationHaveASummaryButNoFollowers) {

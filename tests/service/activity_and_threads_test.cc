@@ -152,6 +152,15 @@ TEST_F(ActivityApi, AdminsNameTheChatAndChooseRoomsForNewAccounts) {
   EXPECT_TRUE(room.has_seat());
 }
 
+TEST_F(ActivityApi, ListLinksHidesPrivateRoomsFromOtherAdmins) {
+  const auto hidden = call<v1::CreateRoomResponse>(ann_, "name: 'hidden' by_invitation: true").room_id();
+  call<v1::CreateInvitationResponse>(ann_, fmt::format("room_ids: [{}, {}]", room_, hidden));
+  EXPECT_EQ(refusal(bob_, "ListLinks", "").reason, "NOT_ADMIN");
+  call<v1::SetStandingResponse>(ann_, "name: 'bob' standing: STANDING_ADMIN");
+  EXPECT_THAT(call<v1::ListLinksResponse>(ann_).links(0).rooms(), ElementsAre("general", "hidden"));
+  EXPECT_THAT(call<v1::ListLinksResponse>(bob_).links(0).rooms(), ElementsAre("general"));
+}
+
 TEST_F(ActivityApi, TheOperatorLooksUpARoomWithoutAToken) {
   const std::uint64_t hidden =
       call<v1::CreateRoomResponse>(ann_, "name: 'hidden' by_invitation: true").room_id();

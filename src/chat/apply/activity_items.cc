@@ -1,5 +1,10 @@
 #include "chat/apply/activity_items.h"
 
+#include <algorithm>
+#include <cstdint>
+
+#include "chat/apply/row_budget.h"
+
 namespace parley::chat {
 
 std::optional<ActivityRow> ActivityItems::find(const MembershipKey& member, MessageId message,
@@ -13,10 +18,14 @@ void ActivityItems::put_unread(const MembershipKey& member, MessageId message, A
   const bool is_thread = kind == ActivityKind::thread;
   const ActivityRow item{member.account, order,       is_thread,        message,
                          kind,           member.room, member.joined_at, true};
-  const std::size_t total =
-      store_.activity.replace(store_.activity.find(member.account, message, is_thread), item);
-  if (total > limits_.max_activity_items) {
-    erase(*store_.activity.oldest(member.account));
+  const auto stored = store_.activity.find(member.account, message, is_thread);
+  if (store_.activity.replace(stored, item) <= limits_.max_activity_items || stored) {
+    return;
+  }
+  if (const auto evicted = store_.activity.oldest_read(member.account).or_else([&] {
+        return store_.activity.oldest_unread_beyond(member, limits_.unread_items_kept_per_room);
+      })) {
+    erase(*evicted);
   }
 }
 
@@ -47,6 +56,31 @@ void ActivityItems::erase(const ActivityRow& item) {
     follower->is_unread = false;
     store_.threads.update_follower(*follower);
   }
+}
+
+ItemPace ActivityItems::current_pace() {
+  constexpr std::int64_t kSecond_ms = 1'000;
+  const std::int64_t second = store_.state_row.timestamp.cluster_time_ms / kSecond_ms;
+  const ItemPace pace = store_.deferred_changes.pace();
+  return pace.second == second ? pace : ItemPace{.second = second, .last_room = pace.last_room};
+}
+
+std::size_t ActivityItems::allowance() {
+  return std::max(limits_.max_items_outside_budget,
+                  spend(limits_.item_budget_per_second, current_pace().spent));
+}
+
+bool ActivityItems::try_charge(std::size_t count) {
+  if (count <= limits_.max_items_outside_budget) {
+    return true;
+  }
+  ItemPace pace = current_pace();
+  if (pace.spent >= limits_.item_budget_per_second) {
+    return false;
+  }
+  pace.spent += count;
+  store_.deferred_changes.set_pace(pace);
+  return pace.spent <= limits_.item_budget_per_second;
 }
 
 }  // namespace parley::chat

@@ -1,7 +1,9 @@
-// ActivityItems creates, changes and erases activity items, and keeps each account within its limit of items.
+// ActivityItems creates, changes and erases activity items. It keeps each account within its limit of items,
+// and keeps the budget that limits how many items clients' commands change in a second.
 // Private to chat, and used only on the apply thread.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 
 #include "chat/model/format_limits.h"
@@ -16,15 +18,24 @@ class ActivityItems {
   // Ignores an item that belongs to an earlier membership.
   [[nodiscard]] std::optional<ActivityRow> find(const MembershipKey& member, MessageId message,
                                                 bool is_thread);
-  // Gives the member an unread item in place of any existing item for the message or thread. Erases the
-  // account's oldest item if the account then has too many.
+  // Gives the member an unread item in place of any existing item for the message or thread. If the account
+  // then has too many items, erases its oldest read item, or else an unread item of the same room. A busy
+  // room therefore never displaces another room's unread items.
   void put_unread(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
   // Returns whether the item changed.
   bool set_unread(const ActivityRow& item, bool is_unread);
   void set_kind(const ActivityRow& item, ActivityKind kind);
   void erase(const ActivityRow& item);
 
+  // Returns the largest count for which try_charge() would succeed.
+  [[nodiscard]] std::size_t allowance();
+  // Returns whether the command may change `count` items itself. A refusal uses up the rest of this second's
+  // budget, so that the following commands of a flood are refused cheaply.
+  [[nodiscard]] bool try_charge(std::size_t count);
+
  private:
+  [[nodiscard]] ItemPace current_pace();
+
   Store& store_;
   const FormatLimits& limits_;
 };

@@ -51,9 +51,8 @@ void on_departure(Store& store, const Departure& departure) {
   }
 }
 
-// The task compares each member's item with the message as it is now. An edit or a retraction during the task
-// therefore only has to restart it.
-bool update_all_items(Store& store, const FormatLimits& limits, Task& task, std::size_t& budget) {
+// The task reads the message as it is now, so it needs no restart after an edit or a retraction.
+bool import_all_items(Store& store, const FormatLimits& limits, Task& task, std::size_t& budget) {
   const MessageId id(task.subject);
   const auto message = store.messages.find(id);
   const auto details = store.details.find(id);
@@ -69,15 +68,8 @@ bool update_all_items(Store& store, const FormatLimits& limits, Task& task, std:
     task.cursor = membership.account.value();
     const auto kind =
         addressees.kind_for({membership.account, membership.joined_at, membership.visible_after});
-    const auto item = items.find(membership_key(membership), id, false);
-    // A send or an edit has already handled the members that it names or quotes, but an import has not.
-    const bool needs_item =
-        task.kind == TaskKind::import_all_items
-            ? kind && membership.read_up_to < id && membership.joined_at < addressees.all_position()
-            : kind == ActivityKind::all;
-    if (item && !kind) {
-      items.erase(*item);
-    } else if (!item && needs_item) {
+    if (kind && membership.read_up_to < id && membership.joined_at < addressees.all_position() &&
+        !items.find(membership_key(membership), id, false)) {
       items.put_unread(membership_key(membership), id, *kind, addressees.all_position());
     }
   }

@@ -13,8 +13,7 @@ namespace parley::chat {
 // Discards the account's preferences for the room, and queues the deletion of its items and follows there.
 void on_departure(Store& store, const Departure& departure);
 
-// Carries out TaskKind::update_all_items and TaskKind::import_all_items.
-[[nodiscard]] bool update_all_items(Store& store, const FormatLimits& limits, Task& task,
+[[nodiscard]] bool import_all_items(Store& store, const FormatLimits& limits, Task& task,
                                     std::size_t& budget);
 [[nodiscard]] bool clear_departures(Store& store, std::size_t& budget);
 [[nodiscard]] bool erase_preferences(Store& store, AccountId account, std::size_t& budget);

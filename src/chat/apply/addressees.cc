@@ -1,11 +1,9 @@
 #include "chat/apply/addressees.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string>
 
 #include "base/limits.h"
-#include "chat/apply/activity_items.h"
 #include "chat/model/account_names.h"
 #include "chat/tables/visibility_and_views.h"
 
@@ -54,51 +52,6 @@ std::vector<AccountId> look_up_names(Store& store, const Addressees& message,
   return mentionable(store, message, candidates, base::kMaxMentions);
 }
 
-// Returns, in id order, the accounts that the message mentions or quotes one by one.
-std::vector<AccountId> individual_addressees(const Addressees& message) {
-  std::vector<AccountId> accounts = message.mentions.accounts();
-  if (!message.quoted.is_none() && message.quoted != message.sender &&
-      !lists_account(accounts, message.quoted)) {
-    accounts.push_back(message.quoted);
-  }
-  std::ranges::sort(accounts);
-  return accounts;
-}
-
-// A message counts only once for each member, so the one row for @all replaces all other rows.
-void update_mention_rows(Store& store, const Addressees& before, const Addressees& after) {
-  const auto rows_of = [](const Addressees& message) {
-    return message.mentions.all ? std::vector{AccountId()} : individual_addressees(message);
-  };
-  const std::vector<AccountId> old_rows = rows_of(before);
-  const std::vector<AccountId> new_rows = rows_of(after);
-  for (const AccountId account : old_rows) {
-    if (!std::ranges::binary_search(new_rows, account)) {
-      store.mentions.erase(before.message, account);
-    }
-  }
-  for (const AccountId account : new_rows) {
-    if (!std::ranges::binary_search(old_rows, account)) {
-      store.mentions.insert(after.message, account, after.sender);
-    }
-  }
-}
-
-void update_item(ActivityItems& items, const RoomMember& member, const Addressees& before,
-                 const Addressees& after, Position position) {
-  const auto old_kind = before.kind_for(member);
-  const auto new_kind = after.kind_for(member);
-  if (new_kind == old_kind) {
-    return;
-  }
-  const MembershipKey key = membership_key(after.message.conversation, member);
-  if (new_kind && (!old_kind || *new_kind < *old_kind)) {
-    items.put_unread(key, after.message.id, *new_kind, position);
-  } else if (const auto item = items.find(key, after.message.id, false)) {
-    new_kind ? items.set_kind(*item, *new_kind) : items.erase(*item);
-  }
-}
-
 }  // namespace
 
 std::optional<ActivityKind> Addressees::kind_for(const RoomMember& member) const {
@@ -115,12 +68,21 @@ std::optional<ActivityKind> Addressees::kind_for(const RoomMember& member) const
   return mentions.all && member.joined_at < all_position() ? std::optional(ActivityKind::all) : std::nullopt;
 }
 
+std::vector<AccountId> Addressees::individuals() const {
+  std::vector<AccountId> accounts = mentions.accounts();
+  if (!quoted.is_none() && quoted != sender && !lists_account(accounts, quoted)) {
+    accounts.push_back(quoted);
+  }
+  std::ranges::sort(accounts);
+  return accounts;
+}
+
 Position Addressees::all_position() const {
   return mentions.all_added_at.is_none() ? Position(message.id.value()) : mentions.all_added_at;
 }
 
 Addressees addressees_of(Store& store, const MessageRow& message, const MessageDetailRow& details) {
-  Addressees addressees{message.location, message.sender};
+  Addressees addressees{message.location, message.sender, store.threads.thread_of(message.location.id)};
   if (details.is_retracted) {
     return addressees;
   }
@@ -166,33 +128,6 @@ StoredMentions resolve_mentions_in_body(Store& store, const Addressees& before, 
     return {.all = true};
   }
   return {.named = look_up_names(store, before, names)};
-}
-
-void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
-                       const Addressees& after, Position position) {
-  update_mention_rows(store, before, after);
-  if (store.format < StateFormat::fifth) {
-    return;
-  }
-  ActivityItems items(store, limits);
-  const RoomMemberList members = store.rooms.member_list(after.message.conversation);
-  if (before.mentions.all != after.mentions.all) {
-    if (members->size() <= limits.max_members_notified_at_once) {
-      for (const RoomMember& member : *members) {
-        update_item(items, member, before, after, position);
-      }
-      return;
-    }
-    store.tasks.put({.kind = TaskKind::update_all_items, .subject = after.message.id.value()});
-  }
-  std::vector<AccountId> affected;
-  std::ranges::set_union(individual_addressees(before), individual_addressees(after),
-                         std::back_inserter(affected));
-  for (const AccountId account : affected) {
-    if (const RoomMember* const member = find_room_member(members, account)) {
-      update_item(items, *member, before, after, position);
-    }
-  }
 }
 
 }  // namespace parley::chat

@@ -1,6 +1,4 @@
-// Decides which members a message in a room is meant for, and keeps their mention counts and activity items
-// in step with the message when it is sent, edited or retracted. Private to chat, and used only on the apply
-// thread.
+// Decides which members a message in a room is meant for. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <optional>
@@ -8,7 +6,6 @@
 #include <vector>
 
 #include "chat/model/activity_types.h"
-#include "chat/model/format_limits.h"
 #include "chat/tables/store.h"
 
 namespace parley::chat {
@@ -17,15 +14,18 @@ namespace parley::chat {
 struct Addressees {
   MessageLocation message;
   AccountId sender;
+  MessageId thread;  // The thread in which the message is a reply, or none.
   StoredMentions mentions;
   AccountId quoted;  // The author of the quoted message. None before format 5.
 
   // Returns the kind of the member's activity item, or nullopt if the message is not meant for the member.
   [[nodiscard]] std::optional<ActivityKind> kind_for(const RoomMember& member) const;
+  // Returns, in id order, the accounts that the message mentions or quotes one by one.
+  [[nodiscard]] std::vector<AccountId> individuals() const;
   // Returns the position of the send or the edit that added @all.
   [[nodiscard]] Position all_position() const;
   // Returns the same message without any addressees.
-  [[nodiscard]] Addressees cleared() const { return {message, sender}; }
+  [[nodiscard]] Addressees cleared() const { return {message, sender, thread}; }
 };
 
 // Reads the addressees that a stored message has now.
@@ -39,9 +39,5 @@ struct Addressees {
 // Finds and looks up the mentions in a new message whose command carries none. Old logs depend on this rule.
 [[nodiscard]] StoredMentions resolve_mentions_in_body(Store& store, const Addressees& before,
                                                       std::string_view body);
-
-// Updates the mention rows and activity items for the members whom the change at `position` affects.
-void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
-                       const Addressees& after, Position position);
 
 }  // namespace parley::chat

@@ -91,9 +91,8 @@ CommandExecutor::ChangeResult CommandExecutor::mark_unread_in_room(AccountId acc
     has_changed = membership.read_up_to > just_before;
     membership.read_up_to = std::min(membership.read_up_to, just_before);
     store_.rooms.update_membership(membership);
-  } else if (const MessageId thread = store_.threads.thread_of(location.id);
-             thread > membership.visible_after) {
-    ThreadFollowers followers(store_, limits_, thread);
+  } else {
+    ThreadFollowers followers(store_, limits_, store_.threads.thread_of(location.id));
     const auto follower = followers.follow(membership_key(membership), just_before);
     if (!follower) {
       return std::unexpected(Verdict::too_many_followers);

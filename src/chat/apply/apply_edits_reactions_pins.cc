@@ -4,8 +4,8 @@
 #include <set>
 
 #include "base/limits.h"
+#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
-#include "chat/apply/thread_followers.h"
 #include "chat/model/message_content.h"
 
 namespace parley::chat {
@@ -105,14 +105,6 @@ void CommandExecutor::edit_mentions(const Mentions& found, const MessageRow& mes
   after.mentions = resolve_mentions(store_, before, found, position_);
   details.mentioned = after.mentions.encode();
   update_addressees(store_, limits_, before, after, position_);
-  if (const MessageId thread = store_.threads.thread_of(message.location.id); !thread.is_none()) {
-    const std::vector<AccountId> earlier = before.mentions.accounts();
-    std::vector<AccountId> added = after.mentions.accounts();
-    std::erase_if(added,
-                  [&](AccountId account) { return std::ranges::find(earlier, account) != earlier.end(); });
-    ThreadFollowers(store_, limits_, thread)
-        .follow_automatically(message.location.conversation, added, store_.threads.find(thread).last_reply);
-  }
 }
 
 CommandExecutor::ChangeResult CommandExecutor::change_reaction(const ChangeMessage& command,

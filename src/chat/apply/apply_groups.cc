@@ -9,11 +9,12 @@
 namespace parley::chat {
 namespace {
 
-// Returns a name such as "ann, bob, cat" that no room has. Account names are lower-case ASCII, so the result
-// is also its own normalized key.
-std::string unused_group_name(Store& store, const std::vector<AccountId>& accounts, Position position) {
+// Returns a name such as "ann, bob, cat". Account names are lower-case ASCII, so the result is also its own
+// normalized form. The group's id is appended if the list is too long, or if the caller has another group
+// with the same list, which happens when a deleted account's name is registered again.
+std::string group_name(Store& store, const Room& group, AccountId caller) {
   std::vector<std::string> names;
-  for (const AccountId account : accounts) {
+  for (const AccountId account : group.group_accounts) {
     names.push_back(store.name_of(account));
   }
   std::ranges::sort(names);
@@ -21,16 +22,13 @@ std::string unused_group_name(Store& store, const std::vector<AccountId>& accoun
   for (const std::string& name : names) {
     list += (list.empty() ? "" : ", ") + name;
   }
-  std::string suffix;
-  for (std::uint64_t number = position.value();; ++number) {
-    std::string name = list.substr(0, base::kMaxDisplayNameChars - suffix.size());
-    name.erase(name.find_last_not_of(", ") + 1);
-    name += suffix;
-    if (store.rooms.find_by_key(name).is_none()) {
-      return name;
-    }
-    suffix = " (" + std::to_string(number) + ")";
+  if (list.size() <= base::kMaxDisplayNameChars && store.rooms.find_group_by_key(list, caller).is_none()) {
+    return list;
   }
+  const std::string suffix = " (" + std::to_string(group.id.value()) + ")";
+  list = list.substr(0, base::kMaxDisplayNameChars - suffix.size());
+  list.erase(list.find_last_not_of(", ") + 1);
+  return list + suffix;
 }
 
 }  // namespace
@@ -54,8 +52,9 @@ CommandResult CommandExecutor::apply(const OpenGroup& command) {
   }
   // A group that all members have left has given up its name, like any private room.
   if (room.member_count == 0) {
-    room.name = unused_group_name(store_, room.group_accounts, position_);
-    existing ? store_.rooms.update(room, room.name) : store_.rooms.insert(room, room.name);
+    room.name = group_name(store_, room, caller);
+    const std::string key = RoomTable::group_key(room.name);
+    existing ? store_.rooms.update(room, key) : store_.rooms.insert(room, key);
   }
   insert_members(room, accounts, added_by);
   CommandResult result = accounts.empty()

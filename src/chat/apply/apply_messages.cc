@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
@@ -117,14 +118,15 @@ SharedDetails CommandExecutor::insert_details(const SendMessage& command, const 
   store_.details.put({.message = location.id,
                       .reply_to = is_reply ? command.reply_to : MessageId(),
                       .mentioned = addressees.mentions.encode()});
-  if (is_in_room) {
-    addressees.quoted = is_reply && has_format(StateFormat::fifth) ? quoted->sender : AccountId();
-    update_addressees(store_, limits_, addressees.cleared(), addressees, position_);
-  }
   MessageDetails details{.is_thread_only = location.lane == kThreadLane};
   if (thread) {
     add_to_thread(*thread, addressees);
     details.thread_id = thread->location.id;
+  }
+  if (is_in_room) {
+    addressees.thread = details.thread_id;
+    addressees.quoted = is_reply && has_format(StateFormat::fifth) ? quoted->sender : AccountId();
+    update_addressees(store_, limits_, addressees.cleared(), addressees, position_);
   }
   if (is_reply || thread) {
     details.reply_to = quote_of(store_, is_reply ? *quoted : *thread);

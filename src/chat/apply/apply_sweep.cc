@@ -5,13 +5,15 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one conversation, counted in rows.
-constexpr std::size_t kRowsPerMembership = 3;    // The membership, its room, and the room's next owner.
+constexpr std::size_t kRowsPerConversation = 4;   // The cost of examining one conversation, counted in rows.
+constexpr std::size_t kRowsPerMembership = 3;     // The membership, its room, and the room's next owner.
+constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
 constexpr Lane kDirectLaneCount = 16;
 
 bool is_result_expired(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
@@ -29,13 +31,22 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 
 }  // namespace
 
-// Touches at most max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9).
+// Touches about max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9). Clients
+// can queue deferred changes faster than Sweeps carry them out, so those come last and cannot starve other
+// work. They always get a small share, so other work cannot starve them either.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
+  sweep_rows_and_tasks(budget);
+  apply_deferred_changes(store_, limits_,
+                         std::max(budget, limits_.max_rows_per_command / kDeferredShareDivisor));
+  return done({});
+}
+
+void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
   if (store_.tasks.has_urgent()) {
     sweep_tasks(budget);
     if (has_recorded_event_) {
-      return done({});
+      return;
     }
   }
   sweep_sessions(budget);
@@ -49,7 +60,6 @@ CommandResult CommandExecutor::apply(const Sweep&) {
   sweep_deleted_accounts(budget);
   sweep_tasks(budget);
   sweep_results(budget);
-  return done({});
 }
 
 // StateMachine::apply has already raised the format.
@@ -184,7 +194,7 @@ bool has_sweep_work(Store& store, const FormatLimits& limits) {
   const auto expires_ms = first_expiry_ms(store);
   const auto& result = store.results.lowest();
   return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() || store.tasks.first() ||
-         !store.details.first_orphaned().is_none() ||
+         !store.deferred_changes.is_empty() || !store.details.first_orphaned().is_none() ||
          (result && is_result_expired(store.state_row, limits, *result));
 }
 

@@ -10,11 +10,19 @@ namespace parley::chat {
 std::optional<MessageRow> CommandExecutor::find_thread_for(const SendMessage& command,
                                                            ConversationId conversation) {
   auto named = store_.messages.find(command.thread);
-  if (!named || named->location.conversation != conversation ||
-      !can_see(store_, command.principal.account, named->location)) {
+  if (!named || named->location.conversation != conversation) {
     return std::nullopt;
   }
-  const MessageId thread = store_.threads.thread_of(command.thread);
+  const AccountId sender = command.principal.account;
+  const RoomMemberList members =
+      is_room_lane(named->location.lane) ? store_.rooms.member_list(conversation) : RoomMemberList();
+  if (members ? !store_.threads.is_visible(command.thread, find_room_member(members, sender)->visible_after)
+              : !can_see(store_, sender, named->location)) {
+    return std::nullopt;
+  }
+  // A message with replies is not itself a reply, and its cached summary saves a query.
+  const bool has_replies = store_.threads.find(command.thread).reply_count > 0;
+  const MessageId thread = has_replies ? MessageId() : store_.threads.thread_of(command.thread);
   return thread.is_none() ? std::move(named) : store_.messages.find(thread);
 }
 
@@ -30,23 +38,22 @@ void CommandExecutor::add_to_thread(const MessageRow& first, const Addressees& r
   }
   const RoomId room = reply.message.conversation;
   ThreadFollowers followers(store_, limits_, thread);
-  if (const RoomMember sender = *find_room_member(store_.rooms.member_list(room), reply.sender);
-      thread > sender.visible_after) {
-    followers.follow(membership_key(room, sender), reply.message.id);
+  const RoomMemberList members = store_.rooms.member_list(room);
+  const MembershipKey sender = membership_key(room, *find_room_member(members, reply.sender));
+  if (const RoomMember* const author = find_room_member(members, first.sender);
+      is_first_reply && author != nullptr) {
+    followers.follow(sender, reply.message.id);
+    followers.follow_automatically(membership_key(room, *author), MessageId(reply.message.id.value() - 1));
   }
-  const MessageId just_before(reply.message.id.value() - 1);
-  if (is_first_reply) {
-    followers.follow_automatically(room, {first.sender}, just_before);
-  }
-  followers.follow_automatically(room, reply.mentions.accounts(), just_before);
-  followers.notify(room, reply.message.id, reply.sender);
+  followers.on_reply(sender, reply.message.id);
 }
 
 std::optional<RoomMembership> CommandExecutor::membership_for_thread(MessageId thread, AccountId account) {
   const auto location = store_.messages.location(thread);
   const auto membership =
       location ? store_.rooms.find_membership(location->conversation, account) : std::nullopt;
-  return membership && thread > membership->visible_after ? membership : std::nullopt;
+  return membership && store_.threads.is_visible(thread, membership->visible_after) ? membership
+                                                                                    : std::nullopt;
 }
 
 CommandResult CommandExecutor::apply(const FollowThread& command) {

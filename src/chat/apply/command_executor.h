@@ -139,12 +139,12 @@ class CommandExecutor {
   // Threads (chat/apply/apply_threads.cc).
   [[nodiscard]] CommandResult apply(const FollowThread& command);
   [[nodiscard]] CommandResult apply(const MarkThreadRead& command);
-  // Returns the first message of the thread that the command replies in, or nullopt if the caller cannot see
-  // `command.thread` in this conversation.
+  // Returns the first message of the thread that the command replies in, or nullopt if the caller can see
+  // neither `command.thread` nor a reply to it in this conversation. The caller must be in the conversation.
   [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
                                                           ConversationId conversation);
   void add_to_thread(const MessageRow& first, const Addressees& reply);
-  // Returns nullopt unless the thread is in a room and the account can see its first message.
+  // Returns nullopt unless the thread is in a room and the account can see its first message or a reply.
   [[nodiscard]] std::optional<RoomMembership> membership_for_thread(MessageId thread, AccountId account);
 
   // Marking activity as read or unread (chat/apply/apply_activity.cc).
@@ -233,6 +233,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const Sweep& command);
   [[nodiscard]] CommandResult apply(const Tick& command);
   [[nodiscard]] CommandResult apply(const CompareStates& command);
+  void sweep_rows_and_tasks(std::size_t& budget);
   void sweep_sessions(std::size_t& budget);
   void sweep_deleted_accounts(std::size_t& budget);
   void sweep_results(std::size_t& budget);

@@ -62,9 +62,8 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
       return join_pending_rooms(budget);
     case TaskKind::fill_default_room:
       return fill_default_room(task, budget);
-    case TaskKind::update_all_items:
     case TaskKind::import_all_items:
-      return update_all_items(store_, limits_, task, budget);
+      return import_all_items(store_, limits_, task, budget);
     case TaskKind::clear_departures:
       return clear_departures(store_, budget);
     case TaskKind::erase_preferences:

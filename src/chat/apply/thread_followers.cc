@@ -1,6 +1,7 @@
 #include "chat/apply/thread_followers.h"
 
 #include <algorithm>
+#include <vector>
 
 namespace parley::chat {
 
@@ -26,19 +27,10 @@ std::optional<FollowerRow> ThreadFollowers::follow(const MembershipKey& member, 
   return row;
 }
 
-void ThreadFollowers::follow_automatically(RoomId room, const std::vector<AccountId>& accounts,
-                                           MessageId read_up_to) {
-  const RoomMemberList members = store_.rooms.member_list(room);
-  for (const AccountId account : accounts) {
-    const RoomMember* const member = find_room_member(members, account);
-    if (member == nullptr || thread_ <= member->visible_after) {
-      continue;
-    }
-    if (const auto stored = store_.threads.find_follower(thread_, account);
-        !stored || stored->joined_at != member->joined_at) {
-      follow(membership_key(room, *member), read_up_to);
-    }
-  }
+std::optional<FollowerRow> ThreadFollowers::follow_automatically(const MembershipKey& member,
+                                                                 MessageId read_up_to) {
+  const auto stored = store_.threads.find_follower(thread_, member.account);
+  return stored && stored->joined_at == member.joined_at ? std::nullopt : follow(member, read_up_to);
 }
 
 bool ThreadFollowers::unfollow(const MembershipKey& member) {
@@ -53,13 +45,38 @@ bool ThreadFollowers::unfollow(const MembershipKey& member) {
   return stored && stored->is_following && stored->joined_at == member.joined_at;
 }
 
-void ThreadFollowers::notify(RoomId room, MessageId reply, AccountId sender) {
-  const RoomMemberList members = store_.rooms.member_list(room);
-  for (const FollowerRow& follower : store_.threads.read_followers(thread_)) {
-    const RoomMember* const member = find_room_member(members, follower.account);
-    if (follower.account != sender && member != nullptr && member->joined_at == follower.joined_at) {
+void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {
+  // Two more rows than the allowance: one may be the sender's, and one shows that the allowance is exceeded.
+  const auto read_up_to_allowance = [this](std::size_t allowance) {
+    return store_.threads.read_followers(thread_, AccountId(), allowance + 2);
+  };
+  std::vector<FollowerRow> followers = read_up_to_allowance(limits_.max_items_outside_budget);
+  if (followers.size() > limits_.max_items_outside_budget + 1) {
+    followers = read_up_to_allowance(items_.allowance());
+  }
+  const auto own = std::ranges::find(followers, sender.account, &FollowerRow::account);
+  if (own == followers.end() || own->joined_at != sender.joined_at) {
+    follow(sender, reply);
+  }
+  if (own != followers.end()) {
+    followers.erase(own);
+  }
+  if (!items_.try_charge(followers.size())) {
+    store_.deferred_changes.put({sender.room, Position(reply.value()), ChangeAudience::followers, reply});
+    return;
+  }
+  for (const FollowerRow& follower : followers) {
+    if (is_member(follower)) {
       make_unread(follower, reply);
     }
+  }
+}
+
+void ThreadFollowers::catch_up(const FollowerRow& follower, MessageId after) {
+  const auto unread =
+      store_.threads.replies_from_others(thread_, follower.account, std::max(after, follower.read_up_to), 1);
+  if (!unread.empty() && is_member(follower)) {
+    make_unread(follower, unread.front());
   }
 }
 
@@ -91,6 +108,12 @@ void ThreadFollowers::mark_unread(FollowerRow follower, MessageId reply) {
   } else {
     make_unread(follower, reply);
   }
+}
+
+bool ThreadFollowers::is_member(const FollowerRow& follower) {
+  const RoomMemberList members = store_.rooms.member_list(follower.room);
+  const RoomMember* const member = find_room_member(members, follower.account);
+  return member != nullptr && member->joined_at == follower.joined_at;
 }
 
 void ThreadFollowers::make_unread(FollowerRow follower, MessageId reply) {

@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 48> kScannedTables = {{
+constexpr std::array<ScannedTable, 50> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -80,6 +80,10 @@ constexpr std::array<ScannedTable, 48> kScannedTables = {{
     {"link_rooms", 1, "SELECT * FROM link_rooms WHERE link > ? ORDER BY link LIMIT ?"},
     {"text_setting", 1, "SELECT * FROM text_setting WHERE id > ? ORDER BY id LIMIT ?"},
     {"caption", 1, "SELECT * FROM caption WHERE message > ? ORDER BY message LIMIT ?"},
+    {"deferred_change", 3,
+     "SELECT * FROM deferred_change WHERE (room, position, audience) > (?, ?, ?) ORDER BY room, position, "
+     "audience LIMIT ?"},
+    {"item_pace", 1, "SELECT * FROM item_pace WHERE id > ? ORDER BY id LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

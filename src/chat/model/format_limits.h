@@ -64,9 +64,16 @@ struct FormatLimits {
   // How far back a watch can resume. This bounds the cost of a replay, which scans messages by id.
   std::uint64_t max_replay_positions = 1'000'000;
   std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
-  std::size_t max_activity_items = 2'000;    // Per account.
-  // In a room with more members than this, a task creates and removes the activity items for @all.
+  // Beyond this number of items, each new item of an account replaces one of its older items.
+  std::size_t max_activity_items = 2'000;
+  // An account's newest unread items in each room that are kept even beyond max_activity_items.
+  std::size_t unread_items_kept_per_room = 200;
+  // In a room with more members than this, Sweeps create and remove the activity items for @all.
   std::size_t max_members_notified_at_once = 300;
+  // How many activity items clients' commands may change in each second of cluster time. Sweeps do the rest.
+  std::size_t item_budget_per_second = 3'000;
+  // A change of at most this many items is not charged, so that a flood does not delay ordinary mentions.
+  std::size_t max_items_outside_budget = 5;
   std::size_t max_followers = 400;       // Per thread.
   std::size_t max_saved_messages = 500;  // Per account.
   std::size_t max_preferences = 2'000;   // Per account.

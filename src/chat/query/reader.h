@@ -195,7 +195,8 @@ class Reader {
   [[nodiscard]] base::Result<Registration> registration();
   [[nodiscard]] base::Result<ChatInfo> chat_info();
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
-  [[nodiscard]] base::Result<std::vector<Link>> links();
+  // Omits the names of the rooms that are hidden from `viewer`, which is none for the operator.
+  [[nodiscard]] base::Result<std::vector<Link>> links(AccountId viewer);
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);

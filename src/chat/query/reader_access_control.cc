@@ -7,11 +7,13 @@
 namespace parley::chat {
 namespace {
 
-Link to_link(Store& store, const LinkRow& row) {
+Link to_link(Store& store, const LinkRow& row, AccountId viewer) {
   Link link{row.id, store.name_of(row.reset_account), store.name_of(row.creator), row.expires_at_unix_ms,
             row.uses_left};
   for (const RoomId room : store.access.rooms_of(row.id)) {
-    link.rooms.push_back(store.rooms.find(room)->name);
+    if (viewer.is_none() || !is_room_hidden_from(store, room, viewer)) {
+      link.rooms.push_back(store.rooms.find(room)->name);
+    }
   }
   return link;
 }
@@ -33,11 +35,11 @@ base::Result<Standing> Reader::standing(AccountId account) {
   return state_->query([&]() -> base::Result<Standing> { return state_->store.access.standing(account); });
 }
 
-base::Result<std::vector<Link>> Reader::links() {
+base::Result<std::vector<Link>> Reader::links(AccountId viewer) {
   return state_->query([&]() -> base::Result<std::vector<Link>> {
     std::vector<Link> links;
     for (const LinkRow& row : state_->store.access.links(state_->now_ms())) {
-      links.push_back(to_link(state_->store, row));
+      links.push_back(to_link(state_->store, row, viewer));
     }
     return links;
   });
@@ -49,7 +51,8 @@ base::Result<Link> Reader::link(const LinkHash& hash) {
     if (!row) {
       return std::unexpected(error_of(Verdict::no_such_link));
     }
-    return to_link(state_->store, *row);
+    // An invitation no longer carries a private room that its creator has left.
+    return to_link(state_->store, *row, row->creator);
   });
 }
 

@@ -1,4 +1,5 @@
 // Reader's queries about what is meant for the caller: activity, threads, saved messages and preferences.
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -58,14 +59,56 @@ std::optional<Message> visible_message(Store& store, AccountId caller, MessageId
   return to_message(store, *std::move(row), caller);
 }
 
+// Stands in for a first message that was sent before the member joined a room that hides its past. Everything
+// in the result derives from the replies that the member sees. Returns nullopt if there are none.
+std::optional<Message> first_message_placeholder(Store& store, const RoomMembership& member,
+                                                 MessageId thread) {
+  constexpr std::size_t kRepliesSearchedForParticipants = 100;
+  const auto replies =
+      store.threads.replies_after(thread, member.visible_after, kRepliesSearchedForParticipants);
+  if (replies.empty()) {
+    return std::nullopt;
+  }
+  const ThreadRow whole = store.threads.find(thread);
+  ThreadSummary summary{.reply_count = whole.reply_count - replies.front().number + 1,
+                        .last_reply = quote_of(store, whole.last_reply)};
+  for (const ReplyRow& reply : replies) {
+    if (summary.participants.size() < kMaxAccountsInSummary &&
+        std::ranges::find(summary.participants, reply.sender) == summary.participants.end()) {
+      summary.participants.push_back(reply.sender);
+    }
+  }
+  return Message{.id = thread,
+                 .conversation = member.room,
+                 .recipient_name = store.rooms.find(member.room)->name,
+                 .sent_at_unix_ms = quote_of(store, replies.front().message).sent_at_unix_ms,
+                 .details = SharedDetails(MessageDetails{.thread = std::move(summary)})};
+}
+
+std::optional<Message> visible_first_message(Store& store, AccountId caller, MessageId thread) {
+  return visible_message(store, caller, thread).or_else([&] {
+    const auto location = store.messages.location(thread);
+    const auto membership =
+        location ? store.rooms.find_membership(location->conversation, caller) : std::nullopt;
+    return membership ? first_message_placeholder(store, *membership, thread) : std::nullopt;
+  });
+}
+
 // Returns nullopt for an item that a task is about to delete.
 std::optional<ActivityItem> to_activity_item(Store& store, const ActivityRow& row) {
   const auto membership = store.rooms.find_membership(row.room, row.account);
-  auto message = store.messages.find(row.message);
-  if (!membership || membership->joined_at != row.joined_at || !message) {
+  if (!membership || membership->joined_at != row.joined_at) {
     return std::nullopt;
   }
-  ActivityItem item{row.kind, to_message(store, *std::move(message), row.account), row.is_unread, row.order};
+  auto message = row.message > membership->visible_after
+                     ? store.messages.find(row.message).transform([&](MessageRow found) {
+                         return to_message(store, std::move(found), row.account);
+                       })
+                     : first_message_placeholder(store, *membership, row.message);
+  if (!message) {
+    return std::nullopt;
+  }
+  ActivityItem item{row.kind, *std::move(message), row.is_unread, row.order};
   if (!row.is_thread && item.message.details && item.message.details->is_retracted) {
     return std::nullopt;
   }
@@ -101,7 +144,7 @@ base::Result<ActivityPage> Reader::activity(AccountId caller, bool unread_only, 
 base::Result<ThreadView> Reader::thread(AccountId caller, MessageId id) {
   return state_->query([&]() -> base::Result<ThreadView> {
     Store& store = state_->store;
-    auto first = visible_message(store, caller, store.threads.first_message_for(id));
+    auto first = visible_first_message(store, caller, store.threads.first_message_for(id));
     if (!first) {
       return std::unexpected(error_of(Verdict::no_such_message));
     }

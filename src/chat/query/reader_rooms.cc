@@ -13,7 +13,7 @@ bool may_look_up(Store& store, RoomId room, AccountId caller) {
 }
 
 RoomId find_room_by_key(Store& store, AccountId caller, const std::string& key, bool match_former_name) {
-  const RoomId current = store.rooms.find_by_key(key);
+  const RoomId current = store.rooms.find_by_key_for(key, caller);
   if (match_former_name && !may_look_up(store, current, caller)) {
     for (const RoomId former : store.rooms.find_by_former_key(key)) {
       if (may_look_up(store, former, caller)) {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "chat/model/bounded_cache.h"
 #include "chat/model/room_types.h"
-#include "chat/tables/bounded_cache.h"
 #include "chat/tables/message_table.h"
 
 namespace parley::chat {

@@ -184,9 +184,11 @@ base::Result<std::string> conversation_filter(Store& store, AccountId caller, co
     }
     return tags;
   }
-  if (const auto name = check_room_name(in);
-      name && store.rooms.find_membership(store.rooms.find_by_key(name->key), caller)) {
-    return make_tag('c', store.rooms.find_by_key(name->key));
+  if (const auto name = check_room_name(in)) {
+    if (const RoomId room = store.rooms.find_by_key_for(name->key, caller);
+        store.rooms.find_membership(room, caller)) {
+      return make_tag('c', room);
+    }
   }
   if (const auto peer = find_account_by_name(store, in)) {
     return make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "chat/model/bounded_cache.h"
 #include "chat/model/types.h"
 #include "chat/sqlite/sqlite.h"
-#include "chat/tables/bounded_cache.h"
 
 namespace parley::chat {
 

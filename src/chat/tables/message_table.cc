@@ -140,7 +140,10 @@ std::optional<MessageLocation> MessageTable::location(MessageId id) {
 }
 
 std::optional<MessageRow> MessageTable::find(MessageId id) {
-  StatementRun run(flushed(find_), id);
+  // Buffered rows have the highest ids, so replies and quotes of older messages do not interrupt the
+  // batching.
+  const bool may_be_buffered = !pending_.rows().empty() && id >= pending_.rows().front().location.id;
+  StatementRun run(may_be_buffered ? flushed(find_) : find_, id);
   return run.step() ? std::optional(read_message(run)) : std::nullopt;
 }
 

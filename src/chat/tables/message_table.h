@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "base/request_id.h"
+#include "chat/model/bounded_cache.h"
 #include "chat/model/lanes.h"
 #include "chat/model/types.h"
 #include "chat/sqlite/sqlite.h"
-#include "chat/tables/bounded_cache.h"
 #include "chat/tables/insert_buffer.h"
 
 namespace parley::chat {
@@ -80,8 +80,8 @@ struct MessageSender {
   AccountId sender;
 };
 
-// New messages are buffered in memory and inserted in batches. Every other operation flushes the buffer
-// first.
+// New messages are buffered in memory and inserted in batches. Every operation that could see them
+// flushes the buffer first.
 class MessageTable {
  public:
   MessageTable(SQLite::Database& db, RowHashHints& hints);
@@ -110,8 +110,8 @@ class MessageTable {
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 
  private:
-  // Flushes the buffered rows and returns `statement`. Every statement goes through this function, so that it
-  // sees all rows.
+  // Flushes the buffered rows and returns `statement`. Every statement that could match a buffered row goes
+  // through this function.
   [[nodiscard]] PreparedStatement& flushed(PreparedStatement& statement) {
     pending_.flush();
     return statement;

@@ -67,6 +67,20 @@ RoomId RoomTable::find_by_key(const std::string& key) {
   return sql_.first<RoomId>("SELECT id FROM room WHERE key = ?", key).value_or(RoomId());
 }
 
+RoomId RoomTable::find_group_by_key(const std::string& key, AccountId member) {
+  return sql_
+      .first<RoomId>(
+          "SELECT id FROM room WHERE key = ? AND EXISTS (SELECT 1 FROM seat WHERE room = id AND account = ?) "
+          "ORDER BY id DESC",
+          group_key(key), member)
+      .value_or(RoomId());
+}
+
+RoomId RoomTable::find_by_key_for(const std::string& key, AccountId account) {
+  const RoomId group = find_group_by_key(key, account);
+  return group.is_none() ? find_by_key(key) : group;
+}
+
 std::vector<RoomId> RoomTable::visible_to(AccountId account, RoomId after, std::size_t limit) {
   return sql_.all<RoomId>(
       "SELECT id FROM room WHERE id > ? AND (NOT by_invitation OR EXISTS (SELECT 1 FROM seat WHERE room = id "

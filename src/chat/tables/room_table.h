@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "chat/model/bounded_cache.h"
 #include "chat/model/event.h"
 #include "chat/model/room_types.h"
 #include "chat/sqlite/statements.h"
-#include "chat/tables/bounded_cache.h"
 
 namespace parley::chat {
 
@@ -31,6 +31,14 @@ class RoomTable {
   [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
   [[nodiscard]] RoomId find_by_key(const std::string& key);
+  // Groups are outside the namespace of rooms, so their names reveal nothing to other accounts. Their keys
+  // start with a control character, which no room's name can contain, and need not be unique.
+  [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
+  // Returns the newest of the member's groups whose normalized name is `key`, or none.
+  [[nodiscard]] RoomId find_group_by_key(const std::string& key, AccountId member);
+  // Returns the room that `key` means to the account. Its own groups come first, so that nobody can divert
+  // messages by naming a room like a group.
+  [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
   // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
   // Also stores the accounts of a group.

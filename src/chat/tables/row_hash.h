@@ -66,6 +66,8 @@ enum class ReplicatedTable : std::uint8_t {
   link_rooms = 45,
   text_setting = 46,
   caption = 47,
+  deferred_change = 48,
+  item_pace = 49,
 };
 
 class RowHash {

@@ -315,12 +315,33 @@ CREATE TABLE activity (
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX activity_by_message ON activity (message, is_thread, account);
 CREATE INDEX activity_by_room ON activity (account, room, joined_at, unread);
-CREATE INDEX activity_unread ON activity (account, position, is_thread) WHERE unread = 1;
+CREATE INDEX activity_by_unread ON activity (account, unread);
 
 CREATE TABLE activity_count (
   account INTEGER PRIMARY KEY,
   total INTEGER NOT NULL,
   unread INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE deferred_change (
+  room INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  audience INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  cursor INTEGER NOT NULL,
+  old_quoted INTEGER NOT NULL,
+  new_quoted INTEGER NOT NULL,
+  old_mentions BLOB NOT NULL,
+  new_mentions BLOB NOT NULL,
+  PRIMARY KEY (room, position, audience)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX deferred_change_by_message ON deferred_change (message);
+
+CREATE TABLE item_pace (
+  id INTEGER PRIMARY KEY,
+  second INTEGER NOT NULL,
+  spent INTEGER NOT NULL,
+  last_room INTEGER NOT NULL
 ) STRICT;
 
 CREATE TABLE departure (
@@ -334,6 +355,7 @@ CREATE TABLE thread (
   id INTEGER PRIMARY KEY,
   replies INTEGER NOT NULL,
   last_reply INTEGER NOT NULL,
+  last_sender INTEGER NOT NULL,
   followers INTEGER NOT NULL,
   participants BLOB NOT NULL
 ) STRICT;
@@ -341,9 +363,12 @@ CREATE TABLE thread (
 CREATE TABLE thread_reply (
   message INTEGER PRIMARY KEY,
   thread INTEGER NOT NULL,
-  sender INTEGER NOT NULL
+  sender INTEGER NOT NULL,
+  number INTEGER NOT NULL,
+  starts_run INTEGER NOT NULL
 ) STRICT;
 CREATE INDEX thread_reply_by_thread ON thread_reply (thread);
+CREATE INDEX thread_reply_runs ON thread_reply (thread) WHERE starts_run = 1;
 
 CREATE TABLE follower (
   thread INTEGER NOT NULL,
@@ -421,7 +446,7 @@ CREATE TABLE text_setting (id INTEGER PRIMARY KEY, value TEXT NOT NULL) STRICT;
 CREATE TABLE caption (message INTEGER PRIMARY KEY) STRICT;
 
 -- TaskKind::import_mentions, up to the newest message that can have a mention.
-INSERT INTO task SELECT 13, (SELECT max(message) FROM detail), 0, 0 WHERE EXISTS (SELECT 1 FROM mention);
+INSERT INTO task SELECT 12, (SELECT max(message) FROM detail), 0, 0 WHERE EXISTS (SELECT 1 FROM mention);
 )sql";
 
 // The SQL that each state format adds to the previous format.

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "chat/model/bounded_cache.h"
 #include "chat/model/format_limits.h"
 #include "chat/model/types.h"
 #include "chat/sqlite/sqlite.h"
-#include "chat/tables/bounded_cache.h"
 
 namespace parley::chat {
 

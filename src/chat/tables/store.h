@@ -10,6 +10,7 @@
 #include "chat/tables/access_table.h"
 #include "chat/tables/account_table.h"
 #include "chat/tables/attention/activity_table.h"
+#include "chat/tables/attention/deferred_change_table.h"
 #include "chat/tables/attention/mention_table.h"
 #include "chat/tables/attention/preference_table.h"
 #include "chat/tables/attention/thread_table.h"
@@ -51,7 +52,8 @@ struct Store {
         tasks(db, format),
         mentions(db, format),
         activity(db, format),
-        threads(db, format),
+        deferred_changes(db, format),
+        threads(db, format, cache_limit),
         preferences(db, format),
         joins(db, format) {}
 
@@ -69,6 +71,8 @@ struct Store {
     details.clear_cache();
     files.clear_cache();
     tasks.clear_cache();
+    deferred_changes.clear_cache();
+    threads.clear_cache();
     state_row = state_row_table.load();
     format = state_row_table.load_format();
   }
@@ -124,6 +128,7 @@ struct Store {
   TaskTable tasks;
   MentionTable mentions;
   ActivityTable activity;
+  DeferredChangeTable deferred_changes;
   ThreadTable threads;
   PreferenceTable preferences;
   JoinTable joins;

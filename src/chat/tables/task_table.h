@@ -21,17 +21,16 @@ enum class TaskKind : std::uint8_t {
   announce_owner = 6,      // Records the event for the owner that a room got when its last owner left.
   join_pending_rooms = 7,  // Adds new accounts to the default rooms and to the rooms of their invitations.
   fill_default_room = 8,   // Adds all accounts to a new default room.
-  update_all_items = 9,    // Creates or removes the activity items for an @all in a large room.
-  clear_departures = 10,   // Deletes the activity items and follows of accounts that have left a room.
-  erase_preferences = 11,  // Deletes the preferences and saved messages of a deleted account.
-  import_all_items = 12,   // Creates the activity items for an unread @all from an older format.
-  import_mentions = 13,    // Runs once after the upgrade to format 5.
+  clear_departures = 9,    // Deletes the activity items and follows of accounts that have left a room.
+  erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
+  import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
+  import_mentions = 12,    // Runs once after the upgrade to format 5.
 };
 
 // Users wait for the results of the kinds in this range, so the leader proposes Sweeps for them even under
 // load.
 inline constexpr TaskKind kFirstUrgentTask = TaskKind::announce_owner;
-inline constexpr TaskKind kLastUrgentTask = TaskKind::update_all_items;
+inline constexpr TaskKind kLastUrgentTask = TaskKind::fill_default_room;
 
 struct Task {
   TaskKind kind{};

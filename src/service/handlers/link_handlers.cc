@@ -98,14 +98,27 @@ void get_link(const CallPtr<v1::GetLinkRequest, v1::GetLinkResponse>& call) {
 }
 
 void list_links(const CallPtr<v1::ListLinksRequest, v1::ListLinksResponse>& call) {
-  read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
-    if (const auto links = reader.links(); !fail_if_error(*call, links)) {
+  const auto respond = [call](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
+    if (const auto links = reader.links(viewer); !fail_if_error(*call, links)) {
       for (const chat::Link& link : *links) {
         fill_link(link, *call->response().add_links());
       }
       call->succeed(as_of);
     }
-  });
+  };
+  if (call->is_operator()) {
+    read_unauthenticated(call, false, [respond](chat::Reader& reader, const node::AsOf& as_of) {
+      respond(reader, chat::AccountId(), as_of);
+    });
+    return;
+  }
+  read_as_session(
+      call, false,
+      [call, respond](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        if (!fail_if_error(*call, check_admin(reader, caller.account))) {
+          respond(reader, caller.account, as_of);
+        }
+      });
 }
 
 void revoke_link(const CallPtr<v1::RevokeLinkRequest, v1::RevokeLinkResponse>& call) {

@@ -13,7 +13,8 @@ std::vector<ActivityRow> ActivityTable::before(AccountId account, Position order
                                                bool unread_only, std::size_t limit) {
   if (unread_only) {
     return sql_.all<ActivityRow>(
-        "SELECT * FROM activity INDEXED BY activity_unread WHERE account = ? AND unread = 1 AND (position, "
+        "SELECT * FROM activity INDEXED BY activity_by_unread WHERE account = ? AND unread = 1 AND "
+        "(position, "
         "is_thread) < (?, ?) ORDER BY position DESC, is_thread DESC LIMIT ?",
         account, order, is_thread, limit);
   }
@@ -23,14 +24,28 @@ std::vector<ActivityRow> ActivityTable::before(AccountId account, Position order
       account, order, is_thread, limit);
 }
 
-std::optional<ActivityRow> ActivityTable::oldest(AccountId account) {
-  return sql_.first<ActivityRow>("SELECT * FROM activity WHERE account = ? ORDER BY position, is_thread",
-                                 account);
+std::optional<ActivityRow> ActivityTable::oldest_read(AccountId account) {
+  return sql_.first<ActivityRow>(
+      "SELECT * FROM activity INDEXED BY activity_by_unread WHERE account = ? AND unread = 0 ORDER BY "
+      "position, is_thread",
+      account);
+}
+
+std::optional<ActivityRow> ActivityTable::oldest_unread_beyond(const MembershipKey& member,
+                                                               std::size_t kept) {
+  const auto after_skipping = [&](std::size_t skipped) {
+    return sql_.first<ActivityRow>(
+        "SELECT * FROM activity INDEXED BY activity_by_room WHERE account = ? AND room = ? AND joined_at = ? "
+        "AND unread = 1 ORDER BY position, is_thread LIMIT 1 OFFSET ?",
+        member.account, member.room, member.joined_at, skipped);
+  };
+  return after_skipping(kept) ? after_skipping(0) : std::nullopt;
 }
 
 std::vector<ActivityRow> ActivityTable::oldest_unread(AccountId account, Position up_to, std::size_t limit) {
   return sql_.all<ActivityRow>(
-      "SELECT * FROM activity INDEXED BY activity_unread WHERE account = ? AND unread = 1 AND position <= ? "
+      "SELECT * FROM activity INDEXED BY activity_by_unread WHERE account = ? AND unread = 1 AND position <= "
+      "? "
       "ORDER BY position, is_thread LIMIT ?",
       account, up_to, limit);
 }

@@ -35,7 +35,10 @@ class ActivityTable {
   // Returns the items that sort before (`order`, `is_thread`), newest first.
   [[nodiscard]] std::vector<ActivityRow> before(AccountId account, Position order, bool is_thread,
                                                 bool unread_only, std::size_t limit);
-  [[nodiscard]] std::optional<ActivityRow> oldest(AccountId account);
+  [[nodiscard]] std::optional<ActivityRow> oldest_read(AccountId account);
+  // Returns the member's oldest unread item in its room, if the member has more than `kept` of them there.
+  [[nodiscard]] std::optional<ActivityRow> oldest_unread_beyond(const MembershipKey& member,
+                                                                std::size_t kept);
   [[nodiscard]] std::vector<ActivityRow> oldest_unread(AccountId account, Position up_to, std::size_t limit);
 
   // Inserts, changes or erases one item, and updates the account's counters. `stored` must be the row as it

@@ -8,12 +8,17 @@
 namespace parley::chat {
 
 ThreadRow ThreadTable::find(MessageId thread) {
-  return sql_.first<ThreadRow>("SELECT * FROM thread WHERE id = ?", thread).value_or(ThreadRow{.id = thread});
+  if (const ThreadRow* const cached = summaries_.find(thread)) {
+    return *cached;
+  }
+  const auto row = sql_.first<ThreadRow>("SELECT * FROM thread WHERE id = ?", thread);
+  return row ? summaries_.put(thread, *row) : ThreadRow{.id = thread};
 }
 
 void ThreadTable::put(const ThreadRow& row) {
-  sql_.execute("INSERT OR REPLACE INTO thread VALUES (?, ?, ?, ?, ?)", row.id, row.reply_count,
-               row.last_reply, row.follower_count, SqlBlob{row.participants});
+  sql_.execute("INSERT OR REPLACE INTO thread VALUES (?, ?, ?, ?, ?, ?)", row.id, row.reply_count,
+               row.last_reply, row.last_sender, row.follower_count, SqlBlob{row.participants});
+  summaries_.put(row.id, row);
 }
 
 MessageId ThreadTable::thread_of(MessageId message) {
@@ -27,10 +32,12 @@ MessageId ThreadTable::first_message_for(MessageId message) {
 }
 
 bool ThreadTable::add_reply(MessageId thread, MessageId reply, AccountId sender) {
-  sql_.execute("INSERT INTO thread_reply VALUES (?, ?, ?)", reply, thread, sender);
   ThreadRow row = find(thread);
   ++row.reply_count;
+  sql_.execute("INSERT INTO thread_reply VALUES (?, ?, ?, ?, ?)", reply, thread, sender, row.reply_count,
+               sender != row.last_sender);
   row.last_reply = reply;
+  row.last_sender = sender;
   if (auto participants = decode_ids<AccountId>(row.participants);
       participants.size() < kMaxAccountsInSummary &&
       std::ranges::find(participants, sender) == participants.end()) {
@@ -42,6 +49,7 @@ bool ThreadTable::add_reply(MessageId thread, MessageId reply, AccountId sender)
 }
 
 std::size_t ThreadTable::erase_message(MessageId message) {
+  summaries_.erase(message);
   const std::size_t summaries = sql_.execute("DELETE FROM thread WHERE id = ?", message);
   return summaries + sql_.execute("DELETE FROM thread_reply WHERE message = ?", message);
 }
@@ -58,23 +66,53 @@ std::vector<MessageId> ThreadTable::replies(MessageId thread, MessageId from, bo
       from, limit);
 }
 
+std::vector<ReplyRow> ThreadTable::replies_after(MessageId thread, MessageId after, std::size_t limit) {
+  return sql_.all<ReplyRow>(
+      "SELECT message, sender, number FROM thread_reply WHERE thread = ? AND message > ? ORDER BY message "
+      "LIMIT ?",
+      thread, after, limit);
+}
+
+// A run is a series of consecutive replies from one account. A batch that ends inside one of the account's
+// own runs skips to the next run, so every batch but the first starts with a reply from another account.
 std::vector<MessageId> ThreadTable::replies_from_others(MessageId thread, AccountId account, MessageId after,
                                                         std::size_t limit) {
-  return sql_.all<MessageId>(
-      "SELECT message FROM thread_reply WHERE thread = ? AND message > ? AND sender != ? ORDER BY message "
-      "LIMIT ?",
-      thread, after, account, limit);
+  std::vector<MessageId> found;
+  while (found.size() < limit) {
+    const std::size_t wanted = limit - found.size();
+    const std::vector<ReplyRow> batch = replies_after(thread, after, wanted);
+    for (const ReplyRow& reply : batch) {
+      if (reply.sender != account) {
+        found.push_back(reply.message);
+      }
+    }
+    if (batch.size() < wanted) {
+      break;
+    }
+    after = batch.back().message;
+    if (batch.back().sender == account) {
+      const auto next_run = sql_.first<MessageId>(
+          "SELECT message FROM thread_reply INDEXED BY thread_reply_runs WHERE thread = ? AND starts_run = 1 "
+          "AND message > ? ORDER BY message",
+          thread, after);
+      if (!next_run) {
+        break;
+      }
+      after = MessageId(next_run->value() - 1);
+    }
+  }
+  return found;
 }
 
 std::optional<FollowerRow> ThreadTable::find_follower(MessageId thread, AccountId account) {
   return sql_.first<FollowerRow>("SELECT * FROM follower WHERE thread = ? AND account = ?", thread, account);
 }
 
-std::vector<FollowerRow> ThreadTable::read_followers(MessageId thread) {
+std::vector<FollowerRow> ThreadTable::read_followers(MessageId thread, AccountId after, std::size_t limit) {
   return sql_.all<FollowerRow>(
       "SELECT * FROM follower INDEXED BY follower_by_unread WHERE thread = ? AND following = 1 AND unread = "
-      "0 ORDER BY account",
-      thread);
+      "0 AND account > ? ORDER BY account LIMIT ?",
+      thread, after, limit);
 }
 
 std::vector<FollowerRow> ThreadTable::obsolete_after(const Departure& departure, std::size_t limit) {
@@ -97,7 +135,9 @@ void ThreadTable::insert_follower(const FollowerRow& row) {
 void ThreadTable::erase_follower(const FollowerRow& row) {
   sql_.execute("DELETE FROM follower WHERE thread = ? AND account = ?", row.thread, row.account);
   if (row.is_following) {
-    sql_.execute("UPDATE thread SET followers = followers - 1 WHERE id = ?", row.thread);
+    ThreadRow thread = find(row.thread);
+    --thread.follower_count;
+    put(thread);
   }
 }
 

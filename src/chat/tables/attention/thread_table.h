@@ -3,11 +3,13 @@
 // owns the Store.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "chat/model/bounded_cache.h"
 #include "chat/model/types.h"
 #include "chat/sqlite/statements.h"
 #include "chat/tables/attention/membership_key.h"
@@ -19,8 +21,15 @@ struct ThreadRow {
   MessageId id;
   std::uint32_t reply_count = 0;
   MessageId last_reply;
+  AccountId last_sender;
   std::uint32_t follower_count = 0;
   std::string participants;  // Account ids, encoded by append_ids().
+};
+
+struct ReplyRow {
+  MessageId message;
+  AccountId sender;
+  std::uint32_t number = 0;  // 1 for the thread's first reply.
 };
 
 struct FollowerRow {
@@ -38,10 +47,16 @@ struct FollowerRow {
 
 class ThreadTable {
  public:
-  ThreadTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+  ThreadTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
+      : sql_(db, format, StateFormat::fifth), summaries_(cache_limit) {}
+  void clear_cache() { summaries_.clear(); }
 
-  // Returns an empty summary if the thread has no row.
+  // Returns an empty summary if the thread has no row. Existing rows are cached.
   [[nodiscard]] ThreadRow find(MessageId thread);
+  // Whether a member who sees the messages after `visible_after` sees the first message or any reply.
+  [[nodiscard]] bool is_visible(MessageId thread, MessageId visible_after) {
+    return thread > visible_after || find(thread).last_reply > visible_after;
+  }
   // Returns the thread in which `message` is a reply, or none.
   [[nodiscard]] MessageId thread_of(MessageId message);
   // Like thread_of(), but returns `message` itself if it is not a reply in a thread.
@@ -54,14 +69,16 @@ class ThreadTable {
   // Returns the replies that follow `from` in the requested order.
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,
                                                std::size_t limit);
-  // Returns the replies after `after` that `account` did not send, oldest first.
+  [[nodiscard]] std::vector<ReplyRow> replies_after(MessageId thread, MessageId after, std::size_t limit);
+  // Returns the replies in a room after `after` that `account` did not send, oldest first. The cost depends
+  // only on `limit`.
   [[nodiscard]] std::vector<MessageId> replies_from_others(MessageId thread, AccountId account,
                                                            MessageId after, std::size_t limit);
 
   // The row may belong to an earlier membership.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
-  // Returns the followers who have no unread item for the thread.
-  [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread);
+  // Returns, in id order, the followers who have no unread item for the thread.
+  [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread, AccountId after, std::size_t limit);
   [[nodiscard]] std::vector<FollowerRow> obsolete_after(const Departure& departure, std::size_t limit);
   // Both functions keep the thread's count of followers up to date.
   void insert_follower(const FollowerRow& row);
@@ -73,6 +90,7 @@ class ThreadTable {
   void put(const ThreadRow& row);
 
   Statements sql_;
+  BoundedCache<MessageId, ThreadRow> summaries_;
 };
 
 }  // namespace parley::chat

@@ -1,0 +1,228 @@
+#include "chat/apply/addressee_change.h"
+
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+#include "chat/apply/activity_items.h"
+#include "chat/apply/row_budget.h"
+#include "chat/apply/thread_followers.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::size_t kRowsPerChangedItem = 2;  // The item and its account's counters.
+constexpr std::size_t kRowsPerRoomTurn = 2;     // The deferred change and the pace.
+
+// The difference between two versions of a message.
+class AddresseeChange {
+ public:
+  AddresseeChange(Store& store, const FormatLimits& limits, const Addressees& before, const Addressees& after,
+                  Position position)
+      : store_(store),
+        limits_(limits),
+        before_(before),
+        after_(after),
+        position_(position),
+        members_(store.rooms.member_list(after.message.conversation)),
+        old_individuals_(before.individuals()),
+        new_individuals_(after.individuals()) {}
+
+  // Returns, in id order, the accounts of this audience for which something changes.
+  [[nodiscard]] std::vector<AccountId> affected(ChangeAudience audience) const {
+    std::vector<AccountId> accounts;
+    if (audience == ChangeAudience::individuals) {
+      std::ranges::set_union(old_individuals_, new_individuals_, std::back_inserter(accounts));
+    } else {
+      for (const RoomMember& member : *members_) {
+        if (!std::ranges::binary_search(old_individuals_, member.account) &&
+            !std::ranges::binary_search(new_individuals_, member.account)) {
+          accounts.push_back(member.account);
+        }
+      }
+    }
+    std::erase_if(accounts, [this](AccountId account) {
+      const RoomMember* const member = find_member(account);
+      return had_mention_row(account) == has_mention_row(account) &&
+             (member == nullptr || before_.kind_for(*member) == after_.kind_for(*member));
+    });
+    return accounts;
+  }
+
+  // A mention in a thread can also create the thread's item.
+  [[nodiscard]] std::size_t items_per_account(ChangeAudience audience) const {
+    return audience == ChangeAudience::individuals && !after_.thread.is_none() ? 2 : 1;
+  }
+
+  void apply_to(AccountId account) {
+    if (had_mention_row(account) && !has_mention_row(account)) {
+      store_.mentions.erase(before_.message, account);
+    } else if (!had_mention_row(account) && has_mention_row(account)) {
+      store_.mentions.insert(after_.message, account, after_.sender);
+    }
+    if (const RoomMember* const member = find_member(account);
+        member != nullptr && store_.format >= StateFormat::fifth) {
+      update_item(*member);
+    }
+  }
+
+  void defer(ChangeAudience audience) {
+    store_.deferred_changes.put({.room = after_.message.conversation,
+                                 .position = position_,
+                                 .audience = audience,
+                                 .message = after_.message.id,
+                                 .old_quoted = before_.quoted,
+                                 .new_quoted = after_.quoted,
+                                 .old_mentions = before_.mentions.encode(),
+                                 .new_mentions = after_.mentions.encode()});
+  }
+
+  void apply_or_defer(ChangeAudience audience, bool must_defer) {
+    const std::vector<AccountId> accounts = affected(audience);
+    if (accounts.empty()) {
+      return;
+    }
+    if (store_.format >= StateFormat::fifth &&
+        (must_defer ||
+         !ActivityItems(store_, limits_).try_charge(accounts.size() * items_per_account(audience)))) {
+      defer(audience);
+      return;
+    }
+    for (const AccountId account : accounts) {
+      apply_to(account);
+    }
+  }
+
+ private:
+  // A deferred change ignores the accounts that have joined since.
+  [[nodiscard]] const RoomMember* find_member(AccountId account) const {
+    const RoomMember* const member = find_room_member(members_, account);
+    return member != nullptr && member->joined_at < position_ ? member : nullptr;
+  }
+
+  // A message counts only once for each member, so the one row for @all replaces all other rows.
+  [[nodiscard]] bool had_mention_row(AccountId account) const {
+    return !before_.mentions.all && std::ranges::binary_search(old_individuals_, account);
+  }
+  [[nodiscard]] bool has_mention_row(AccountId account) const {
+    return !after_.mentions.all && std::ranges::binary_search(new_individuals_, account);
+  }
+
+  void update_item(const RoomMember& member) {
+    const auto old_kind = before_.kind_for(member);
+    const auto new_kind = after_.kind_for(member);
+    if (new_kind == old_kind) {
+      return;
+    }
+    ActivityItems items(store_, limits_);
+    const MembershipKey key = membership_key(after_.message.conversation, member);
+    const bool is_stronger = new_kind && (!old_kind || *new_kind < *old_kind);
+    if (const auto item = is_stronger ? std::nullopt : items.find(key, after_.message.id, false)) {
+      new_kind ? items.set_kind(*item, *new_kind) : items.erase(*item);
+    } else if (is_stronger || (new_kind == ActivityKind::all && !before_.mentions.all)) {
+      items.put_unread(key, after_.message.id, *new_kind, position_);
+    }
+    if (new_kind == ActivityKind::mention && !after_.thread.is_none()) {
+      // The replies before the mention count as read.
+      const MessageId just_before(position_.value() - 1);
+      ThreadFollowers followers(store_, limits_, after_.thread);
+      if (const auto follower = followers.follow_automatically(key, just_before)) {
+        followers.catch_up(*follower, just_before);
+      }
+    }
+  }
+
+  Store& store_;
+  const FormatLimits& limits_;
+  const Addressees& before_;
+  const Addressees& after_;
+  Position position_;
+  RoomMemberList members_;
+  std::vector<AccountId> old_individuals_;
+  std::vector<AccountId> new_individuals_;
+};
+
+// This function and the next advance the change's cursor within the budget, and return whether the change is
+// finished.
+bool notify_deferred_followers(Store& store, const FormatLimits& limits, DeferredChange& change,
+                               std::size_t& budget) {
+  constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;  // With the follower.
+  const MessageId thread = store.threads.thread_of(change.message);
+  const std::size_t limit = affordable_steps(budget, kRowsPerStep);
+  const auto rows = store.threads.read_followers(thread, change.cursor, limit);
+  ThreadFollowers followers(store, limits, thread);
+  for (const FollowerRow& follower : rows) {
+    followers.catch_up(follower, MessageId(change.message.value() - 1));
+    change.cursor = follower.account;
+  }
+  budget = spend(budget, kRowsPerStep * rows.size());
+  return rows.size() < limit;
+}
+
+bool update_deferred_addressees(Store& store, const FormatLimits& limits, DeferredChange& change,
+                                std::size_t& budget) {
+  const auto message = store.messages.find(change.message);
+  const auto details = store.details.find(change.message);
+  if (!message || !details) {
+    throw_damaged("a deferred change refers to a missing message");
+  }
+  const Addressees before{message->location, message->sender, store.threads.thread_of(change.message),
+                          StoredMentions::decode(change.old_mentions), change.old_quoted};
+  Addressees after = before.cleared();
+  // A message that has been retracted since must not create items, which would only be erased again.
+  if (!details->is_retracted) {
+    after.mentions = StoredMentions::decode(change.new_mentions);
+    after.quoted = change.new_quoted;
+  }
+  AddresseeChange difference(store, limits, before, after, change.position);
+  const std::vector<AccountId> accounts = difference.affected(change.audience);
+  const std::size_t cost = kRowsPerChangedItem * difference.items_per_account(change.audience);
+  auto next = std::ranges::upper_bound(accounts, change.cursor);
+  for (std::size_t steps = affordable_steps(budget, cost); steps > 0 && next != accounts.end();
+       --steps, ++next) {
+    difference.apply_to(*next);
+    change.cursor = *next;
+    budget = spend(budget, cost);
+  }
+  return next == accounts.end();
+}
+
+}  // namespace
+
+void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
+                       const Addressees& after, Position position) {
+  // The changes of one message must take effect in order. A new message has no earlier change.
+  const bool has_backlog =
+      position.value() != after.message.id.value() && store.deferred_changes.has_change_of(after.message.id);
+  AddresseeChange change(store, limits, before, after, position);
+  change.apply_or_defer(ChangeAudience::individuals, has_backlog);
+  if (before.mentions.all == after.mentions.all) {
+    return;
+  }
+  after.mentions.all ? store.mentions.insert(after.message, AccountId(), after.sender)
+                     : store.mentions.erase(before.message, AccountId());
+  if (store.format >= StateFormat::fifth) {
+    const bool is_large =
+        store.rooms.find(after.message.conversation)->member_count > limits.max_members_notified_at_once;
+    is_large ? change.defer(ChangeAudience::everyone_else)
+             : change.apply_or_defer(ChangeAudience::everyone_else, has_backlog);
+  }
+}
+
+void apply_deferred_changes(Store& store, const FormatLimits& limits, std::size_t budget) {
+  DeferredChangeTable& table = store.deferred_changes;
+  while (budget > 0 && !table.is_empty()) {
+    ItemPace pace = table.pace();
+    DeferredChange change =
+        *table.first_after(pace.last_room).or_else([&] { return table.first_after(RoomId()); });
+    pace.last_room = change.room;
+    table.set_pace(pace);
+    budget = spend(budget, kRowsPerRoomTurn);
+    const bool is_finished = change.audience == ChangeAudience::followers
+                                 ? notify_deferred_followers(store, limits, change, budget)
+                                 : update_deferred_addressees(store, limits, change, budget);
+    is_finished ? table.erase(change) : table.put(change);
+  }
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,22 @@
+// Keeps mention counts, activity items and automatic follows in step with a message in a room when it is
+// sent, edited or retracted. Work that exceeds the item budget is queued, and Sweeps later carry it out by
+// the same rules. Private to chat, and used only on the apply thread.
+#pragma once
+
+#include <cstddef>
+
+#include "chat/apply/addressees.h"
+#include "chat/model/format_limits.h"
+
+namespace parley::chat {
+
+// Updates the rows of the members whom the change at `position` affects, or defers that. A new reply must
+// already be in its thread.
+void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
+                       const Addressees& after, Position position);
+
+// Carries out deferred changes until about `budget` rows are touched. Rooms take turns, so that the backlog
+// of one room does not hold up the others.
+void apply_deferred_changes(Store& store, const FormatLimits& limits, std::size_t budget);
+
+}  // namespace parley::chat
