@@ -120,6 +120,14 @@ class TeamCommands(unittest.TestCase):
         self.assertEqual([each["details"]["threadId"] for each in messages], ["0", first, first])
         self.assertRegex((export / "messages.html").read_text(), f'(?s)<article id="m{first}">.*<a href="#m{first}">')
 
+    def test_a_thread_is_shown_without_a_first_message_that_the_room_hides(self):
+        ann, bob, room = self.ann, self.bob, self.room + "-late"
+        ann.run("room", "create", room, "--hide-past")
+        first = ann.send(room, "secret")
+        bob.run("join", room)
+        ann.send(room, "--thread", first, "visible")
+        self.assertRegex(bob.run("thread", "show", first), rf"^\[{first}\] \(1 reply\) the first .* before you joined\n.*: visible\n$")
+
     def test_a_link_identifies_a_message_that_can_be_saved(self):
         ann, bob = self.ann, self.bob
         first, second = ann.send(self.room, "one"), ann.send(bob.name, "two")
@@ -160,6 +168,7 @@ class TeamCommands(unittest.TestCase):
         message = ann.send(f"{bob.name}, {cy.name}", "hello")
         self.assertEqual(bob.ids("history", f"{cy.name},{ann.name}"), [message])
         self.assertRegex(bob.run("rooms", "--joined"), f"(?m)^{cy.name},{ann.name} +3 members, group, 1 unread")
+        self.assertEqual(bob.run("leave", f"{ann.name},{cy.name}"), f"left {cy.name},{ann.name}\n")
 
     def test_history_starts_at_a_date_and_previews_a_room(self):
         ann, bob, room = self.ann, self.bob, self.room
@@ -185,7 +194,7 @@ class TeamCommands(unittest.TestCase):
         self.addCleanup(self.admin.run, "admin", "default-room", self.room, "--undo")
         self.assertEqual(self.admin.run("admin", "default-room"), self.room + "\n")
         link = self.admin.run(*operator, "invite", "--room", "secret").strip()
-        self.assertIn("joins #secret", self.admin.run("admin", "links"))
+        self.assertIn("joins #secret", self.admin.run(*operator, "links"))
         guest = self.register("guest", "--invitation", link)
         wait_until(lambda: {"#" + row["name"] for row in guest.rows("rooms", "--joined")} == {self.room, "#secret"},
                    "the guest is in both rooms")

@@ -113,15 +113,8 @@ ExitCode list_saved_messages(RpcHelper& rpc, const ActivityArgs&) {
 
 // Returns the thread that the message starts, or in which it is a reply.
 std::expected<v1::GetThreadResponse, ExitCode> find_thread(RpcHelper& rpc, std::uint64_t message_id) {
-  v1::GetMessageRequest lookup;
-  lookup.set_message_id(message_id);
-  const auto found = rpc.read<v1::GetMessageResponse>(lookup);
-  if (!found) {
-    return std::unexpected(found.error());
-  }
-  const std::uint64_t thread_id = found->message().details().thread_id();
   v1::GetThreadRequest request;
-  request.set_thread_id(thread_id != 0 ? thread_id : message_id);
+  request.set_thread_id(message_id);
   return rpc.read<v1::GetThreadResponse>(request);
 }
 
@@ -130,7 +123,7 @@ ExitCode show_thread(RpcHelper& rpc, const ActivityArgs& args) {
   if (!thread) {
     return thread.error();
   }
-  print_line(rpc.context().json() ? to_json(*thread) : format_message(thread->message()));
+  print_line(rpc.context().json() ? to_json(*thread) : format_thread_start(thread->message()));
   if (!rpc.context().json() && thread->following()) {
     const bool is_read = thread->read_up_to() >= thread->message().details().thread().last_reply_id();
     print_line(is_read ? "-- you follow this thread"

@@ -84,15 +84,16 @@ ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const
   if (!room) {
     return room.error();
   }
-  if (std::is_same_v<Response, v1::LeaveRoomResponse> && room->by_invitation() && room->member_count() == 1 &&
-      !args.is_forced) {
+  if (std::is_same_v<Response, v1::LeaveRoomResponse> && room->by_invitation() && !room->group() &&
+      room->member_count() == 1 && !args.is_forced) {
     return rpc.context().fail(base::refused(base::Code::failed_precondition, "LAST_MEMBER",
                                             "you are the last member of this private room, so nobody could "
                                             "read it again; archive it instead, or use --force"));
   }
   request.set_room_id(room->id());
   request.set_request_id(args.request_id);
-  return rpc.write<Response>(request, success_text + " #" + base::escape_line(room->name()));
+  return rpc.write<Response>(request,
+                             success_text + " " + base::escape_line(typed_name_of(rpc.context(), *room)));
 }
 
 using RoomCommand = std::function<ExitCode(RpcHelper&, const RoomArgs&)>;

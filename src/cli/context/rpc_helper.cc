@@ -3,6 +3,7 @@
 #include "base/net/web_address.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/context/admin_socket.h"
+#include "cli/context/conversation_lookup.h"
 
 namespace parley::cli {
 
@@ -23,6 +24,15 @@ ExitCode RpcHelper::run(CliContext& context, const std::string& data,
 std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, bool stale) {
   if (!base::is_utf8(name)) {
     return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
+  }
+  if (!admin_ && is_group_name(name)) {
+    const auto group = find_group(context_, name, stale);
+    if (group) {
+      return *group;
+    }
+    if (group.error().code != base::Code::not_found) {  // Otherwise the commas may be part of a room's name.
+      return std::unexpected(context_.fail(group.error()));
+    }
   }
   v1::GetRoomRequest request;
   request.set_name(name);

@@ -113,12 +113,20 @@ std::string format_message(const v1::Message& message) {
                      base::escape_multiline(message.body(), kBodyIndent));
 }
 
+std::string format_thread_start(const v1::Message& message) {
+  if (message.sender_id() != 0) {
+    return format_message(message);
+  }
+  return fmt::format("[{}]{} the first message was sent before you joined", message.id(),
+                     format_annotations(message));
+}
+
 std::string format_activity_item(const v1::ActivityItem& item) {
   constexpr std::array kKinds = {"other", "mention", "reply", "@all", "thread"};
   const std::string unread =
       item.unread_replies() != 0 ? fmt::format("{} unread", item.unread_replies()) : std::string("unread");
   return fmt::format("{:<7}  {:<10}  {}", word_for(item.kind(), kKinds), item.unread() ? unread : "",
-                     format_message(item.message()));
+                     format_thread_start(item.message()));
 }
 
 std::string format_event(const v1::WatchResponse& event) {
