@@ -21,7 +21,8 @@ set(parley_client_test_libraries ${parley_client_libraries} GTest::gmock)
 
 # Each rule is PATTERN=HEADER. The first pattern that matches a target's FOLDER:NAME chooses its header.
 set(parley_header_rules
-  # These targets are generated, tiny or compiled with other options, or lack a library that their folder's header needs.
+  # The first rules are exceptions to the rules for folders. Their targets are generated, tiny or compiled with other
+  # options, or lack a library that their folder's header needs.
   "^proto:|:(peers_etcd_proto|parley_version|parley_.*_preload)$=none"
   ":(parley_launcher|parley_sim_disk|parley_lab_model_checker|wal_bench|raft_bench)$=standard"
   ":(parley_cli_runner|parley_http_connection|parley_test_mutator|raft_example_test|lab_plant_.*|lab_unpatched_.*)$=test"
@@ -61,7 +62,8 @@ function(parley_precompile_header name header options output)
   endif()
   set_target_properties(${name}_object PROPERTIES
     UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "bash;${PROJECT_SOURCE_DIR}/cmake/compile_header.sh;${output}")
-  # Ninja starts to compile a target before the libraries that it depends on, but not before such a custom target.
+  # The custom target makes Ninja finish the header before it compiles the sources that use the header. A dependency on
+  # the object library alone would not make Ninja wait.
   add_custom_target(${name})
   add_dependencies(${name} ${name}_object)
 endfunction()

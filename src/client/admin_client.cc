@@ -20,8 +20,8 @@
 namespace parley::client {
 namespace {
 
-// A node opens its admin socket before it bootstraps, so a script that has just started the node can be
-// early.
+// The longest time for which a call is retried while the node has not bootstrapped. A node opens its admin
+// socket first, so a script that has just started the node can call too early.
 constexpr std::chrono::milliseconds kMaxBootstrapWait{5'000};
 constexpr std::chrono::milliseconds kBootstrapRetryPause{50};
 
@@ -62,7 +62,8 @@ std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& 
                                                google::protobuf::Message& response,
                                                const AdminCallOptions& call) {
   const auto began = std::chrono::steady_clock::now();
-  // The last attempt gets at least half of the timeout. A write that timed out would have an unknown outcome.
+  // Stop retrying early enough to leave half of the timeout for the last attempt, because a write that times
+  // out has an unknown outcome.
   const auto last_retry = began + std::min(kMaxBootstrapWait, call.timeout / 2) - kBootstrapRetryPause;
   while (true) {
     grpc::ClientContext context;

@@ -33,7 +33,8 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
       parts_.hub.publish_typing(std::move(*typing));
     }
   }
-  // Typing notices must not use up the core loop's permits, or make a former leader look active.
+  // Remove typing notices from the messages for the core loop. There they would use up permits, and could
+  // make a former leader look active.
   const auto is_typing = [](const PeerMessage& message) {
     return std::holds_alternative<TypingNotice>(message);
   };

@@ -50,7 +50,7 @@ class ReplicaComponents {
   // Returns the core loop's last published status, with the current values of the other components.
   [[nodiscard]] NodeStatus status() const;
 
-  // Sends the notice to this node's watch hub, and to the peers whose release knows the message.
+  // Sends the notice to this node's watch hub, and to the peers whose release supports typing notices.
   void publish_typing(const TypingNotice& notice);
 
   // These are the components that accept requests.

@@ -8,7 +8,7 @@ namespace {
 
 MessageId position_before(MessageId id) { return MessageId(id.value() - 1); }
 
-// Returns why the message is meant for the member, if it is.
+// Returns the kind of activity item that the message creates for the member, if any.
 std::optional<ActivityKind> kind_for(const ModelMessage& message, AccountId account,
                                      const ModelMember& member) {
   if (message.sender == account || message.is_retracted) {

@@ -115,7 +115,7 @@ class ActivityModel {
  private:
   void set_text(ModelMessage& message, const ModelText& text, MessageId now);
   void update_items(const ModelMessage& before, const ModelMessage& after, MessageId now);
-  // Returns whether the account starts to follow.
+  // Returns true if this call makes the account a follower of the thread.
   bool follow_automatically(AccountId account, MessageId thread, MessageId read_up_to);
   void add_reply(const ModelMessage& reply);
   void make_thread_unread(AccountId account, MessageId thread, MessageId reply);

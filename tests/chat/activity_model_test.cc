@@ -69,8 +69,8 @@ class ActivityModelCheck {
   // If `sweeps_at_once` is false, the clean-up after a member has left is postponed at random.
   ActivityModelCheck(std::uint64_t seed, const FormatLimits& limits, bool sweeps_at_once)
       : sweeps_at_once_(sweeps_at_once), harness_(limits), model_(harness_.limits()), random_(seed) {
-    harness_.create_account(
-        "admin");  // An admin has an owner's rights everywhere, so this account stays idle.
+    // The first account is the admin. The test never uses it, because it has an owner's rights in every room.
+    harness_.create_account("admin");
     for (const char* name : {"ann", "bob", "cy", "di"}) {
       users_.push_back(harness_.create_account(name));
     }
@@ -348,7 +348,8 @@ class ActivityModelCheck {
     }
     apply_as<ChangeMembers>(user, true, id, MemberChange::add, others);
   }
-  // Returns the id of the group or direct conversation of these accounts. The next command creates a new one.
+  // Returns the id of the group or direct conversation of these accounts. If there is none, adds it to the
+  // model with the id that the next command will give it.
   ConversationId find_or_add_conversation(ConversationKind kind, const std::set<AccountId>& accounts) {
     const auto found = std::ranges::find_if(
         model_.conversations, [&](const auto& entry) { return entry.second.created_for == accounts; });
@@ -566,15 +567,16 @@ std::uint64_t number_from_environment(const char* name, std::uint64_t fallback) 
   return text != nullptr ? std::stoull(text) : fallback;
 }
 
-// PARLEY_SEED and PARLEY_RUNS select other seeds. A single run compares after every step, which shows the
-// command that causes a difference. The comparisons do not influence the commands.
+// PARLEY_SEED sets the first seed, and PARLEY_RUNS the number of seeds. With PARLEY_RUNS=1, the test compares
+// the state with the model after every step instead of every 40th, to find the command that causes a
+// difference. The comparisons do not influence the commands.
 TEST(ModelCheck, ActivityMatchesTheModel) {
   const std::uint64_t first_seed = number_from_environment("PARLEY_SEED", 1);
   const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 12);
   for (std::uint64_t seed = first_seed; seed < first_seed + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    // With small limits, background work is done at once, because the model has no notion of work that is due
-    // "within moments".
+    // Seeds with reduced limits run all pending Sweeps at once, because the model cannot represent work that
+    // the state machine has deferred.
     constexpr std::array kLimits = {
         FormatLimits(), FormatLimits{.max_members_notified_at_once = 3},
         FormatLimits{.max_activity_items = 12,

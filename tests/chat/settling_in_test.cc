@@ -1,5 +1,5 @@
-// Tests how accounts find their way into rooms: default rooms, invitations, groups, previews, join notices,
-// former names and jumps to a date.
+// Tests default rooms, invitations, groups, previews, join notices, former names and listing messages from a
+// date.
 #include "tests/chat/team_fixture.h"
 
 namespace parley::chat {

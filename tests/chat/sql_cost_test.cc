@@ -635,9 +635,10 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   }
 }
 
-// Returns the number of SQLite instructions for the first pages of an account with three rooms. Apart from
-// what those pages show, each room holds `noise` each of read mentions of that account, unread mentions of
-// another account, and unread replies in a thread that the account does not follow.
+// Returns the number of SQLite instructions for the first pages of an account with three rooms. Each room
+// also holds three kinds of rows that those pages must skip, `noise` of each kind: read mentions of that
+// account, unread mentions of another account, and unread replies in a thread that the account does not
+// follow.
 Cost measure_attention_costs(std::size_t noise) {
   StatementTracer tracer;
   ChatHarness harness;
@@ -729,8 +730,8 @@ TEST(SqlCost, AThreadReplyRunsFiveStatementsMoreThanASend) {
          "followers";
 }
 
-// Returns the number of SQLite instructions for counting and reading the replies around a member's own
-// replies.
+// Returns the number of SQLite instructions for counting a member's unread replies and marking one as read,
+// when `own_replies` of the member's own replies lie between the two unread ones.
 std::int64_t measure_cost_after_own_replies(int own_replies) {
   StatementTracer tracer;
   ChatHarness harness;

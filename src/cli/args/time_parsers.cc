@@ -32,7 +32,8 @@ std::optional<std::uint32_t> parse_minute_of_day(std::string_view text) {
                : std::nullopt;
 }
 
-// strptime() accepts February 30, and reads 26-11-20 as a day in the year 26.
+// Returns true if the date exists and is in 1970 or later. strptime() alone accepts February 30, and reads
+// 26-11-20 as a day in the year 26.
 bool is_plausible_date(const std::tm& parts) {
   const std::chrono::year year(parts.tm_year + 1900);
   return year >= std::chrono::year(1970) && (year / (parts.tm_mon + 1) / parts.tm_mday).ok();

@@ -23,8 +23,8 @@ std::string without_final_punctuation(const std::string& name) {
   return name.substr(0, name.find_last_not_of(kNamePunctuation) + 1);
 }
 
-// Returns the account's id, or 0 if there is no such account. Punctuation at the end of `name` may belong
-// either to the name or to the sentence.
+// Returns the id of the account called `name`, or 0 if there is none. Punctuation at the end of `name` may
+// belong to the sentence, so a failed lookup is retried with one punctuation mark less.
 base::Result<std::uint64_t> find_mentioned_account(client::Client& client, const client::CallOptions& call,
                                                    std::string name) {
   while (true) {
@@ -44,7 +44,8 @@ base::Result<std::uint64_t> find_mentioned_account(client::Client& client, const
   }
 }
 
-// Returns an empty string if the mention notified somebody.
+// Returns a warning that explains why the mention `typed` notified nobody, or an empty string if no warning
+// is needed.
 base::Result<std::string> describe_if_missed(client::Client& client, const client::CallOptions& call,
                                              const v1::Message& message, const std::string& typed) {
   const v1::MessageDetails& details = message.details();
@@ -81,7 +82,7 @@ std::vector<std::string> intended_mentions(std::string_view body) {
       at = (end == std::string_view::npos ? at : end) + fence.size();
       continue;
     }
-    // This excludes email addresses, URLs and escaped signs.
+    // An "@" counts only at the start of a word, which excludes email addresses, URLs and an escaped "@".
     const bool begins_word =
         at == 0 || (!is_mention_char(body[at - 1]) && !std::string_view("/\\=").contains(body[at - 1]));
     const std::string_view rest = body.substr(++at);
@@ -106,7 +107,8 @@ std::vector<std::string> describe_missed_mentions(client::Client& client, const 
   v1::GetMessageRequest request;
   request.set_message_id(sent.id());
   const auto stored = client.read<v1::GetMessageResponse>(request, call);
-  // With @all, the message does not list the mentioned members. After a change, it may have other mentions.
+  // Skip the check if the stored mentions cannot be compared with the sent text. A message with @all does not
+  // list the mentioned members, and an edited message may have other mentions.
   if (!stored || stored->message().details().mentions_all() || stored->message().body() != sent.body()) {
     return {};
   }

@@ -9,7 +9,7 @@ namespace parley::cli {
 namespace {
 
 std::optional<absl::TimeZone> load_time_zone(const std::string& name) {
-  // Abseil also accepts the path of any file, which no IANA name resembles.
+  // Reject a name that looks like a path, because Abseil would load that file as a time zone.
   const bool is_path = name.starts_with('/') || name.find_first_of(".:") != std::string::npos;
   absl::TimeZone zone;
   return !name.empty() && !is_path && absl::LoadTimeZone(name, &zone) ? std::optional(zone) : std::nullopt;

@@ -16,7 +16,8 @@ namespace {
 // No event is printed while a setting is being read, so such a read must not take long.
 constexpr std::chrono::seconds kSettingReadTimeout{2};
 
-// Uses the escape sequence OSC 9 or OSC 777. Both also work over ssh.
+// Asks the terminal for a desktop notification, with the escape sequence OSC 9 or OSC 777. Both also work
+// over ssh.
 void show_notification(const v1::Message& message) {
   constexpr std::size_t kShownChars = 120;
   const std::string text = base::escape_line(
@@ -77,7 +78,8 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
     settings.is_group = room->group();
     settings.is_muted = room->seat().muted();
   }
-  // A reply can make the account follow its thread without a separate event, so this is never cached.
+  // Read the thread for every reply instead of caching it, because a reply can make the account a follower
+  // without a separate event.
   if (message.details().thread_id() != 0) {
     v1::GetThreadRequest request;
     request.set_thread_id(message.details().thread_id());
@@ -87,8 +89,8 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
   return settings;
 }
 
-// The event does not say whom the earlier text mentioned. But an edit that adds a mention creates an activity
-// item at the edit's position.
+// Returns true if the edit at `position` added a mention of this account. The event does not say whom the
+// earlier text mentioned, so this function looks for the activity item that such an edit creates.
 bool Notifier::has_edit_added_mention(const v1::Message& message, std::uint64_t position) {
   if (message.room_id() == 0 || !is_addressed_to(message, account_id_)) {
     return false;

@@ -18,9 +18,9 @@ class Notifier {
  public:
   Notifier(client::Client& client, std::uint64_t account_id) : client_(client), account_id_(account_id) {}
 
-  // The watch must have `all_events` set.
+  // Handles one event of the watch, which must have `all_events` set.
   void on_event(const v1::WatchResponse& event);
-  // Call this after the watch has missed events.
+  // Makes the notifier read the settings again. Call this after the watch has missed events.
   void forget_settings();
 
  private:

@@ -1,5 +1,4 @@
-// The commands with which a user keeps up: activity, mark-unread, save, saved and all subcommands of
-// `thread`.
+// The commands activity, mark-unread, save and saved, and all subcommands of `thread`.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -29,7 +28,9 @@ using ActivityArgsPtr = std::shared_ptr<ActivityArgs>;
 
 ExitCode mark_all_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   v1::MarkActivityReadRequest request;
-  request.set_up_to(INT64_MAX);  // Unlike the current position, this is the same in a later retry.
+  // Use the maximum instead of the current position, so that a retry with --request-id sends the same
+  // request.
+  request.set_up_to(INT64_MAX);
   request.set_request_id(args.request_id);
   while (true) {
     const auto outcome = rpc.write_silently<v1::MarkActivityReadResponse>(request);
@@ -45,7 +46,8 @@ ExitCode mark_all_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   }
 }
 
-// A thread's item has the id of the thread's first message, but MarkActivityRead does not mark it by that id.
+// Prints a warning for each of `ids` that starts a thread with unread replies. The activity list shows a
+// thread under its first message's id, but passing that id to MarkActivityRead does not mark the replies.
 void warn_about_unread_threads(CliContext& context, const std::vector<std::uint64_t>& ids) {
   v1::ListActivityRequest request;
   request.set_unread_only(true);

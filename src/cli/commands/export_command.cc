@@ -54,7 +54,7 @@ std::string escape_html(std::string_view text) {
   return html;
 }
 
-// A reply in a thread links to the thread's first message, which is the only kind of message with an anchor.
+// Returns the HTML for one message. A thread's first message gets an anchor, to which its replies link.
 std::string message_html(const v1::Message& message, const std::string& files_html) {
   const v1::MessageDetails& details = message.details();
   const std::string anchor = details.has_thread() ? fmt::format(R"( id="m{}")", message.id()) : "";

@@ -93,7 +93,8 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
     }
   });
   if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
-    // The message is sent, so a signal must only end the check, and must not change the exit code.
+    // Warn about mentions that notified nobody. The message is already sent, so a signal such as Ctrl-C only
+    // ends this check, and does not change the exit code.
     Progress checking("checking the mentions");
     const auto warnings = describe_missed_mentions(context.client(), done->response.message(),
                                                    checking.interrupt_handler().stop_token());
@@ -191,7 +192,8 @@ struct ListOptions {
   bool previews = false;
 };
 
-// With a limit, the list has the newest messages, unless it starts at a date.
+// Returns true if pages must be fetched newest first. A limit also requires that order, because it selects
+// the newest messages, unless the list starts at a date.
 bool fetches_newest_first(const ListOptions& options) {
   return options.newest_first || (options.limit != 0 && !options.since);
 }
@@ -215,7 +217,8 @@ v1::ListMessagesRequest make_list_request(const ListOptions& options, std::uint6
 
 using AccountNames = std::map<std::uint64_t, std::string>;
 
-// Looks up the accounts that the page's joins name. If that fails, the joins are printed without names.
+// Returns the names of the accounts in the page's join notices. If the lookup fails, the result is empty and
+// the notices are printed without names.
 AccountNames joined_account_names(client::Client& client, const v1::ListMessagesResponse& page,
                                   const client::CallOptions& call) {
   v1::GetProfilesRequest request;

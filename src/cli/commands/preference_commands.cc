@@ -121,7 +121,7 @@ ExitCode list_favorites(RpcHelper& rpc, const PreferenceArgs&) {
       [](const std::string& name, const auto&) { return name; });
 }
 
-// `holder` is a request or a response with the field `quiet_hours`.
+// Describes the quiet hours of `holder`, which is a request or a response with the field `quiet_hours`.
 std::string quiet_hours_line(const auto& holder) {
   if (!holder.has_quiet_hours()) {
     return "quiet hours are off";

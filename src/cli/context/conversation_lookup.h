@@ -34,7 +34,8 @@ namespace parley::cli {
 // first would not identify it, because a member's name cannot be found. The result is not escaped.
 [[nodiscard]] std::string typed_name_of(CliContext& context, const v1::Room& room);
 
-// Returns the typed name of each of the caller's conversations, by id. The names are not escaped.
+// Returns the name that the user would type for each of their conversations, by id. The names are not
+// escaped.
 [[nodiscard]] base::Result<std::map<std::uint64_t, std::string>> list_conversation_names(CliContext& context);
 
 }  // namespace parley::cli

@@ -30,7 +30,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
     if (group) {
       return *group;
     }
-    if (group.error().code != base::Code::not_found) {  // Otherwise the commas may be part of a room's name.
+    // If there is no such group, look for a room below, because a room's name may also contain commas.
+    if (group.error().code != base::Code::not_found) {
       return std::unexpected(context_.fail(group.error()));
     }
   }
@@ -47,7 +48,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
 std::expected<std::string, ExitCode> RpcHelper::find_web_app_url() {
   auto status = read<v1::GetStatusResponse>(v1::GetStatusRequest());
   if (admin_ && status && status->cluster_id().empty()) {
-    // The node knows no addresses before it has bootstrapped. Unlike GetStatus, this read waits for that.
+    // The node knows no addresses before it has bootstrapped, and GetStatus does not wait for the bootstrap.
+    // Call GetRegistration, which does wait, and then read the status again.
     const auto waited = read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest());
     status = waited ? read<v1::GetStatusResponse>(v1::GetStatusRequest()) : std::unexpected(waited.error());
   }

@@ -18,7 +18,7 @@ namespace parley::cli {
 [[nodiscard]] std::string format_file_annotations(const v1::Message& message);
 // Like format_message(), but also accepts the placeholder for a thread's first message that the room hides.
 [[nodiscard]] std::string format_thread_start(const v1::Message& message);
-// Formats an item as its kind, whether it is unread, and its message.
+// Formats an activity item. The text shows the item's kind, whether it is unread, and its message.
 [[nodiscard]] std::string format_activity_item(const v1::ActivityItem& item);
 [[nodiscard]] std::string format_event(const v1::WatchResponse& event);
 [[nodiscard]] std::string format_profile(const v1::Profile& profile);

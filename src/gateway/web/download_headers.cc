@@ -67,7 +67,8 @@ std::string inline_content_type(const std::string& type) {
   return is_text ? kUtf8Text : "";
 }
 
-// Examines only a sample, because this runs on the network thread.
+// Returns true if the start of `text` is valid UTF-8. The rest is not checked, because this function runs on
+// the network thread.
 bool starts_as_utf8(std::string_view text) {
   constexpr std::size_t kSampleBytes = 64UL * 1024;
   constexpr std::size_t kMaxContinuationBytes = 3;

@@ -15,8 +15,8 @@ struct TypingNotice {
   chat::ConversationId conversation;
   chat::MessageId thread;  // None outside a thread.
   chat::AccountId account;
-  // The other members of the conversation. The node that received the call has read them, so the other nodes
-  // need no query.
+  // The other members of the conversation. The node that received the call looks them up, so that the other
+  // nodes do not have to query their state.
   std::vector<chat::AccountId> recipients;
   bool operator==(const TypingNotice&) const = default;
 };

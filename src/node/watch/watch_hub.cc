@@ -185,7 +185,9 @@ bool WatchHub::run_iteration() {
   if (has_lost_events) {
     resume_live_watches_from_state();
   }
-  deliver_typing(typing_notices);  // Before the events, because a message ends its author's typing.
+  // Deliver typing notices first. A client hides the typing indicator when the author's message arrives, and
+  // a later notice would show the indicator again.
+  deliver_typing(typing_notices);
   deliver_live(new_events);
   delivered_ = ring_end;
   for (const WatchPtr& watch : new_watches) {

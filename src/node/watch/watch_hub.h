@@ -50,7 +50,8 @@ struct WatchLimits {
   // The assumed cost of replaying one account's events individually, in rows of a shared scan.
   std::size_t individual_replay_cost_rows = 2'000;
   std::chrono::milliseconds heartbeat_interval{2000};
-  std::size_t waiting_typing_notices = 256;  // Further notices are dropped.
+  // The most typing notices that may wait for delivery. Further notices are dropped.
+  std::size_t waiting_typing_notices = 256;
 };
 
 enum class WatchStage : std::uint8_t;

@@ -53,7 +53,7 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Like write_as_session(), but also accepts the operator, whose command has no principal. The state machine
-// checks the rights of a session when it applies the command. `format` is the state format that it needs.
+// checks the rights of a session when it applies the command. The command needs the state format `format`.
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
                     WriteCallback on_success, chat::StateFormat format = chat::StateFormat::teams);

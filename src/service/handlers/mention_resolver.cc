@@ -15,7 +15,7 @@
 namespace parley::service {
 namespace {
 
-// After parsing this much text, a batch lets the jobs of other sessions run.
+// A job parses about this much text of a batch of messages, and then lets the jobs of other sessions run.
 constexpr std::size_t kParsedBytesPerJob = 16UL * 1024;
 
 chat::Mentions parse_mentions(std::string_view body) {
@@ -79,7 +79,8 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // Every target needs at least this format. After a restart, the check also finds the state's real format.
+    // Mentions exist only in rooms, which need the format `teams`. The cached format may be too low after a
+    // restart, and require_format() then updates it by reading the state.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });
@@ -133,7 +134,8 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
   const std::vector<MentionTarget> targets_;
   std::move_only_function<void()> propose_;
   std::size_t next_ = 0;  // The first target that is not resolved yet.
-  // An edit is the only target of its call, and uses the key none.
+  // Caches the online members of each room. An edit has no room id and is stored under id zero, which is safe
+  // because an edit is the only target of its call.
   std::map<chat::RoomId, std::vector<chat::AccountId>> online_by_room_;
 };
 

@@ -10,8 +10,9 @@
 namespace parley::service {
 namespace {
 
-// Leaves out the typist. A very large room is reduced to the members who are online. That is not done for
-// other conversations, because an account counts as online only up to 2 seconds after its watch starts.
+// Returns the members who get the notice, without the typist. In a very large room, only online members get
+// it. Other conversations skip that filter, because an account can still count as offline for up to 2 seconds
+// after its watch starts.
 std::vector<chat::AccountId> typing_recipients(const node::ChatNode& node, chat::AccountId typist,
                                                std::vector<chat::AccountId> members) {
   std::erase(members, typist);

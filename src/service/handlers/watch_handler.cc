@@ -64,7 +64,8 @@ class WatchFeed : public node::WatchSink {
   void on_typing(const node::TypingNotice& notice) override {
     if (const auto stream = options_.wants_typing ? stream_.lock() : nullptr) {
       v1::WatchResponse response;
-      // Repeating the position is safe for a client that stores the position of every response.
+      // A notice has no position in the log. Repeat the previous response's position, so that a client that
+      // stores every position still resumes correctly.
       response.set_position(last_position_.value());
       convert(notice, *response.mutable_typing());
       stream->send_unless_backlogged(response.SerializeAsString());

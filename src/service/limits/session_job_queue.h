@@ -23,7 +23,8 @@ class SessionJobQueue : public std::enable_shared_from_this<SessionJobQueue> {
   using PermitPtr = std::shared_ptr<Permit>;
   using Job = std::move_only_function<void(const PermitPtr&)>;
 
-  // Holds back the session's later jobs. A job that waits for a callback keeps its permit until then.
+  // While a Permit exists, the session's later jobs do not start. A job that waits for a callback keeps its
+  // permit until the callback runs.
   class Permit {
    public:
     Permit(std::shared_ptr<SessionJobQueue> queue, const chat::SessionHash& session)

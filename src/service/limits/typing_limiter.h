@@ -14,9 +14,11 @@ namespace parley::service {
 
 class TypingLimiter {
  public:
-  // Shorter than the 3 seconds between a client's calls, so that a delayed call does not cost it the next.
+  // A client calls every 3 seconds. The window is shorter, so that the call after a delayed call is not
+  // dropped as a repetition.
   static constexpr std::chrono::seconds kWindow{2};
-  // The following limits apply within one window. An account may also not repeat a notice within it.
+  // The most notices that are admitted within one window. An account also gets only one notice per window for
+  // the same conversation and thread.
   static constexpr std::size_t kMaxPerAccount = 4;
   static constexpr std::size_t kMaxPerNode = 500;
 
