@@ -121,7 +121,8 @@ class StateMachine {
 
   // Whether there is anything to clean up. The leader proposes Sweep commands while this is true.
   [[nodiscard]] bool has_sweep_work() const;
-  // Whether part of that work is a task that users wait for, such as joining a default room.
+  // Whether users are waiting for a Sweep, because a deferred change or an urgent task is pending. Joining a
+  // default room is an example of an urgent task.
   [[nodiscard]] bool has_urgent_sweep_work() const;
   // Returns whether the set of blobs that the state refers to may have changed since the previous call.
   // Always returns false if the chat has never had a file.

@@ -50,7 +50,8 @@ void ActivityItems::erase(const ActivityRow& item) {
   if (!item.is_thread || !item.is_unread) {
     return;
   }
-  // A reply skips the followers that are marked as unread, so the mark must not outlast the item.
+  // Clear the follower's unread flag together with the item. A new reply creates no item for a follower whose
+  // flag is set, so the follower would otherwise never be notified again.
   if (auto follower = store_.threads.find_follower(item.message, item.account);
       follower && follower->joined_at == item.joined_at) {
     follower->is_unread = false;

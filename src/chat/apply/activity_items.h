@@ -15,7 +15,8 @@ class ActivityItems {
  public:
   ActivityItems(Store& store, const FormatLimits& limits) : store_(store), limits_(limits) {}
 
-  // Ignores an item that belongs to an earlier membership.
+  // Returns the member's item for the message or thread. Returns nullopt if there is no item, or if the item
+  // dates from before the account last joined the room.
   [[nodiscard]] std::optional<ActivityRow> find(const MembershipKey& member, MessageId message,
                                                 bool is_thread);
   // Gives the member an unread item in place of any existing item for the message or thread. If the account
@@ -29,8 +30,9 @@ class ActivityItems {
 
   // Returns the largest count for which try_charge() would succeed.
   [[nodiscard]] std::size_t allowance();
-  // Returns whether the command may change `count` items itself. A refusal uses up the rest of this second's
-  // budget, so that the following commands of a flood are refused cheaply.
+  // Charges `count` items to this second's item budget. Returns false if they do not fit, and the caller must
+  // then defer the change. A failure uses up the rest of the budget, so that later commands in the same
+  // second can defer their changes without reading many rows.
   [[nodiscard]] bool try_charge(std::size_t count);
 
  private:

@@ -13,8 +13,9 @@ namespace {
 constexpr std::size_t kRowsPerItem = 2;      // The item and its account's counters.
 constexpr std::size_t kRowsPerFollower = 2;  // The follower and the thread's summary.
 
-// Creates the items for the unread mentions in a message from before format 5, or deletes the mention rows
-// that its retraction left behind. Returns the number of rows touched.
+// Creates the activity items for the unread mentions in a message from before format 5. If the message was
+// retracted, deletes its mention rows instead, because older formats kept them. Returns the number of rows
+// touched.
 std::size_t import_message(Store& store, const FormatLimits& limits, const MessageDetailRow& details) {
   const StoredMentions mentions = StoredMentions::decode(details.mentioned);
   const auto location = mentions.is_empty() ? std::nullopt : store.messages.location(details.message);
@@ -51,7 +52,9 @@ void on_departure(Store& store, const Departure& departure) {
   }
 }
 
-// The task reads the message as it is now, so it needs no restart after an edit or a retraction.
+// Creates the activity items for an @all message from before format 5, for the next batch of members. Returns
+// whether the task is finished. Each batch reads the message again, so an edit or a retraction does not have
+// to restart the task.
 bool import_all_items(Store& store, const FormatLimits& limits, Task& task, std::size_t& budget) {
   const MessageId id(task.subject);
   const auto message = store.messages.find(id);

@@ -10,7 +10,8 @@
 
 namespace parley::chat {
 
-// Discards the account's preferences for the room, and queues the deletion of its items and follows there.
+// Handles an account leaving a room. Deletes the account's preferences for the room, and queues a task that
+// deletes its activity items and follower rows in that room.
 void on_departure(Store& store, const Departure& departure);
 
 [[nodiscard]] bool import_all_items(Store& store, const FormatLimits& limits, Task& task,

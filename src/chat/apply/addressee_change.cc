@@ -12,9 +12,10 @@ namespace parley::chat {
 namespace {
 
 constexpr std::size_t kRowsPerChangedItem = 2;  // The item and its account's counters.
-constexpr std::size_t kRowsPerRoomTurn = 2;     // The deferred change and the pace.
+constexpr std::size_t kRowsPerRoomTurn = 2;     // The deferred change and the row of `item_pace`.
 
-// The difference between two versions of a message.
+// Compares the addressees of a message before and after a send, edit or retraction, and updates their mention
+// rows and activity items.
 class AddresseeChange {
  public:
   AddresseeChange(Store& store, const FormatLimits& limits, const Addressees& before, const Addressees& after,
@@ -28,7 +29,7 @@ class AddresseeChange {
         old_individuals_(before.individuals()),
         new_individuals_(after.individuals()) {}
 
-  // Returns, in id order, the accounts of this audience for which something changes.
+  // Returns, in id order, the accounts in `audience` whose mention row or activity item must change.
   [[nodiscard]] std::vector<AccountId> affected(ChangeAudience audience) const {
     std::vector<AccountId> accounts;
     if (audience == ChangeAudience::individuals) {
@@ -49,7 +50,8 @@ class AddresseeChange {
     return accounts;
   }
 
-  // A mention in a thread can also create the thread's item.
+  // Returns how many activity items can change for one account. A mention in a thread counts twice, because
+  // it can also make the account follow the thread, which creates a second item.
   [[nodiscard]] std::size_t items_per_account(ChangeAudience audience) const {
     return audience == ChangeAudience::individuals && !after_.thread.is_none() ? 2 : 1;
   }
@@ -94,13 +96,15 @@ class AddresseeChange {
   }
 
  private:
-  // A deferred change ignores the accounts that have joined since.
+  // Returns nullptr if the account is not a member, or joined after the send, edit or retraction. The second
+  // case occurs when a Sweep applies a deferred change.
   [[nodiscard]] const RoomMember* find_member(AccountId account) const {
     const RoomMember* const member = find_room_member(members_, account);
     return member != nullptr && member->joined_at < position_ ? member : nullptr;
   }
 
-  // A message counts only once for each member, so the one row for @all replaces all other rows.
+  // These two functions return whether the account has its own mention row before and after the change. A
+  // message with @all has only one row, for all members, so that no member counts the message twice.
   [[nodiscard]] bool had_mention_row(AccountId account) const {
     return !before_.mentions.all && std::ranges::binary_search(old_individuals_, account);
   }
@@ -123,7 +127,7 @@ class AddresseeChange {
       items.put_unread(key, after_.message.id, *new_kind, position_);
     }
     if (new_kind == ActivityKind::mention && !after_.thread.is_none()) {
-      // The replies before the mention count as read.
+      // Make the mentioned member follow the thread. The replies before the mention count as read.
       const MessageId just_before(position_.value() - 1);
       ThreadFollowers followers(store_, limits_, after_.thread);
       if (const auto follower = followers.follow_automatically(key, just_before)) {
@@ -142,11 +146,11 @@ class AddresseeChange {
   std::vector<AccountId> new_individuals_;
 };
 
-// This function and the next advance the change's cursor within the budget, and return whether the change is
-// finished.
+// Makes the thread of a deferred reply unread for the next batch of followers. Returns whether all followers
+// have been handled.
 bool notify_deferred_followers(Store& store, const FormatLimits& limits, DeferredChange& change,
                                std::size_t& budget) {
-  constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;  // With the follower.
+  constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;  // The follower's row is written too.
   const MessageId thread = store.threads.thread_of(change.message);
   const std::size_t limit = affordable_steps(budget, kRowsPerStep);
   const auto rows = store.threads.read_followers(thread, change.cursor, limit);
@@ -169,7 +173,8 @@ bool update_deferred_addressees(Store& store, const FormatLimits& limits, Deferr
   const Addressees before{message->location, message->sender, store.threads.thread_of(change.message),
                           StoredMentions::decode(change.old_mentions), change.old_quoted};
   Addressees after = before.cleared();
-  // A message that has been retracted since must not create items, which would only be erased again.
+  // If the message has been retracted in the meantime, leave `after` without addressees. Any items created
+  // here would only be erased again.
   if (!details->is_retracted) {
     after.mentions = StoredMentions::decode(change.new_mentions);
     after.quoted = change.new_quoted;
@@ -191,7 +196,8 @@ bool update_deferred_addressees(Store& store, const FormatLimits& limits, Deferr
 
 void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
                        const Addressees& after, Position position) {
-  // The changes of one message must take effect in order. A new message has no earlier change.
+  // If an earlier change of this message is still deferred, defer this change too, so that both take effect
+  // in order. A new message has no earlier change, so the query is skipped for a send.
   const bool has_backlog =
       position.value() != after.message.id.value() && store.deferred_changes.has_change_of(after.message.id);
   AddresseeChange change(store, limits, before, after, position);

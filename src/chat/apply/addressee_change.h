@@ -10,8 +10,8 @@
 
 namespace parley::chat {
 
-// Updates the rows of the members whom the change at `position` affects, or defers that. A new reply must
-// already be in its thread.
+// Updates the mention rows and activity items of the members that the send, edit or retraction at `position`
+// affects, or queues that work as a deferred change. For a new reply in a thread, call add_to_thread() first.
 void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
                        const Addressees& after, Position position);
 

@@ -14,7 +14,7 @@ bool lists_account(const std::vector<AccountId>& accounts, AccountId account) {
   return std::ranges::find(accounts, account) != accounts.end();
 }
 
-// Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
+// Removes trailing punctuation, which may belong to the sentence and not to the name, as in "Ask @ann."
 std::string without_punctuation(const std::string& typed) {
   return typed.substr(0, typed.find_last_not_of("._-") + 1);
 }
@@ -107,7 +107,8 @@ StoredMentions resolve_mentions(Store& store, const Addressees& before, const Me
     names.emplace_back("all");
   }
   if (found.here && before.mentions.here) {
-    // Correcting a typo must not notify the members who have come online in the meantime.
+    // Keep the members that @here originally mentioned, so that an edit does not notify members who have come
+    // online since.
     mentions.here = before.mentions.here;
   } else if (found.here && !store.accounts.find_alive("here")) {
     mentions.here = mentionable(store, before, found.online, kMaxHereMentions);

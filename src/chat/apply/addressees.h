@@ -1,4 +1,5 @@
-// Decides which members a message in a room is meant for. Private to chat, and used only on the apply thread.
+// Determines the addressees of a message in a room, which are the members that it mentions or quotes. Private
+// to chat, and used only on the apply thread.
 #pragma once
 
 #include <optional>
@@ -10,7 +11,7 @@
 
 namespace parley::chat {
 
-// The members that one version of a message is meant for.
+// The members that one version of a message mentions or quotes.
 struct Addressees {
   MessageLocation message;
   AccountId sender;
@@ -18,9 +19,9 @@ struct Addressees {
   StoredMentions mentions;
   AccountId quoted;  // The author of the quoted message. None before format 5.
 
-  // Returns the kind of the member's activity item, or nullopt if the message is not meant for the member.
+  // Returns the kind of activity item that the member gets, or nullopt if the member is not an addressee.
   [[nodiscard]] std::optional<ActivityKind> kind_for(const RoomMember& member) const;
-  // Returns, in id order, the accounts that the message mentions or quotes one by one.
+  // Returns, in id order, the accounts that the message quotes, or mentions by name or with @here.
   [[nodiscard]] std::vector<AccountId> individuals() const;
   // Returns the position of the send or the edit that added @all.
   [[nodiscard]] Position all_position() const;
@@ -32,11 +33,12 @@ struct Addressees {
 [[nodiscard]] Addressees addressees_of(Store& store, const MessageRow& message,
                                        const MessageDetailRow& details);
 
-// Looks up the mentions that the proposing node has found. `before` describes the message before this send or
-// edit, which is at `position`.
+// Resolves the mentions that the proposing node has found to members of the room. `before` describes the
+// message before this send or edit, which is at `position`.
 [[nodiscard]] StoredMentions resolve_mentions(Store& store, const Addressees& before, const Mentions& found,
                                               Position position);
-// Finds and looks up the mentions in a new message whose command carries none. Old logs depend on this rule.
+// Finds the mentions in the body of a SendMessage command that has no `mentions` field, and resolves them to
+// members. This behavior must not change, because entries from older releases must keep their effect.
 [[nodiscard]] StoredMentions resolve_mentions_in_body(Store& store, const Addressees& before,
                                                       std::string_view body);
 

@@ -8,8 +8,8 @@
 namespace parley::chat {
 namespace {
 
-// Marks a thread's item as it would have been marked at position `up_to`. A later reply from another account
-// then makes the item unread again, so that a reply which the client has not shown yet is not lost.
+// Marks a thread's replies up to `up_to` as read. If another account has replied after `up_to`, the thread's
+// item stays unread and moves to that reply's position, because the client may not have shown the reply yet.
 void mark_thread_item_read(Store& store, const FormatLimits& limits, const ActivityRow& item,
                            MessageId up_to) {
   ActivityItems items(store, limits);

@@ -1,5 +1,6 @@
-// Default rooms and the rooms of invitations. Tasks carry out their joins, because the joins of each room
-// need an event, and a position can have only one stored event.
+// Applies SetDefaultRoom, and adds accounts to default rooms and to the rooms that their invitations list.
+// Tasks add the accounts in later Sweeps, because each room needs its own event, and a log position can have
+// only one stored event.
 #include <algorithm>
 #include <utility>
 
@@ -60,7 +61,7 @@ void CommandExecutor::queue_joins(AccountId account, const std::optional<LinkRow
     joins.push_back({room, account, false});
   }
   for (const RoomId room : invitation ? store_.access.rooms_of(invitation->id) : std::vector<RoomId>()) {
-    // The link's creator may have left a private room since.
+    // Check the room again, because the link's creator may have left a private room after creating the link.
     if (may_invite_to(store_, room, invitation->creator)) {
       joins.push_back({room, account, true});
     }
@@ -123,7 +124,8 @@ void CommandExecutor::join_automatically(const Room& room, std::vector<AccountId
     return;
   }
   insert_members(room, accounts, {});
-  // Clients describe an event whose actor is the only added account as that account joining.
+  // If a single account joins and there is no actor, make that account the event's author. Clients then show
+  // that the account joined, rather than that it was added.
   const AccountId author = actor.is_none() && accounts.size() == 1 ? accounts.front() : actor;
   record_event({.author = author,
                 .payload = EventRecord::RoomPayload{room.id, MemberChange::add, std::move(accounts)}});

@@ -91,7 +91,8 @@ CommandExecutor::ChangeResult CommandExecutor::edit_or_retract(const ChangeMessa
   return true;
 }
 
-// The items of the message's thread remain, because they stand for the replies.
+// Removes the mentions of a retracted message, and the activity items for its mentions and its quote. If the
+// message starts a thread, the followers keep their items for the thread, because the replies still exist.
 void CommandExecutor::retract_mentions(const MessageRow& message, MessageDetailRow& details) {
   const Addressees before = addressees_of(store_, message, details);
   update_addressees(store_, limits_, before, before.cleared(), position_);
@@ -115,7 +116,9 @@ CommandExecutor::ChangeResult CommandExecutor::change_reaction(const ChangeMessa
   const std::string key = key_of(command.text);
   const auto reactions = store_.details.reactions(command.message);
   std::set<std::string> keys;
-  std::vector<Position> own;  // Before format 5, an account could react with two spellings of one emoji.
+  // The positions of the caller's reactions with this emoji. There can be several, because before format 5 an
+  // account could react with different spellings of one emoji.
+  std::vector<Position> own;
   for (const ReactionRow& reaction : reactions) {
     const auto [reaction_key_at, is_first] = keys.insert(key_of(reaction.emoji));
     if (*reaction_key_at != key) {

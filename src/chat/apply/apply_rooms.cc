@@ -189,7 +189,8 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
   for (const AccountId account : accounts) {
     on_departure(store_, {account, room, position_});
   }
-  // The event of this position reports the removal, so a task reports the new owner.
+  // If the room gets a new owner, queue a task that records the event for that change. A position can have
+  // only one stored event, and this position's event reports the removal.
   if (const AccountId owner = ensure_owner(room); !owner.is_none() && has_format(StateFormat::fifth)) {
     store_.tasks.put({.kind = TaskKind::announce_owner,
                       .subject = room.value(),

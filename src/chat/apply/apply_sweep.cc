@@ -31,9 +31,9 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 
 }  // namespace
 
-// Touches about max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9). Clients
-// can queue deferred changes faster than Sweeps carry them out, so those come last and cannot starve other
-// work. They always get a small share, so other work cannot starve them either.
+// Touches about max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9). Deferred
+// changes run last, because clients can queue them fast enough to starve all other work. They get a minimum
+// share of the budget even if the other work has used it up.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   sweep_rows_and_tasks(budget);

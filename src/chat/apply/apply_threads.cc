@@ -20,7 +20,8 @@ std::optional<MessageRow> CommandExecutor::find_thread_for(const SendMessage& co
               : !can_see(store_, sender, named->location)) {
     return std::nullopt;
   }
-  // A message with replies is not itself a reply, and its cached summary saves a query.
+  // If the named message is a reply, return the first message of its thread. A message that has replies is
+  // never a reply itself, so checking the cached reply count first can save the query in thread_of().
   const bool has_replies = store_.threads.find(command.thread).reply_count > 0;
   const MessageId thread = has_replies ? MessageId() : store_.threads.thread_of(command.thread);
   return thread.is_none() ? std::move(named) : store_.messages.find(thread);
@@ -29,7 +30,7 @@ std::optional<MessageRow> CommandExecutor::find_thread_for(const SendMessage& co
 void CommandExecutor::add_to_thread(const MessageRow& first, const Addressees& reply) {
   const MessageId thread = first.location.id;
   const bool is_first_reply = store_.threads.add_reply(thread, reply.message.id, reply.sender);
-  // Queries look for a thread's summary only if the message has details.
+  // Give the first message a details row, because queries read a thread's summary only if that row exists.
   if (is_first_reply && !store_.details.find(thread)) {
     store_.details.put({.message = thread});
   }

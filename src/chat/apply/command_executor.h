@@ -130,7 +130,8 @@ class CommandExecutor {
                                              MessageDetailRow& details);
   void retract_mentions(const MessageRow& message, MessageDetailRow& details);
   void edit_mentions(const Mentions& found, const MessageRow& message, MessageDetailRow& details);
-  // Replaces `emoji` with the spelling that the message's reactions already use, if there is one.
+  // Adds or removes the caller's reaction. If the message already has a reaction with another spelling of the
+  // same emoji (see reaction_key()), sets `emoji` to that spelling.
   [[nodiscard]] ChangeResult change_reaction(const ChangeMessage& command, std::string& emoji);
   [[nodiscard]] ChangeResult change_pin(const ChangeMessage& command, ConversationId conversation,
                                         MessageDetailRow& details);
@@ -167,7 +168,8 @@ class CommandExecutor {
   // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. Pass none
   // as `added_by` if the limits on adding other users to rooms do not apply.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
-  // The two halves of add_members(). The first half writes nothing.
+  // add_members() calls these two functions in order. check_new_members() checks the limits and removes
+  // existing members from `accounts`, without changing the state.
   [[nodiscard]] Verdict check_new_members(const Room& room, std::vector<AccountId>& accounts,
                                           AccountId added_by);
   void insert_members(const Room& room, const std::vector<AccountId>& accounts, AccountId added_by);
@@ -185,10 +187,12 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SetDefaultRoom& command);
   [[nodiscard]] bool may_invite_to_all(const std::vector<RoomId>& rooms, AccountId creator);
   void queue_joins(AccountId account, const std::optional<LinkRow>& invitation);
-  // Each of these two tasks handles one room in a Sweep, and returns whether it is finished.
+  // Each of these two functions adds a batch of accounts to one room, and returns whether its task is
+  // finished.
   [[nodiscard]] bool join_pending_rooms(std::size_t& budget);
   [[nodiscard]] bool fill_default_room(Task& task, std::size_t& budget);
-  // Adds those accounts that can join, and records one event for all of them.
+  // Adds the accounts to the room, and records one event for all of them. Skips accounts that are disabled,
+  // deleted or already members, or that would exceed a limit.
   void join_automatically(const Room& room, std::vector<AccountId> accounts, AccountId actor);
 
   // Uploads, attachments and pictures (chat/apply/apply_uploads.cc).

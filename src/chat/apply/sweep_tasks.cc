@@ -90,7 +90,8 @@ bool CommandExecutor::ensure_owners(Task& task, std::size_t& budget) {
   return false;
 }
 
-// The task's cursor holds the new owner, who may have left or been demoted since.
+// Records the event for a room's new owner, whose id is in the task's cursor. Does nothing if that account
+// has left the room or has been demoted in the meantime.
 void CommandExecutor::announce_owner(const Task& task) {
   const auto membership = store_.rooms.find_membership(RoomId(task.subject), AccountId(task.cursor));
   if (membership && membership->is_owner) {

@@ -46,7 +46,8 @@ bool ThreadFollowers::unfollow(const MembershipKey& member) {
 }
 
 void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {
-  // Two more rows than the allowance: one may be the sender's, and one shows that the allowance is exceeded.
+  // Read two more followers than the allowance. One of them may be the sender, and the other shows whether
+  // the allowance is exceeded.
   const auto read_up_to_allowance = [this](std::size_t allowance) {
     return store_.threads.read_followers(thread_, AccountId(), allowance + 2);
   };

@@ -16,16 +16,18 @@ class ThreadFollowers {
 
   // Returns nullopt unless the member follows the thread.
   [[nodiscard]] std::optional<FollowerRow> find(const MembershipKey& member);
-  // Makes the member follow from `read_up_to` on, unless it already follows. Returns nullopt, and changes
-  // nothing, if the thread has too many followers.
+  // Makes the member follow the thread with the read position `read_up_to`, and returns its row. An existing
+  // follower stays unchanged. Returns nullopt, and changes nothing, if the thread has too many followers.
   std::optional<FollowerRow> follow(const MembershipKey& member, MessageId read_up_to);
   // Like follow(), but returns nullopt, and changes nothing, if the member follows or has unfollowed.
   std::optional<FollowerRow> follow_automatically(const MembershipKey& member, MessageId read_up_to);
-  // Returns whether the member followed the thread.
+  // Makes the member unfollow the thread, and erases its item for the thread. Returns whether the member was
+  // a follower.
   bool unfollow(const MembershipKey& member);
 
-  // Makes the sender follow, and makes the thread unread for the other followers or defers that. Reads only
-  // the followers for whom the thread is not unread already.
+  // Makes the sender of a new reply follow the thread, and makes the thread unread for the other followers.
+  // If that exceeds the item budget, queues a deferred change instead. Followers for whom the thread is
+  // already unread are not loaded.
   void on_reply(const MembershipKey& sender, MessageId reply);
   // Makes the thread unread for the follower if it has an unread reply after `after`.
   void catch_up(const FollowerRow& follower, MessageId after);
@@ -35,7 +37,7 @@ class ThreadFollowers {
   void mark_unread(FollowerRow follower, MessageId reply);
 
  private:
-  // False if the row belongs to an earlier membership.
+  // Returns false if the account has left the room since the row was created, even if it has joined again.
   [[nodiscard]] bool is_member(const FollowerRow& follower);
   void make_unread(FollowerRow follower, MessageId reply);
 

@@ -1,5 +1,5 @@
-// Value types for what is meant for one account: mentions, activity items, followed threads and notification
-// preferences. The enumerators' numbers are also used in the log and in the API, so they must not change.
+// Value types for mentions, activity items, followed threads and notification preferences. The enumerators'
+// numbers are also used in the log and in the API, so they must not change.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,8 @@ struct Mentions {
   bool operator==(const Mentions&) const = default;
 };
 
-// Why a message is meant for an account. If several reasons apply, the lowest number wins.
+// The reason why an account has an activity item: a mention by name or with @here, a quote of its message
+// (`reply`), @all, or a reply in a followed thread. If several reasons apply, the lowest number is used.
 enum class ActivityKind : std::uint8_t { mention = 1, reply = 2, all = 3, thread = 4 };
 
 struct ActivityItem {

@@ -40,11 +40,12 @@ inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
 
 // The following limits apply from state format 5 on.
 
-inline constexpr std::size_t kMaxHereMentions = 300;  // The members that one @here mentions.
-// The accounts that a thread's summary or a join notice lists.
+inline constexpr std::size_t kMaxHereMentions = 300;  // The most members that one @here mentions.
+// The most accounts that a thread's summary or a join notice lists.
 inline constexpr std::size_t kMaxAccountsInSummary = 5;
 inline constexpr std::size_t kMaxUnreadRepliesCounted = 100;
-// For each of the two ways in which MarkActivityRead selects items.
+// The most items that one MarkActivityRead selects with `message_ids`, and the most that it selects with
+// `up_to`.
 inline constexpr std::size_t kMaxItemsMarkedAtOnce = 200;
 inline constexpr std::size_t kMinGroupPeers = 2;  // The accounts in a group, apart from the caller.
 inline constexpr std::size_t kMaxGroupPeers = 8;
@@ -66,13 +67,14 @@ struct FormatLimits {
   std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
   // Beyond this number of items, each new item of an account replaces one of its older items.
   std::size_t max_activity_items = 2'000;
-  // An account's newest unread items in each room that are kept even beyond max_activity_items.
+  // This many of an account's newest unread items in each room are kept, even beyond max_activity_items.
   std::size_t unread_items_kept_per_room = 200;
   // In a room with more members than this, Sweeps create and remove the activity items for @all.
   std::size_t max_members_notified_at_once = 300;
   // How many activity items clients' commands may change in each second of cluster time. Sweeps do the rest.
   std::size_t item_budget_per_second = 3'000;
-  // A change of at most this many items is not charged, so that a flood does not delay ordinary mentions.
+  // A change of at most this many items does not count against the item budget, so that ordinary mentions
+  // take effect at once even when the budget is used up.
   std::size_t max_items_outside_budget = 5;
   std::size_t max_followers = 400;       // Per thread.
   std::size_t max_saved_messages = 500;  // Per account.

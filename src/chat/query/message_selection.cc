@@ -72,8 +72,8 @@ base::Result<void> MessageSelection::select_room(const MessageQuery& query) {
   return {};
 }
 
-// A member of a room that hides its past can list the replies that it sees, even if the first message is
-// hidden.
+// Selects the replies in a thread. The first message need not be visible, so a member of a room that hides
+// its past can list the replies that were sent after it joined.
 base::Result<void> MessageSelection::select_thread(const MessageQuery& query) {
   thread_ = store_->threads.first_message_for(query.thread);
   const auto first = store_->messages.location(thread_);
@@ -117,7 +117,8 @@ LaneMerge MessageSelection::merge(bool newest_first, MessageId from, std::size_t
   return merged;
 }
 
-// In a direct conversation, this skips the replies that the caller has deleted from its own view.
+// Adds up to `limit` visible replies of the thread to `replies`. In a direct conversation, skips the replies
+// that the caller has deleted from its own view.
 void MessageSelection::add_replies(LaneMerge& replies, bool newest_first, MessageId from,
                                    std::size_t limit) const {
   for (std::size_t found = 0; found < limit && from >= only_above_;) {
@@ -136,7 +137,7 @@ void MessageSelection::add_replies(LaneMerge& replies, bool newest_first, Messag
 }
 
 MessageId MessageSelection::last_sent_before(std::int64_t unix_ms) const {
-  // All selected messages up to `low` are earlier than the time, and none after `high` is.
+  // Invariant: the selected messages up to `low` were sent before `unix_ms`, and those after `high` were not.
   std::uint64_t low = 0;
   std::uint64_t high = store_->state_row.applied.value();
   while (low < high) {
@@ -156,7 +157,8 @@ std::vector<JoinNotice> MessageSelection::joins_between(MessageId after, Message
   if (room_.is_none() || lanes_.empty()) {
     return {};
   }
-  // In a room that hides its past, `only_above_` is the position of the caller's own join, which is shown.
+  // In a room that hides its past, `only_above_` is the position at which the caller joined. Subtract 1 so
+  // that the notice of that join is included.
   const std::uint64_t hidden_up_to = std::max<std::uint64_t>(only_above_.value(), 1) - 1;
   return store_->joins.notices_between(room_, Position(std::max(after.value(), hidden_up_to)),
                                        Position(before.value()), kMaxJoinsPerPage);

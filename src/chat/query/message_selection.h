@@ -39,7 +39,7 @@ class MessageSelection {
   [[nodiscard]] base::Result<void> select_room(const MessageQuery& query);
   [[nodiscard]] base::Result<void> select_thread(const MessageQuery& query);
   void select_pinned(ConversationId conversation);
-  // For a message of the selected conversation.
+  // Whether the caller can see the message, which must belong to the selected conversation.
   [[nodiscard]] bool is_visible(MessageId id) const;
   void add_replies(LaneMerge& replies, bool newest_first, MessageId from, std::size_t limit) const;
 

@@ -51,7 +51,8 @@ base::Result<Link> Reader::link(const LinkHash& hash) {
     if (!row) {
       return std::unexpected(error_of(Verdict::no_such_link));
     }
-    // An invitation no longer carries a private room that its creator has left.
+    // List the rooms as the link's creator sees them, because an invited account does not join a private room
+    // that the creator has left.
     return to_link(state_->store, *row, row->creator);
   });
 }

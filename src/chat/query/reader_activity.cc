@@ -1,4 +1,4 @@
-// Reader's queries about what is meant for the caller: activity, threads, saved messages and preferences.
+// Reader's queries for the caller's activity items, threads, saved messages and preferences.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -11,8 +11,8 @@
 namespace parley::chat {
 namespace {
 
-// A key orders the rows of a list, and is the cursor of its page tokens. An item's key combines the two
-// columns by which an account's items are sorted.
+// Returns the number by which a row is sorted in its list, and which page tokens use as their cursor. For an
+// activity item, the number combines `order` and `is_thread`.
 std::uint64_t list_key(const ActivityRow& row) { return 2 * row.order.value() + (row.is_thread ? 1U : 0U); }
 std::uint64_t list_key(const SavedRow& row) { return row.saved_at.value(); }
 
@@ -59,8 +59,9 @@ std::optional<Message> visible_message(Store& store, AccountId caller, MessageId
   return to_message(store, *std::move(row), caller);
 }
 
-// Stands in for a first message that was sent before the member joined a room that hides its past. Everything
-// in the result derives from the replies that the member sees. Returns nullopt if there are none.
+// Returns a placeholder for a thread's first message that the member cannot see, because the room hides its
+// past. The placeholder's time and summary come only from the replies that the member can see. Returns
+// nullopt if there are no such replies.
 std::optional<Message> first_message_placeholder(Store& store, const RoomMembership& member,
                                                  MessageId thread) {
   constexpr std::size_t kRepliesSearchedForParticipants = 100;
@@ -94,7 +95,8 @@ std::optional<Message> visible_first_message(Store& store, AccountId caller, Mes
   });
 }
 
-// Returns nullopt for an item that a task is about to delete.
+// Returns nullopt if the account has left the room since it got the item, or if the item is for a retracted
+// message. A later Sweep deletes such items.
 std::optional<ActivityItem> to_activity_item(Store& store, const ActivityRow& row) {
   const auto membership = store.rooms.find_membership(row.room, row.account);
   if (!membership || membership->joined_at != row.joined_at) {

@@ -159,8 +159,8 @@ base::Result<std::string> sender_filter(Store& store, AccountId caller, const st
   return '(' + tags + ')';
 }
 
-// Returns the caller's room whose name differs from `name` only in quotation marks, or none. A query loses
-// the marks of a name unless it escapes them.
+// Returns the caller's room whose name differs from `name` only in quotation marks, or none. This is needed
+// because parse_search() can remove unescaped quotation marks from the value of in:.
 RoomId find_room_ignoring_quotes(Store& store, AccountId caller, std::string_view name) {
   const auto key_of = [](std::string_view text) {
     return check_room_name(without_quotation_marks(text)).value_or(NormalizedName()).key;

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t kMinPrefixBytes = 3;  // A shorter prefix would match too many words.
 
-// Phones insert typographic quotation marks in place of the ASCII one.
+// The characters that count as quotation marks. Phones insert the typographic marks in place of the ASCII
+// mark.
 constexpr auto kQuotationMarks = std::to_array<std::string_view>({"\"", "“", "”", "„", "«", "»"});
 
 // Returns the length in bytes of the quotation mark at the start of `text`, or 0 if there is none.

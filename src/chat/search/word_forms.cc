@@ -44,7 +44,8 @@ class EnglishStemmer {
         stemmer_.get(), reinterpret_cast<const sb_symbol*>(word.data()), static_cast<int>(word.size()));
     base::ensure(letters != nullptr, "libstemmer must have enough memory for a word");
     std::string result(letters, letters + sb_stemmer_length(stemmer_.get()));
-    // Snowball 2 reduces "added" to "ad", but leaves "add" as it is.
+    // Shorten a stem such as "add" to "ad". Snowball 2 reduces "added" to "ad" but leaves "add" unchanged, so
+    // the two words would not match otherwise.
     if (result.size() == 3 && ends_in_double_letter(result)) {
       result.pop_back();
     }
@@ -56,7 +57,7 @@ class EnglishStemmer {
                                                                      &sb_stemmer_delete};
 };
 
-// Returns what can remain of `word` without an ending.
+// Returns each root that results from removing one of kEndings from `word`.
 std::set<std::string> possible_roots(std::string_view word) {
   std::set<std::string> roots;
   for (const Ending& ending : kEndings) {
@@ -73,7 +74,8 @@ std::set<std::string> possible_roots(std::string_view word) {
   return roots;
 }
 
-// Snowball takes the "s" of "alias" or "bus" for a plural ending, so it misses their real plurals.
+// Whether `singular` ends in "s" and `plural` is that word plus "es", as in "buses". Snowball can mistake the
+// final "s" of such a singular for a plural ending, and then gives the two words different stems.
 bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) {
   return singular.size() > kMinRootLetters && singular.ends_with('s') && plural.starts_with(singular) &&
          plural.substr(singular.size()) == "es";
@@ -81,9 +83,9 @@ bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) 
 
 }  // namespace
 
-// Combines each possible root with each ending, and keeps the combinations that have the word's stem. The
-// stemmer rejects look-alikes such as "news" for "new". The endings leave out the words that share a stem but
-// not a meaning, such as "universe" and "university".
+// Combines each possible root with each ending, and keeps the combinations that have the word's stem.
+// Comparing stems excludes unrelated words, such as "news" for "new". Using only kEndings excludes words that
+// share a stem but not a meaning, such as "universe" and "university".
 std::set<std::string> word_forms(std::string_view word) {
   std::set<std::string> forms = {std::string(word)};
   if (!std::ranges::all_of(word, [](char c) { return c >= 'a' && c <= 'z'; })) {

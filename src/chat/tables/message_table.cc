@@ -140,8 +140,8 @@ std::optional<MessageLocation> MessageTable::location(MessageId id) {
 }
 
 std::optional<MessageRow> MessageTable::find(MessageId id) {
-  // Buffered rows have the highest ids, so replies and quotes of older messages do not interrupt the
-  // batching.
+  // Flush the buffer only if it may hold the message. Buffered rows have the highest ids, so looking up an
+  // older message for a reply or a quote does not cut a batch of inserts short.
   const bool may_be_buffered = !pending_.rows().empty() && id >= pending_.rows().front().location.id;
   StatementRun run(may_be_buffered ? flushed(find_) : find_, id);
   return run.step() ? std::optional(read_message(run)) : std::nullopt;

@@ -31,17 +31,17 @@ class RoomTable {
   [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
   [[nodiscard]] RoomId find_by_key(const std::string& key);
-  // Groups are outside the namespace of rooms, so their names reveal nothing to other accounts. Their keys
-  // start with a control character, which no room's name can contain, and need not be unique.
+  // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain,
+  // so a name conflict with a room cannot reveal that the group exists. Several groups may have the same key.
   [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
   // Returns the newest of the member's groups whose normalized name is `key`, or none.
   [[nodiscard]] RoomId find_group_by_key(const std::string& key, AccountId member);
-  // Returns the room that `key` means to the account. Its own groups come first, so that nobody can divert
-  // messages by naming a room like a group.
+  // Returns the account's own group with this key or, if there is none, the room with this key. Groups take
+  // precedence, so that nobody can divert a group's messages by creating a room with the same name.
   [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
   // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
-  // Also stores the accounts of a group.
+  // Inserts the room and, for a group, its list of accounts.
   void insert(const Room& room, const std::string& key);
   // Writes the name, the topic, `by_invitation` and `is_archived`, and the key if one is given.
   void update(const Room& room, const std::optional<std::string>& key);

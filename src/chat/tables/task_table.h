@@ -10,7 +10,8 @@
 
 namespace parley::chat {
 
-// The numbers are stored in the state. Urgent tasks run first, and otherwise a task with a lower number does.
+// The numbers are stored in the state. Urgent tasks (see kFirstUrgentTask) run before all others. Apart from
+// that, tasks run in the order of these numbers.
 enum class TaskKind : std::uint8_t {
   ensure_owners = 1,          // Gives each room of an account an owner who is not disabled.
   delete_unsent_files = 2,    // Deletes an account's files that no message or picture uses.
@@ -24,11 +25,11 @@ enum class TaskKind : std::uint8_t {
   clear_departures = 9,    // Deletes the activity items and follows of accounts that have left a room.
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
-  import_mentions = 12,    // Runs once after the upgrade to format 5.
+  import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
 };
 
-// Users wait for the results of the kinds in this range, so the leader proposes Sweeps for them even under
-// load.
+// The task kinds in this range are urgent: users wait for their results, so the leader proposes Sweeps for
+// them even under load.
 inline constexpr TaskKind kFirstUrgentTask = TaskKind::announce_owner;
 inline constexpr TaskKind kLastUrgentTask = TaskKind::fill_default_room;
 

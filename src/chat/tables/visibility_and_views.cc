@@ -26,7 +26,8 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
   return room;
 }
 
-// A viewer who previews a room is not a member, but can read all of the room's messages.
+// Returns the quote of a message, or only its id if the viewer may not read the message. In a room that
+// allows previews, non-members may read it too.
 Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
   const bool is_shown = row && (viewer.is_none() || can_see(store, viewer, row->location) ||
@@ -46,7 +47,8 @@ std::vector<Reaction> reactions_to(Store& store, MessageId message) {
       reactions.emplace_back(row.emoji);
     }
     Reaction& reaction = reactions[index];
-    // Before format 5, an account could react with both spellings.
+    // List each account only once. Before format 5, an account could react with several spellings of one
+    // emoji.
     if (std::ranges::find(reaction.accounts, row.account) != reaction.accounts.end()) {
       continue;
     }
@@ -60,7 +62,8 @@ std::vector<Reaction> reactions_to(Store& store, MessageId message) {
 
 SharedDetails to_details(Store& store, const MessageDetailRow& row, Lane lane, AccountId viewer) {
   const MessageId thread = store.threads.thread_of(row.message);
-  // Clients without support for threads show a reply in a thread as a reply to its first message.
+  // If a reply in a thread quotes no message, report the thread's first message as its quote. Clients without
+  // support for threads then show which message the reply belongs to.
   const MessageId quoted = row.reply_to.is_none() && !row.is_retracted ? thread : row.reply_to;
   MessageDetails details{.version = row.version,
                          .reply_to = quote_for_viewer(store, quoted, viewer),

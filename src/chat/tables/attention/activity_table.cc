@@ -81,7 +81,8 @@ ActivityTable::Counts ActivityTable::counts(AccountId account) {
       .value_or(Counts{});
 }
 
-// The counter includes obsolete items, but those exist only until the task for the departure has run.
+// The stored counter includes obsolete items, so subtract the unread items of each departure that a task has
+// not cleaned up yet.
 std::uint32_t ActivityTable::count_unread(AccountId account) {
   std::uint32_t unread = counts(account).unread;
   for (const Departure& departure :

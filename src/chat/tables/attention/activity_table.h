@@ -16,8 +16,9 @@ namespace parley::chat {
 struct ActivityRow {
   AccountId account;
   Position order;
-  // A thread's item can have the same order as the item of a reply, and the same message as the item of its
-  // first message, so this flag is part of both keys.
+  // Whether the item is for a followed thread. Such an item can share its `order` with the item for a reply,
+  // and its `message` with the item for the first message. Lookups by either field therefore include this
+  // flag.
   bool is_thread = false;
   MessageId message;
   ActivityKind kind{};

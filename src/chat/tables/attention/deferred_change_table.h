@@ -16,13 +16,13 @@ namespace parley::chat {
 // The part of a room's members that a change concerns. The numbers are stored in the state.
 enum class ChangeAudience : std::uint8_t {
   followers = 1,      // The followers of the thread in which the message is a new reply.
-  individuals = 2,    // The accounts that the message names, quotes or reaches by @here, before or after.
+  individuals = 2,    // The accounts that the old or new version quotes, or mentions by name or with @here.
   everyone_else = 3,  // The remaining members, if @all was added or removed.
 };
 
 struct DeferredChange {
   RoomId room;
-  Position position;  // Of the send, edit or retraction.
+  Position position;  // The position of the send, edit or retraction.
   ChangeAudience audience{};
   MessageId message;
   AccountId cursor;  // The last account that was handled.
@@ -35,7 +35,7 @@ struct DeferredChange {
 struct ItemPace {
   std::int64_t second = 0;  // The second of cluster time that `spent` refers to.
   std::size_t spent = 0;    // How much of FormatLimits::item_budget_per_second commands have requested.
-  RoomId last_room;         // The room whose deferred changes had the last turn.
+  RoomId last_room;         // The room of the deferred change that a Sweep worked on last.
 };
 
 class DeferredChangeTable {

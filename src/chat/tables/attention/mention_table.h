@@ -21,7 +21,7 @@ struct StoredMentions {
   bool all = false;
   // The following fields are used from state format 5 on.
   std::optional<std::vector<AccountId>> here;  // Present if the text contains @here.
-  Position all_added_at;                       // The edit that added @all. None if the original text had it.
+  Position all_added_at;  // The position of the edit that added @all, or none if no edit added it.
 
   [[nodiscard]] bool is_empty() const { return named.empty() && !all && !here; }
   // Returns the accounts in `named`, followed by the other accounts in `here`.

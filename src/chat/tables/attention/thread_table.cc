@@ -73,8 +73,8 @@ std::vector<ReplyRow> ThreadTable::replies_after(MessageId thread, MessageId aft
       thread, after, limit);
 }
 
-// A run is a series of consecutive replies from one account. A batch that ends inside one of the account's
-// own runs skips to the next run, so every batch but the first starts with a reply from another account.
+// A run is a series of consecutive replies from one account. If a batch ends with a reply from `account`, the
+// loop skips the rest of that run with one index lookup, so long runs do not add to the cost.
 std::vector<MessageId> ThreadTable::replies_from_others(MessageId thread, AccountId account, MessageId after,
                                                         std::size_t limit) {
   std::vector<MessageId> found;

@@ -16,7 +16,7 @@
 
 namespace parley::chat {
 
-// A thread has a row from its first reply or its first follower on.
+// A thread's summary. The row is created when the thread gets its first reply or its first follower.
 struct ThreadRow {
   MessageId id;
   std::uint32_t reply_count = 0;
@@ -70,12 +70,13 @@ class ThreadTable {
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,
                                                std::size_t limit);
   [[nodiscard]] std::vector<ReplyRow> replies_after(MessageId thread, MessageId after, std::size_t limit);
-  // Returns the replies in a room after `after` that `account` did not send, oldest first. The cost depends
-  // only on `limit`.
+  // Returns the thread's replies after `after` that `account` did not send, oldest first. Used only for
+  // threads in rooms. The cost depends only on `limit`.
   [[nodiscard]] std::vector<MessageId> replies_from_others(MessageId thread, AccountId account,
                                                            MessageId after, std::size_t limit);
 
-  // The row may belong to an earlier membership.
+  // Returns the account's row even if the account has unfollowed the thread or left the room. The caller must
+  // check `is_following` and `joined_at`.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
   // Returns, in id order, the followers who have no unread item for the thread.
   [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread, AccountId after, std::size_t limit);
