@@ -12,7 +12,8 @@
 
 namespace parley::service {
 
-// A text whose mentions belong in a command. Either `room` or `edited_message` is set.
+// The text of a new or edited message, whose mentions must be resolved before its command is proposed. `room`
+// is set for a new message, and `edited_message` for an edit.
 struct MentionTarget {
   std::string_view body;
   chat::RoomId room;

@@ -14,7 +14,8 @@ namespace {
 constexpr Duration kLongestActivityPause{40'000};
 constexpr Duration kActivityRetryPause{30'000};
 constexpr Duration kActivityAttemptTimeout{500'000};  // The deadline that the node gets for one attempt.
-constexpr Duration kActivityClientTimeout{600'000};   // A node that crashes never responds.
+// The client retries after this time without a response, because a crashed node never responds.
+constexpr Duration kActivityClientTimeout{600'000};
 constexpr std::uint64_t kRepeatedWritesPercent = 25;
 constexpr std::uint64_t kComparisonsPercent = 30;
 constexpr const char* kReaderName = "reader";
