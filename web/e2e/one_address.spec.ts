@@ -5,11 +5,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { chromium, expect, test, type Browser } from '@playwright/test';
+import { chromium, expect, test, type Browser, type LaunchOptions } from '@playwright/test';
 
 import { freePort } from '../e2e-node/free_port';
 import { kParleyd, NodeProcess } from '../e2e-node/node_process';
-import config from './playwright.config';
 import { ChatPage } from './support/chat_page';
 import { until } from './support/wait';
 
@@ -50,8 +49,7 @@ async function startNodes(): Promise<void> {
 
 // Starts Chromium with its own home folder and /etc/hosts. Its built-in resolver is disabled, because it
 // would use only the first line for a name.
-function startBrowser(): Promise<Browser> {
-  const launch = config.use?.launchOptions;
+function startBrowser(launch: LaunchOptions): Promise<Browser> {
   mkdirSync(join(folder, '.pki/nssdb'), { recursive: true });
   run('certutil', '-d', 'sql:.pki/nssdb', '-N', '--empty-password');
   run('certutil', '-d', 'sql:.pki/nssdb', '-A', '-t', 'C,,', '-n', 'parley', '-i', 'tls/authority.crt');
@@ -64,15 +62,15 @@ function startBrowser(): Promise<Browser> {
   );
   return chromium.launch({
     executablePath: join(folder, 'browser'),
-    args: [...(launch?.args ?? []), '--disable-features=AsyncDns', '--no-proxy-server'],
-    env: { ...process.env, HOME: folder, RESOLV_MULTI: 'on', CHROMIUM: launch?.executablePath ?? '' },
+    args: [...(launch.args ?? []), '--disable-features=AsyncDns', '--no-proxy-server'],
+    env: { ...process.env, HOME: folder, RESOLV_MULTI: 'on', CHROMIUM: launch.executablePath ?? '' },
   });
 }
 
-test.beforeAll(async () => {
+test.beforeAll(async ({ launchOptions }) => {
   folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
   await startNodes();
-  browser = await startBrowser();
+  browser = await startBrowser(launchOptions);
 });
 
 test.afterAll(async () => {
@@ -124,6 +122,8 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
       await expect.poll(shown).toEqual([`ben: ${body}`]);
     };
     await notify('lunch?');
+    await ben.send('**the code** is 4821');
+    await expect.poll(shown).toEqual(['ben: the code is 4821']);
     await notify('at noon');
     await context
       .serviceWorkers()[0]!

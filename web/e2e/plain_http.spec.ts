@@ -1,18 +1,17 @@
 // Tests the web app at a host name over plain HTTP, as on a LAN. Browsers then offer fewer features, and only
 // six connections per node.
-import config from './playwright.config';
 import { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';
 
 const kHost = 'chat.example.test';
-const launch = config.use?.launchOptions;
 
 test.use({
   clusterOptions: { nodes: 3, proxied: false, name: kHost },
-  launchOptions: {
-    ...launch,
-    args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`],
-  },
+  launchOptions: ({ launchOptions }, use) =>
+    use({
+      ...launchOptions,
+      args: [...(launchOptions.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`],
+    }),
 });
 
 test('eight tabs all receive and send, even while they show the cluster view', async ({ open, person }) => {

@@ -1,5 +1,5 @@
 // Tests with more unread messages than fit on the screen.
-import { expect, test } from './support/test';
+import { expect, freshName, test } from './support/test';
 
 const kUnread = 80;
 const unread = Array.from({ length: kUnread }, (_, index) => `unread ${String(index + 1)}`);
@@ -77,4 +77,35 @@ test('a conversation opened by its URL also starts at its first unread message',
   await expect(chat.message(first)).toBeInViewport();
   await expect(chat.page.getByRole('separator', { name: 'New messages' })).toBeInViewport();
   await expect(chat.page.getByRole('button', { name: /New messages/ })).toBeVisible();
+});
+
+test('a link marks nothing as read, and messages that were read just before leaving stay read', async ({
+  open,
+  person,
+}) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  const name = freshName('room');
+  const roomId = await ben.makeRoom(name, [ann]);
+  const mention = await ben.post(roomId, `@${ann.name} urgent`);
+  const chat = await open({ as: ann });
+  const stored = async () => [(await ann.room(name)).seat?.unreadCount, (await ann.unreadActivity()).length];
+  await chat.visit(`#/message/${String(mention)}`);
+  await expect(chat.messages.first()).toBeInViewport();
+  await ben.post(roomId, 'one');
+  await expect(chat.message('one')).toBeInViewport();
+  expect(await stored()).toEqual([2, 1]);
+  await chat.send('seen');
+  await expect.poll(stored).toEqual([0, 0]);
+
+  // The next read position is held back for a few seconds. The title shows when the tab has seen the message.
+  await chat.page.evaluate(() => (document.hasFocus = () => false));
+  await ben.post(roomId, `@${ann.name} two`);
+  await expect(chat.page).toHaveTitle(/^\(1\)/);
+  await chat.page.evaluate(() => {
+    document.hasFocus = () => true;
+    dispatchEvent(new Event('focus'));
+  });
+  await expect(chat.page).not.toHaveTitle(/^\(1\)/);
+  await chat.page.goto('about:blank');
+  await expect.poll(stored).toEqual([0, 0]);
 });

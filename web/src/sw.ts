@@ -19,7 +19,15 @@ const kRoot = new URL('./', self.location.href).pathname;
 const kAssets = `${kRoot}assets/`;
 const kFiles = new Set(__PAGE_FILES__.map((name) => kRoot + name));
 
-self.addEventListener('install', (event) => {
+// Not every browser has this method yet.
+interface RoutingInstallEvent extends ExtendableEvent {
+  addRoutes?(rule: { condition: { requestMethod: string }; source: 'network' }): Promise<void>;
+}
+
+self.addEventListener('install', (event: RoutingInstallEvent) => {
+  // API calls bypass the worker. Chromium would otherwise ask the worker first, and drop a read mark whose
+  // page has unloaded before the worker answers.
+  event.addRoutes?.({ condition: { requestMethod: 'POST' }, source: 'network' }).catch(() => undefined);
   event.waitUntil(
     (async () => {
       const cache = await caches.open(kCacheName);

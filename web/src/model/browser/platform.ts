@@ -43,6 +43,8 @@ export function browserPlatform(): Platform {
     channel: openChannel,
     onSleep,
     onLeave(leaving, signal) {
+      // beforeunload leaves the most time, but phones fire only the other two.
+      addEventListener('beforeunload', leaving, { signal });
       addEventListener('pagehide', leaving, { signal });
       document.addEventListener('visibilitychange', leaving, { signal });
     },
