@@ -73,6 +73,7 @@ for (const { colorScheme, viewport } of [
       await look('a thread');
       await page.keyboard.press('Escape');
       await page.getByRole('button', { name: /^Notifications:/ }).click();
+      await expect(page.getByRole('radio', { name: 'Nothing' })).toBeVisible();
       await look('the notification level');
       await page.keyboard.press('Escape');
       await toList();

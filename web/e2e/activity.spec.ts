@@ -49,7 +49,7 @@ test('a returning reader finds what is meant for them, and arranges the sidebar'
     await toActivity();
     await press(/Got a minute/);
     await expect(page).toHaveTitle('Parley');
-    await expect(page.locator('link[rel=icon]')).toHaveAttribute('href', /icon\.svg$/);
+    await expect(page.locator('link[rel=icon]')).not.toHaveAttribute('href', /%3Ctext/);
     await toActivity();
     await ben.post(plans, 'Which hall?', question);
     await expect(entries).toHaveText([/Reply to you/]);

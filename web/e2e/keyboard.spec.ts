@@ -123,10 +123,14 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
   await expect(chat.page.getByRole('heading', { name: "You're not in this room" })).toBeFocused();
   await keyboard.press('Tab');
   await keyboard.press('Enter');
-  await expect(chat.messages).toHaveCount(2);
   await expect(chat.composer).toBeFocused();
-  await keyboard.press('Shift+Tab');
-  await expect(chat.messages.getByRole('link')).toBeFocused();
-  await keyboard.press('ArrowDown');
-  await expect(chat.messages.last()).toBeFocused();
+  await expect(chat.messages).toHaveCount(2);
+  // The response to the join focuses the composer once more, and may arrive after the room is shown.
+  await expect(async () => {
+    await chat.composer.focus();
+    await keyboard.press('Shift+Tab');
+    await expect(chat.messages.getByRole('link')).toBeFocused({ timeout: 1_000 });
+    await keyboard.press('ArrowDown');
+    await expect(chat.messages.last()).toBeFocused({ timeout: 1_000 });
+  }).toPass();
 });

@@ -129,6 +129,7 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   await bens.row(ann.name).tap();
   await saying(bens, 'Lunch').locator('.body').tap();
   await button(bens.page, 'More').tap();
+  await expect(dialog(bens)).toBeVisible();
   await expectAccessible(bens);
   await button(dialog(bens), 'Reply').tap();
   await expect(bens.composer).toBeFocused();

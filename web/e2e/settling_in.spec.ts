@@ -116,7 +116,9 @@ test('the first visitor sets up the chat, and an invited colleague finds her roo
 
   await test.step("a group is shown by its members' names", async () => {
     await press(page, 'Start a conversation');
-    for (const name of ['ann', 'Ben Okafor']) await dialog.getByRole('checkbox', { name }).check();
+    await dialog.getByRole('checkbox', { name: 'ann' }).check();
+    await dialog.getByRole('textbox').fill('okaf');
+    await page.keyboard.press('Enter');
     await press(dialog, 'Message 2 people');
     await expect(chat.row('ann, Ben Okafor')).toHaveAttribute('aria-current', 'true');
     await press(page, 'Members and details');

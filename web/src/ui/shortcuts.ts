@@ -19,6 +19,12 @@ function focusComposer(): void {
 // composer.
 function escape(view: View): void {
   if (document.querySelector('dialog:modal') !== null) return;
+  // A dialog whose code is still being downloaded must not open later.
+  if ((view.dialog.peek() ?? view.profileCard.peek()) !== null) {
+    view.dialog.value = null;
+    view.profileCard.value = null;
+    return;
+  }
   if (view.clusterShown.peek()) {
     view.toggleCluster(false);
     return;

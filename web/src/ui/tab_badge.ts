@@ -4,24 +4,26 @@ import { tabTitle } from './text/labels';
 
 const iconLink = (): HTMLLinkElement | null => document.querySelector('link[rel=icon]');
 
-// The shapes of public/icon.svg, with the count in a red circle.
+// The shapes of public/icon.svg.
+const kLogo =
+  '<rect width="64" height="64" rx="14" fill="#24447f"/>' +
+  '<path d="M15 34 27.5 46.5 49 18" fill="none" stroke="#fff" stroke-width="5" stroke-linejoin="round"/>' +
+  '<circle cx="15" cy="34" r="6.5" fill="#fff"/><circle cx="27.5" cy="46.5" r="6.5" fill="#fff"/>' +
+  '<circle cx="49" cy="18" r="6.5" fill="#e3b765"/>';
+
 function iconWith(count: number): string {
-  const svg =
-    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 64 64">' +
-    '<rect width="64" height="64" rx="14" fill="#24447f"/>' +
-    '<path d="M15 34 27.5 46.5 49 18" fill="none" stroke="#fff" stroke-width="7" stroke-linecap="round"/>' +
+  const badge =
     '<circle cx="42" cy="22" r="22" fill="#d92d20"/>' +
-    `<text x="42" y="34" fill="#fff" font-family="sans-serif" font-size="33" font-weight="700" text-anchor="middle">${count > 9 ? '9+' : count}</text></svg>`;
+    '<text x="42" y="34" fill="#fff" font-family="sans-serif" font-size="33" font-weight="700" ' +
+    `text-anchor="middle">${count > 9 ? '9+' : count}</text>`;
+  const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 64 64">${kLogo}${count > 0 ? badge : ''}</svg>`;
   return `data:image/svg+xml,${encodeURIComponent(svg)}`;
 }
 
 export function showInTab(count: number, chatName: string): void {
   document.title = tabTitle(count, chatName || 'Parley');
   const link = iconLink();
-  if (link) {
-    const plain = (link.dataset['plain'] ??= link.href);
-    const wanted = count === 0 ? plain : iconWith(count);
-    if (link.href !== wanted) link.href = wanted;
-  }
+  // The icon never returns to its file, because the browser would fetch that from a node which may be down.
+  if (link && (count > 0 || link.href.startsWith('data:'))) link.href = iconWith(count);
   (navigator as Partial<Navigator>).setAppBadge?.(count).catch(() => undefined);
 }

@@ -87,6 +87,9 @@ export async function createHarness(): Promise<Harness> {
       });
       await page.goto(`${origin}/test/look/index.html${scene}`);
       await page.waitForSelector('.shell, .login');
+      // These panes are loaded on demand.
+      if (scene.includes('#/with/')) await page.waitForSelector('.message', { state: 'attached' });
+      if (scene.endsWith('/cluster')) await page.waitForSelector('.side-pane');
       return page;
     },
     consoleErrors: () => {

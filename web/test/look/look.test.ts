@@ -128,9 +128,6 @@ test.each(sizes)(
     const found: string[] = [];
     for (const [name, scene, act] of views) {
       const page = await harness.open(scene, { viewport, colorScheme: 'light', reducedMotion: 'reduce' });
-      // These panes are loaded on demand.
-      if (scene.includes('#/with/')) await page.locator('.message').first().waitFor({ state: 'attached' });
-      if (scene.endsWith('/cluster')) await page.locator('.side-pane').waitFor();
       await act?.(page);
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
@@ -317,7 +314,7 @@ test('HTML in a message is shown as text', async () => {
       ?.add({ key: 'evil', id: 9n, mine: false, senderId: 2n, body: text, unread: false, at: new Date() });
   }, body);
   const message = page.locator('[data-key=evil] .body');
-  await message.waitFor();
+  await message.locator('a').waitFor();
   expect(await message.textContent()).toBe(body);
   expect(
     await message

@@ -44,7 +44,7 @@ export function AddPeople({ room }: { readonly room: Room }) {
     <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
       <div class="dialog-body">
         <section class="section">
-          <PeoplePicker picker={picker} emptyText="Everyone is already in this room." />
+          <PeoplePicker picker={picker} submit={add} emptyText="Everyone is already in this room." />
           <InviteHint />
         </section>
       </div>

@@ -18,7 +18,7 @@ export function NewConversation() {
   const start = (): void => {
     const [first, second] = chosen;
     if (first && !second) view.open({ name: first.name, id: first.id });
-    else
+    else if (!isTooLarge)
       run(
         () => rooms.openGroup(chosen.map(({ id }) => id)),
         (room) => view.open(peerOfRoom(room)),
@@ -35,7 +35,7 @@ export function NewConversation() {
       <div class="dialog-body">
         <section class="section">
           <p>Choose one person, or up to {kMaxOthers} for a group.</p>
-          <PeoplePicker picker={picker} emptyText="No one else is here yet." />
+          <PeoplePicker picker={picker} submit={start} emptyText="No one else is here yet." />
         </section>
       </div>
       <div class="dialog-actions dialog-foot">

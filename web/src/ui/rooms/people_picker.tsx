@@ -54,13 +54,32 @@ export function usePeoplePicker(excluded: readonly Person[] | undefined) {
   return { typed, setTyped, found, candidates, chosen, toggle, selectAll, isSelectingAll, isLoaded, problem };
 }
 
+type Picker = ReturnType<typeof usePeoplePicker>;
+
+// Returns a function that selects the best match and clears the search, as soon as the results have arrived.
+function useBestMatch({ typed, setTyped, found, candidates, toggle, isLoaded }: Picker): () => void {
+  const [wanted, setWanted] = useState<string>();
+  const pattern = typed.trim().toLowerCase();
+  useEffect(() => {
+    if (wanted === undefined || (wanted === pattern && !(isLoaded && found.pattern === pattern))) return;
+    setWanted(undefined);
+    const best = candidates.find(({ name }) => name === pattern) ?? candidates[0];
+    if (wanted !== pattern || !best) return;
+    toggle(best, true);
+    setTyped('');
+  }, [wanted, pattern, found.pattern, isLoaded]);
+  return () => setWanted(pattern);
+}
+
 interface PeoplePickerProps {
-  readonly picker: ReturnType<typeof usePeoplePicker>;
+  readonly picker: Picker;
+  readonly submit: () => void; // Called for Enter in the empty search field, if somebody is selected.
   readonly emptyText: string; // Shown if there is nobody to choose, even without a search.
 }
 
-export function PeoplePicker({ picker, emptyText }: PeoplePickerProps) {
+export function PeoplePicker({ picker, submit, emptyText }: PeoplePickerProps) {
   const { typed, setTyped, found, candidates, chosen, toggle, isLoaded } = picker;
+  const selectBestMatch = useBestMatch(picker);
   const chosenIds = new Set(chosen.map(({ id }) => id));
   // Selected people stay in the list even if they no longer match the search.
   const offered = [...candidates, ...without(chosen, candidates).slice(0, kMaxExtraRows)];
@@ -70,7 +89,22 @@ export function PeoplePicker({ picker, emptyText }: PeoplePickerProps) {
   }, [isLoaded, found.people, candidates.length]);
   return (
     <>
-      <Field label="Search by name" name="person" autocomplete="off" first value={typed} change={setTyped} />
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (typed.trim() !== '') selectBestMatch();
+          else if (chosen.length > 0 && !picker.isSelectingAll) submit();
+        }}
+      >
+        <Field
+          label="Search by name"
+          name="person"
+          autocomplete="off"
+          first
+          value={typed}
+          change={setTyped}
+        />
+      </form>
       <ul class="entries">
         {offered.map((person) => (
           <li key={person.id}>

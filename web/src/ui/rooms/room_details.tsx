@@ -92,7 +92,7 @@ function About({ room, leave }: { readonly room: Room; readonly leave: () => voi
       </div>
       <Switch
         label="Mute"
-        hint="Hide the unread count, and notify me only when I'm mentioned by name."
+        hint="Hide the unread count and ignore @all. Mentions of my name still notify me, unless the bell is set to Nothing."
         on={room.muted}
         change={(on) => run(() => rooms.mute(room.id, on))}
       />
