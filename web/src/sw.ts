@@ -15,7 +15,7 @@ const kNetworkTimeout_ms = 3_000;
 const kRoot = new URL('./', self.location.href).pathname;
 
 // An asset's name contains a hash of its content, so a cached asset never goes stale. Old assets are deleted
-// when a new worker takes over.
+// when a new worker takes over while only one tab is open.
 const kAssets = `${kRoot}assets/`;
 const kFiles = new Set(__PAGE_FILES__.map((name) => kRoot + name));
 
@@ -41,7 +41,9 @@ self.addEventListener('activate', (event) => {
   event.waitUntil(
     (async () => {
       const cache = await caches.open(kCacheName);
-      for (const request of await cache.keys()) {
+      // Other tabs may still run the previous release, whose parts the nodes no longer serve.
+      const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
+      for (const request of tabs.length > 1 ? [] : await cache.keys()) {
         const { pathname } = new URL(request.url);
         if (pathname.startsWith(kAssets) && !kFiles.has(pathname)) await cache.delete(request);
       }

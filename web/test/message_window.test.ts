@@ -52,6 +52,7 @@ test('a jump shows some messages before its target, and moves nothing if the tar
   expect(look(long.around(500n))).toBe('480–559 of 1–1000');
   expect(look(long.around(3n))).toBe('1–62 of 1–1000');
   expect(look(long.around(3n).around(990n))).toBe('961–1000 of 1–1000');
+  expect(look(long.around(3n).around(881n))).toBe('861–1000 of 1–1000');
   expect(long.around(800n)).toBe(long);
 });
 

@@ -74,7 +74,8 @@ export class MessageWindow {
     const { length } = this.all;
     const at = id === undefined ? length : countUpTo(this.all, id - 1n);
     const first = Math.max(0, Math.min(at - kShownBeforeTarget, length - kPageSize));
-    return this.#withRange(first, Math.min(length, at + kShownFromTarget));
+    // A short remainder is included, so that the range reaches the end and follows new messages.
+    return this.#withRange(first, length - at <= 2 * kShownFromTarget ? length : at + kShownFromTarget);
   }
 
   // Replaces the messages after a reload, and keeps the shown range in place.
