@@ -295,14 +295,17 @@ test('a strip is shown whole, a white drawing is visible, an animation is not fl
 
   const strip = (await send('strip.png', 'image/png', await halfWhite(900, 40))).locator('img');
   await expect(strip).toHaveJSProperty('naturalWidth', 800);
-  const { ratio, contrast } = await strip.evaluate((picture: HTMLImageElement) => {
-    const graphics = new OffscreenCanvas(800, 30).getContext('2d')!;
-    graphics.drawImage(picture, 0, 0);
-    const greenAt = (x: number): number => graphics.getImageData(x, 10, 1, 1).data[1]!;
-    return { ratio: picture.width / picture.height, contrast: greenAt(200) - greenAt(600) };
-  });
-  expect(ratio).toBeGreaterThan(20);
-  expect(contrast).toBeGreaterThan(100);
+  // Retry, because the picture is loaded again when its message is committed.
+  await expect(async () => {
+    const { ratio, contrast } = await strip.evaluate((picture: HTMLImageElement) => {
+      const graphics = new OffscreenCanvas(800, 30).getContext('2d')!;
+      graphics.drawImage(picture, 0, 0);
+      const greenAt = (x: number): number => graphics.getImageData(x, 10, 1, 1).data[1]!;
+      return { ratio: picture.width / picture.height, contrast: greenAt(200) - greenAt(600) };
+    });
+    expect(ratio).toBeGreaterThan(20);
+    expect(contrast).toBeGreaterThan(100);
+  }).toPass();
 
   const tall = await send('tall.png', 'image/png', await halfWhite(70, 500));
   await expect(tall.locator('time')).toHaveJSProperty('offsetHeight', 16);

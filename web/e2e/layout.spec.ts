@@ -64,6 +64,7 @@ for (const [what, viewport, scale] of [
     await expect(settings.getByRole('button', { name: 'Delete account…' })).toBeInViewport();
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Help' }).click();
+    await expect(page.getByRole('dialog', { name: 'Help' })).toBeVisible();
     await check('the help');
     await page.keyboard.press('Escape');
     await chat.connectionIndicator.click();

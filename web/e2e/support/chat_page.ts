@@ -79,7 +79,9 @@ export class ChatPage {
 
   async openSettings(): Promise<Locator> {
     await this.page.getByRole('button', { name: 'Settings' }).click();
-    return this.page.getByRole('dialog', { name: 'Settings' });
+    const settings = this.page.getByRole('dialog', { name: 'Settings' });
+    await expect(settings).toBeVisible(); // Its code is loaded on demand.
+    return settings;
   }
 
   // The connection indicator at the bottom of the sidebar, which opens the cluster view.

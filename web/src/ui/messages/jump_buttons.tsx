@@ -45,6 +45,11 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
 export function JumpButtons({ timeline, viewport }: JumpProps) {
   const marksRead = useView().app.settings.markRead.value;
   const { isAway, above, below, mentions } = viewport.scrollState.value;
+  // A timeline that was opened at a message may not have loaded the earlier unread messages.
+  const isAboveCounted =
+    timeline.start.value?.kind !== 'message' ||
+    !timeline.hasOlder.value ||
+    timeline.messages.value.find(({ mine }) => !mine)?.unread === false;
   const go = (kind: 'newest' | 'first_unread') => (event: Parameters<typeof keepFocus>[0]) => {
     keepFocus(event);
     const moved = kind === 'newest' ? timeline.jumpToNewest() : timeline.jumpToFirstUnread();
@@ -56,7 +61,7 @@ export function JumpButtons({ timeline, viewport }: JumpProps) {
         <div class="to-unread">
           <button type="button" class="jump" onClick={go('first_unread')}>
             <UpIcon />
-            <span class="badge">{badgeText(above)}</span>First unread
+            {isAboveCounted && <span class="badge">{badgeText(above)}</span>}First unread
           </button>
           {marksRead && (
             <button

@@ -53,7 +53,10 @@ function ThreadHeader({
         type="button"
         class="icon-button thread-close"
         aria-label="Close thread"
-        onClick={() => view.closeThread()}
+        onClick={() => {
+          view.closeThread();
+          view.composerFocus.value += 1;
+        }}
       >
         <BackIcon />
         <CloseIcon />
