@@ -4,9 +4,11 @@ import { useId, useRef, useState } from 'preact/hooks';
 import type { NotificationLevel } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Outcome } from '../../model/contract/common';
+import type { Room } from '../../model/contract/team';
 import { Dialog } from '../controls/dialog';
-import { ErrorNotice } from '../controls/form_controls';
+import { ErrorNotice, Switch } from '../controls/form_controls';
 import { BellIcon, StarIcon } from '../controls/icons';
+import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
@@ -57,6 +59,22 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
   );
 }
 
+export function MuteSwitch({ room }: { readonly room: Room }) {
+  const { rooms } = useTeam();
+  const { run, problem } = useAction();
+  return (
+    <>
+      <Switch
+        label="Mute"
+        hint="Hide the unread count and ignore @all. Mentions of my name still notify me, unless the level is Nothing."
+        on={room.muted}
+        change={(on) => run(() => rooms.mute(room.id, on))}
+      />
+      <ErrorNotice text={problem} />
+    </>
+  );
+}
+
 // The buttons in a conversation's header. A phone has no space for the star, and shows it in the bell's menu.
 export function ConversationControls({ conversationId }: { readonly conversationId: bigint | undefined }) {
   const { isAvailable } = useTeam().activity;
@@ -100,8 +118,10 @@ function Controls({ id }: { readonly id: bigint }) {
       {menu && (
         <Dialog title="Notifications" class="menu popover-card" near={menu} close={() => setMenu(undefined)}>
           <div class="dialog-body">
+            {row.room?.muted && <p class="notice">This room is muted. Choosing another level unmutes it.</p>}
             <LevelChoice id={id} row={row} />
-            <button type="button" class="button only-narrow" onClick={toggleFavorite}>
+            {row.room && !row.group && <MuteSwitch room={row.room} />}
+            <button type="button" class="button favorite-toggle" onClick={toggleFavorite}>
               {favoriteAction}
             </button>
           </div>

@@ -3,13 +3,14 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
 import { Avatar, useRoomTitle } from '../controls/avatar';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
-import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { CopyLinkButton } from '../controls/copy_link_button';
 import { LinkedText } from '../controls/linked_text';
 import { AvatarPicker } from '../files/avatar_picker';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { MuteSwitch } from './conversation_controls';
 import { RoomFields } from './room_browser';
 import { Members } from './room_members';
 
@@ -61,8 +62,6 @@ function leavingText({ byInvitation, hidesPast, memberCount, group }: Room): str
 }
 
 function About({ room, leave }: { readonly room: Room; readonly leave: () => void }) {
-  const { rooms } = useTeam();
-  const { run, problem } = useAction();
   if (room.group)
     return (
       <section class="section">
@@ -90,13 +89,7 @@ function About({ room, leave }: { readonly room: Room; readonly leave: () => voi
         <SmallButton click={leave}>Leave room</SmallButton>
         <CopyLinkButton route={{ peer: `#${room.name}`, conversationId: room.id }} />
       </div>
-      <Switch
-        label="Mute"
-        hint="Hide the unread count and ignore @all. Mentions of my name still notify me, unless the bell is set to Nothing."
-        on={room.muted}
-        change={(on) => run(() => rooms.mute(room.id, on))}
-      />
-      <ErrorNotice text={problem} />
+      <MuteSwitch room={room} />
     </section>
   );
 }
