@@ -3,20 +3,23 @@ import { expect, test } from './support/test';
 
 const kMost_bytes = 130_000;
 
-test('the first view is smaller than 130 KB when compressed', async ({ open, person, cluster }) => {
+test('the first view is smaller than 130 KB when compressed', async ({ open, person, cluster, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.post(await ben.makeRoom(ann.name, [ann]), `Good morning, @${ann.name}`);
   // The service worker would download the other parts too, after the first view.
   const chat = await open({ serviceWorkers: 'block' });
-  // Records what has been requested at the moment when the start screen first shows the mention.
-  const requested = chat.page.evaluate(async () => {
-    while (!document.querySelector('main')?.textContent.includes('Good morning'))
-      await new Promise(requestAnimationFrame);
-    return performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname);
-  });
+  await expect(chat.loginScreen).toBeVisible();
+  const requested = await chat.page.evaluate(() =>
+    performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname),
+  );
+  const assets = requested.filter((path) => path.startsWith('/assets/'));
+  expect(assets.map((path) => path.split('.').at(-1))).toEqual(expect.arrayContaining(['css', 'js']));
+  // The start screen must need no further files.
+  consoles.wasOffline = true;
+  await chat.page.route('**/assets/*', (route) => route.abort());
   await chat.logIn(ann.name);
-  const assets = (await requested).filter((path) => path.startsWith('/assets/'));
-  expect(assets.map((path) => path.split('.').at(-1)).sort()).toEqual(['css', 'js']);
+  await expect(chat.page.getByRole('region', { name: 'Activity' })).toContainText('Good morning');
+  await expect(chat.room(ann.name)).toBeVisible();
   let total = 0;
   for (const path of ['/', '/sw.js', '/icon.svg', '/parley.webmanifest', ...assets]) {
     const response = await fetch(cluster.origin(1) + path, { headers: { 'accept-encoding': 'gzip' } });
@@ -29,36 +32,39 @@ test('the first view is smaller than 130 KB when compressed', async ({ open, per
   expect(total).toBeLessThan(kMost_bytes);
 });
 
-test('the parts that load on demand work offline', async ({ open, person, cluster }) => {
+test('the parts that load on demand work offline', async ({ open, person, consoles }) => {
   const ann = await person('ann');
   await ann.send(ann.name, 'Notes');
   const chat = await open({ as: ann });
   await chat.page.waitForFunction(() => navigator.serviceWorker.controller !== null);
   await chat.row(ann.name).click();
   await chat.expectBodies(['Notes']);
-  cluster.wasFaulty = true; // Failed requests are expected from here on.
+  consoles.wasOffline = true;
   await chat.page.context().setOffline(true);
-  await chat.send('**Later** :tada:\n```js\nlet a;\n```');
-  await expect(chat.messages.locator('strong, .hljs-keyword')).toHaveText(['Later', 'let']);
+  await chat.send('```js\nlet a;\n```');
+  await chat.composer.fill(':ow');
+  await expect(chat.page.getByRole('option', { selected: true })).toContainText(':owl:');
+  await chat.send('**Later** :tada:');
+  await expect(chat.messages.locator('strong, .hljs-keyword')).toHaveText(['let', 'Later']);
   await expect(chat.messages.last()).toContainText('🎉');
 });
 
 test('a part that cannot be loaded is reported, and the text stays readable', async ({
   open,
   person,
-  cluster,
+  consoles,
 }) => {
   const ann = await person('ann');
   const chat = await open({ serviceWorkers: 'block' });
-  cluster.wasFaulty = true; // The failed download is expected.
+  consoles.wasOffline = true; // Allows the failed download.
   await chat.page.route('**/commonmark_parser-*.js', (route) => route.abort());
   await ann.send(ann.name, '**Later**');
   await chat.logIn(ann.name);
   await chat.row(ann.name).click();
-  await expect(chat.page.getByRole('alert')).toContainText("couldn't be loaded");
+  await expect(chat.page.getByRole('alert')).toContainText(/couldn't be loaded.*Reload/);
   await expect(chat.messages).toContainText('**Later**');
   await chat.page.unrouteAll();
-  await chat.page.getByRole('button', { name: 'Reload' }).click();
+  await chat.page.reload();
   await expect(chat.messages.locator('strong')).toHaveText('Later');
 });
 

@@ -37,10 +37,10 @@ int collect_prose(MD_TEXTTYPE type, const MD_CHAR* text, MD_SIZE size, void* con
   return 0;
 }
 
-template <int kChange>
+template <int Change>
 int count_open_links(MD_SPANTYPE type, void* /*detail*/, void* context) {
   if (type == MD_SPAN_A) {
-    static_cast<ProseCollector*>(context)->open_links += kChange;
+    static_cast<ProseCollector*>(context)->open_links += Change;
   }
   return 0;
 }

@@ -28,6 +28,7 @@ import {
 } from './use_composer';
 
 const kProblemDelay_ms = 1_000;
+const kLongDraft = /\n|.{20}/u; // More than fits beside the buttons on a phone.
 
 const isThread = (timeline: Timeline): timeline is ThreadTimeline => timeline.threadId !== undefined;
 
@@ -225,7 +226,10 @@ export function Composer(props: ComposerProps) {
         />
         {hasTask && <TaskBanner composer={composer} id={`${id}-task`} />}
         {tray && <StagedFiles tray={tray} done={refocus} />}
-        <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
+        <div
+          class={isTooLong ? 'composer-box composer-over' : 'composer-box'}
+          data-long={kLongDraft.test(text) || undefined}
+        >
           {autocomplete.list}
           <TextBox
             {...props}

@@ -72,22 +72,28 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
   return input;
 }
 
-// Returns a function that runs `then` once the shortcodes in a text can be replaced, or the wait is too long.
-function useWaitForEmojis(): (text: string, then: () => void) => void {
-  const isWaiting = useRef(false);
-  return (text, then) => {
-    if (isWaiting.current) return;
-    if (emojiCatalog.peek() || !mayHaveShortcode(text)) {
-      then();
+// Delays a send until the shortcodes in its text can be replaced, or the wait is too long. `flush` ends the
+// wait at once, so that further typing cannot become part of the message.
+function useWaitForEmojis() {
+  const waiting = useRef<() => void>();
+  const flush = (): void => {
+    const send = waiting.current;
+    waiting.current = undefined;
+    send?.();
+  };
+  const sendSoon = (text: string, send: () => void): void => {
+    if (waiting.current || emojiCatalog.peek() || !mayHaveShortcode(text)) {
+      waiting.current = undefined;
+      send();
       return;
     }
-    isWaiting.current = true;
+    waiting.current = send;
     const timeout = new Promise((resolve) => setTimeout(resolve, kLongestWaitForEmojis_ms));
     void Promise.race([emojiCatalog.load(), timeout]).then(() => {
-      isWaiting.current = false;
-      then();
+      if (waiting.current === send) flush();
     });
   };
+  return { sendSoon, flush };
 }
 
 export function useComposer({ timeline, room, inThread = false }: ComposerProps) {
@@ -101,7 +107,7 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   const saving = useAction();
   const savedId = useRef<bigint>(); // The edit that `saving.problem` refers to.
   const [lastSent, setLastSent] = useState('');
-  const waitForEmojis = useWaitForEmojis();
+  const { sendSoon, flush } = useWaitForEmojis();
   const isTooLong = bodySize(text).kind === 'over';
   const tray = editing ? undefined : timeline.tray;
   const empty = isBlank(text) && !tray?.items.value.some(({ isSubmitting }) => !isSubmitting);
@@ -122,7 +128,10 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   };
   const sendDraft = (): void => {
     const draft = timeline.draft.peek();
-    timeline.send(isBlank(draft) ? '' : withEmojis(withLineBreaks(draft)), replyTarget ?? undefined);
+    // Shortcodes are replaced as they are typed, and here only in a single line. Several lines may be pasted
+    // output, which must arrive unchanged.
+    const body = draft.includes('\n') ? draft : withEmojis(draft);
+    timeline.send(isBlank(body) ? '' : withLineBreaks(body), replyTarget ?? undefined);
     setLastSent(draft);
     input.current?.focus();
   };
@@ -130,11 +139,11 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
     if (empty || isTooLong) return;
     savedId.current = editing?.messageId;
     if (editing) saving.run(() => messages.edit(editing.messageId, text), endTask);
-    else waitForEmojis(text, sendDraft);
+    else sendSoon(text, sendDraft);
   };
   const editProblem = editing && savedId.current === editing.messageId ? saving.problem : undefined;
   const state = { editing, replyTarget, text, lastSent, isTooLong, tray, empty, editProblem };
-  return { ...state, input, autocomplete, withEmojis, setText, endTask, send };
+  return { ...state, input, autocomplete, withEmojis, setText, endTask, send, flush };
 }
 
 export type ComposerState = ReturnType<typeof useComposer>;
@@ -170,6 +179,7 @@ export function keyHandlerFor({ timeline, actions, rules }: ComposerProps, compo
   return (event: BoxEvent<KeyboardEvent>): void => {
     const box = event.currentTarget;
     const isEnter = event.key === 'Enter';
+    if (!isEnter) composer.flush();
     const action = isEnter
       ? enterAction(event, isTouch() || findCodeBlocks(beforeCursor(box)).isOpen)
       : 'nothing';

@@ -20,6 +20,7 @@ const kSamples = [
   [15, '\u{1fae8}'],
   [14, '\u{1fae0}'],
 ] as const;
+const kOtherRank = 1_000;
 const kOldestVersion = 13.1;
 const kComponentGroup = 2; // Skin tones and hair styles, which are not emoji by themselves.
 
@@ -70,7 +71,7 @@ export const labelOf = (text: string): string | undefined => byText.get(text)?.l
 export const withTone = (emoji: Emoji, tone: number): string => emoji.tones[tone - 1] ?? emoji.text;
 
 // Returns the emoji that have a keyword starting with each word of the query. An exact name comes first, then
-// the shortcodes that start with the query.
+// the shortcodes that start with the query, shortest first.
 export function searchEmojis(query: string): Emoji[] {
   const words = wordsOf(query);
   if (words.length === 0) return [];
@@ -78,7 +79,7 @@ export function searchEmojis(query: string): Emoji[] {
   const rank = ({ shortcodes, label }: Emoji): number => {
     if (shortcodes.includes(code)) return 0;
     if (label === words.join(' ')) return 1;
-    return shortcodes.some((each) => each.startsWith(code)) ? 2 : 3;
+    return Math.min(kOtherRank, ...shortcodes.flatMap((each) => (each.startsWith(code) ? each.length : [])));
   };
   return emojis
     .filter(({ keywords }) => words.every((word) => keywords.includes(` ${word}`)))

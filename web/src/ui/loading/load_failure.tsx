@@ -1,11 +1,13 @@
 // Reports that a part of the web app could not be downloaded. After an upgrade the nodes no longer have the
 // parts of the old release, so only a reload helps.
-import { useState } from 'preact/hooks';
+import { render } from 'preact';
+import { useEffect } from 'preact/hooks';
 import './load_failure.css';
 
-export function LoadFailure() {
-  const [isDismissed, setDismissed] = useState(false);
-  if (isDismissed) return null;
+let host: HTMLElement | undefined;
+let reporters = 0;
+
+function Notice() {
   return (
     <div class="load-failure" role="alert">
       <span>
@@ -14,9 +16,25 @@ export function LoadFailure() {
       <button type="button" class="button" onClick={() => location.reload()}>
         Reload
       </button>
-      <button type="button" class="button" onClick={() => setDismissed(true)}>
+      <button type="button" class="button" onClick={() => host?.remove()}>
         Dismiss
       </button>
     </div>
   );
+}
+
+// Renders nothing in its own place. The page shows one notice for as long as any of these is mounted.
+export function LoadFailure() {
+  useEffect(() => {
+    if (reporters === 0) {
+      host = document.body.appendChild(document.createElement('div'));
+      render(<Notice />, host);
+    }
+    reporters += 1;
+    return () => {
+      reporters -= 1;
+      if (reporters === 0) host?.remove();
+    };
+  }, []);
+  return null;
 }

@@ -8,12 +8,12 @@ import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
 const kRoomSign = /(?<![\w&/#])#(?=[^\s#])/gu;
-const kWord = /^[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{N}]+)*/u;
+const kMostWordsInFormerName = 5;
 // Chinese, Japanese and Korean text may follow a name without a space.
 const kContinuesName = /^-?(?![\p{sc=Han}\p{sc=Hiragana}\p{sc=Hangul}])[\p{L}\p{M}\p{N}_]/u;
 const kLongestName = 80;
 const kMostLinksInText = 50;
-const kMostLookupsPerMinute = 30;
+const kMostLookupsPerMinute = 100;
 const kMinute_ms = 60_000;
 
 type KnownRoom = Pick<Room, 'id' | 'name'>;
@@ -25,6 +25,7 @@ class RoomNames {
   private readonly found = signal<ReadonlyMap<string, KnownRoom>>(new Map());
   private readonly asked = new Set<string>();
   private askedSince_ms = 0;
+  private recentLookups = 0;
 
   constructor(
     app: App,
@@ -44,17 +45,25 @@ class RoomNames {
     });
   }
 
-  // The list of open rooms finds names with spaces, and the lookup of one word finds former names.
-  lookUp(word: string): void {
+  // The list of open rooms finds current names, and the lookup of each candidate finds former names.
+  lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {
       this.askedSince_ms = Date.now();
-      this.asked.clear();
-      void rooms.browse().then((all) => all.ok && this.#add(all.value.map((room) => [room.name, room])));
+      this.recentLookups = 0;
+      void rooms.browse().then((all) => {
+        if (all.ok) this.#add(all.value.map((room) => [room.name, room]));
+      });
     }
-    if (this.asked.has(word) || this.asked.size >= kMostLookupsPerMinute || /^\d*$/u.test(word)) return;
-    this.asked.add(word);
-    void rooms.find(word).then((room) => room.ok && this.#add([[word, room.value]]));
+    for (const name of candidates) {
+      if (this.asked.has(name) || this.recentLookups >= kMostLookupsPerMinute) continue;
+      this.asked.add(name);
+      this.recentLookups += 1;
+      void rooms.find(name).then((room) => {
+        if (room.ok) this.#add([[name, room.value]]);
+        else if (room.reason === 'UNAVAILABLE') this.asked.delete(name);
+      });
+    }
   }
 
   #add(rooms: readonly (readonly [string, KnownRoom])[]): void {
@@ -75,6 +84,16 @@ function roomAtStart(text: string, rooms: ReadonlyMap<string, KnownRoom>) {
   return undefined;
 }
 
+// Nothing marks the end of a name with spaces, so each of the first words may be its last. A number such as
+// #12 is no candidate.
+function candidateNames(text: string): string[] {
+  const phrase = /^(?:(?![.,;:!?](?:\s|$))[^\n#，。])*/u.exec(text.toLowerCase())?.[0] ?? '';
+  if (/^\d+(?![\p{L}\d-])/u.test(phrase)) return [];
+  return Array.from(phrase.matchAll(/[\p{L}\p{M}\p{N}\p{So}](?=[\p{P}]*(?:\s|$))/gu), ({ 0: last, index }) =>
+    phrase.slice(0, index + last.length),
+  ).slice(0, kMostWordsInFormerName);
+}
+
 export function WithRoomLinks({ text }: { readonly text: string }) {
   const [{ app }, team] = [useView(), useTeam()];
   const names = namesByTeam.get(team) ?? new RoomNames(app, team);
@@ -86,7 +105,7 @@ export function WithRoomLinks({ text }: { readonly text: string }) {
     const rest = text.slice(index + 1, index + 1 + kLongestName);
     const match = roomAtStart(rest, names.byName.value);
     if (!match) {
-      if (team.rooms.isLoaded.value) names.lookUp(kWord.exec(rest)?.[0].toLowerCase() ?? '');
+      if (team.rooms.isLoaded.value) names.lookUp(candidateNames(rest));
       continue;
     }
     const end = index + 1 + match.length;

@@ -90,7 +90,8 @@ const escapedEmphasis: RuleInline = (state, silent) => {
 // Only an absolute address makes a link, so that code such as a[0](x) stays as it was typed.
 const namedLink: RuleInline = (state, silent) => {
   if (state.src[state.pos] !== '[') return false;
-  const labelEnd = state.md.helpers.parseLinkLabel(state, state.pos, true);
+  const { md } = state;
+  const labelEnd = md.helpers.parseLinkLabel(state, state.pos, true);
   return labelEnd >= 0 && matchesAt(kDestination, state.src, labelEnd) && link(state, silent);
 };
 

@@ -1,0 +1,109 @@
+// Follows one writer through the composer: code, tables, emoji, room links, and mentions that reach nobody.
+import { RoomService } from '../src/gen/parley/v1/api_pb';
+import { audit } from './support/axe';
+import { expect, freshName, test } from './support/test';
+
+test('the composer helps with code, tables, emoji, rooms and mentions', async ({
+  open,
+  person,
+  consoles,
+}) => {
+  consoles.expectRefusal(404); // Unknown names are looked up.
+  const [ann, ben, cat] = await Promise.all([person('ann'), person('ben'), person('cat')]);
+  const [name, other] = [freshName('team'), freshName('other')];
+  const roomId = await ann.makeRoom(name, [ben]);
+  const otherId = await ann.makeRoom(`${other} room`, [ben]);
+  const linked = await ann.post(otherId, 'The linked message');
+  const chat = await open({ as: ben, permissions: ['clipboard-read', 'clipboard-write'] });
+  const { page, composer } = chat;
+  const last = chat.messages.last();
+  await chat.room(name).click();
+  await expect(composer).toBeFocused();
+
+  await test.step('Enter adds a line inside a fence, and wide code scrolls sideways', async () => {
+    await page.keyboard.type('```py\npass\n');
+    await page.keyboard.insertText(`# ${'wide '.repeat(55)}`);
+    await page.keyboard.type('\n```\n');
+    await expect(last.locator('pre .hljs-keyword')).toHaveText('pass');
+    expect(await last.locator('pre').evaluate((pre) => pre.scrollWidth > pre.clientWidth)).toBe(true);
+  });
+
+  await test.step('pasted cells become a table, and Undo restores them', async () => {
+    const cells = 'Item\tQ1\tQ2\nTea\t1\t2';
+    await page.evaluate((text) => navigator.clipboard.writeText(text), cells);
+    await page.keyboard.press('Control+v');
+    await expect(composer).toHaveValue(/^\| Item \| Q1/);
+    await page.keyboard.press('Control+z');
+    await expect(composer).toHaveValue(cells);
+    await page.keyboard.press('Control+Shift+z');
+    await page.keyboard.press('Enter');
+    await expect(last.getByRole('cell')).toHaveText(['Tea', '1', '2']);
+  });
+
+  await test.step('emoji come from shortcodes, suggestions and the picker', async () => {
+    await page.keyboard.type(':ow');
+    await expect(page.getByRole('option', { selected: true })).toContainText(':owl:');
+    await page.keyboard.type('\n:tada:');
+    await expect(composer).toHaveValue('🦉 🎉');
+    await page.getByRole('button', { name: 'Insert emoji' }).click();
+    await page.getByLabel('Skin tone').selectOption('3');
+    await page.getByRole('dialog').getByRole('textbox').fill('thumbs');
+    expect(await audit(page)).toEqual([]);
+    for (const key of ['ArrowDown', 'ArrowRight', 'Enter']) await page.keyboard.press(key);
+    await expect(composer).toHaveValue('🦉 🎉👎🏽');
+    await page.keyboard.press('Enter');
+    await chat.expectCommitted('🦉 🎉👎🏽');
+    await last.hover();
+    await last.getByRole('button', { name: 'React', exact: true }).click();
+    await expect(page.getByRole('group', { name: 'Recent' }).getByRole('button').first()).toHaveText('👎🏽');
+    await page.keyboard.type('😿\n');
+    await expect(last.getByRole('button', { name: /^😿 1/ })).toBeVisible();
+  });
+
+  await test.step('a mention that reaches nobody is reported, and the person can be added', async () => {
+    const warning = page.locator('.mention-warning');
+    await composer.fill(`@all @${cat.name} @no-such-name \`@code\` hello`);
+    await expect(warning.locator('p')).toHaveText([
+      `@${cat.name} isn't in this room and won't be notified. Add them`,
+      "Nobody is called @no-such-name, so that won't notify anyone.",
+      /^@all won't notify anyone/,
+    ]);
+    await warning.getByRole('button', { name: 'Add them' }).click();
+    await expect(warning).not.toContainText(cat.name);
+    await composer.press('Enter');
+    await expect(warning).toContainText('@all notified nobody');
+    await expect(last.locator('.mention')).toHaveText([`@${cat.name}`]);
+    expect(await cat.unreadActivity()).toHaveLength(1);
+    await last.locator('.mention').click();
+    await expect(page.getByRole('dialog', { name: `Profile of ${cat.name}` })).toBeVisible();
+    await page.keyboard.press('Escape');
+  });
+
+  await test.step('a typing notice moves nothing', async () => {
+    const before = await composer.boundingBox();
+    // The notice expires, and a report may be lost.
+    await expect(async () => {
+      await ann.sendTyping(roomId);
+      await expect(page.getByText(`${ann.name} is typing…`)).toBeVisible({ timeout: 3_500 });
+    }).toPass();
+    expect(await composer.boundingBox()).toEqual(before);
+  });
+
+  await test.step('links to a room and to a message open in place', async () => {
+    await composer.pressSequentially(`#nothing #${other}`);
+    await page.getByRole('option', { name: `${other} room` }).click();
+    await chat.send(`${await composer.inputValue()}${chat.origin}/#/message/${linked}`);
+    const links = last.locator('.body').getByRole('link');
+    await expect(links).toHaveText([`#${other} room`, /#\/message\/\d+$/]);
+    await links.first().click();
+    await expect(chat.message('The linked message')).toBeVisible();
+    await chat.room(name).click();
+    await links.last().click();
+    await expect(chat.message('The linked message')).toBeVisible();
+    await ann.client(RoomService).updateRoom({ roomId: otherId, name: freshName('renamed') });
+    await chat.room(name).click();
+    await page.reload();
+    await expect(links.first()).toHaveText(`#${other} room`);
+    await expect(links.first()).toHaveAttribute('href', new RegExp(`^#/room/renamed-.*/${otherId}$`));
+  });
+});
