@@ -13,6 +13,7 @@ import { kMaxShownMessages } from '../contract/messages';
 export const kPageSize = 40;
 export const kShownBeforeTarget = 20; // The number of messages shown above the target of a jump.
 const kShownFromTarget = 60;
+const kMaxShownToEnd = 150;
 
 export class MessageWindow {
   static readonly empty = new MessageWindow([], 0, 0, false);
@@ -75,7 +76,7 @@ export class MessageWindow {
     const at = id === undefined ? length : countUpTo(this.all, id - 1n);
     const first = Math.max(0, Math.min(at - kShownBeforeTarget, length - kPageSize));
     // A short remainder is included, so that the range reaches the end and follows new messages.
-    return this.#withRange(first, length - at <= 2 * kShownFromTarget ? length : at + kShownFromTarget);
+    return this.#withRange(first, length - at <= kMaxShownToEnd ? length : at + kShownFromTarget);
   }
 
   // Replaces the messages after a reload, and keeps the shown range in place.
