@@ -6,11 +6,11 @@ import { defineConfig } from '@playwright/test';
 const kExpect_ms = Number(process.env['PARLEY_E2E_TIMEOUT_MS'] ?? 30_000);
 const kTest_ms = 120_000;
 
-// Chromium's headless shell needs about 40% less CPU time than the full browser. It cannot show notifications
-// or install an app, so the tests of those features use the full browser.
+// Chromium's headless shell needs about 40% less CPU time than the full browser. It cannot show notifications,
+// install an app or lose the focus, so the tests of those features use the full browser.
 const kHeadlessShell = process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell';
 const kFullBrowser = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-const kFullBrowserSpecs = /\/(?:activity|direct_messages|hostile_text|one_address|plain_http)\.spec\.ts$/u;
+const kFullBrowserSpecs = /\/(?:direct_messages|hostile_text|one_address|plain_http)\.spec\.ts$/u;
 
 const browserAt = (executablePath: string) => ({
   launchOptions: {
