@@ -25,7 +25,8 @@ import {
 const kMaxRatio = 0.5;
 const kMaxTask_ms = 100;
 const kRounds = 2;
-// A switch includes the work that an app defers until this long after the newest message has appeared.
+// The measurement of a switch continues for this long after the newest message has appeared, to include work
+// that the app defers.
 const kSettle_ms = 1_400;
 const kScrolledMessages = 400;
 

@@ -82,7 +82,7 @@ test('a thread is started, followed and summarized, and messages are linked, sav
     await expect(page.locator('.message-mentions-me')).toBeInViewport();
     await expect.poll(() => ann.unreadActivity()).toEqual([]);
     expect(await unreadCount()).toBe(unread);
-    // The user's own scrolling ends the pause. A sideways turn of the wheel leaves the list where it is.
+    // Scrolling ends the pause in reading. The test scrolls sideways, which leaves the list where it is.
     await chat.message('note 12').hover();
     await page.mouse.wheel(1, 0);
     await expect.poll(unreadCount).toBeLessThan(unread!);

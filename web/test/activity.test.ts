@@ -1,4 +1,4 @@
-// Tests of what is meant for the user: activity items, what marks them as read, counts and preferences.
+// Tests of activity items, of what marks them as read, and of unread counts and preferences.
 import { expect, test } from 'vitest';
 
 import { isQuietAt } from '../src/model/activity/preferences';

@@ -153,7 +153,7 @@ const manyConversations = (): string[] => {
     cluster.addPerson(name);
     for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
   }
-  // Unread conversations would all be loaded at once.
+  // Mark the messages as read, because the model would load all unread conversations at once.
   cluster.markReadBy(
     'alice',
     cluster.messages.map(({ id }) => id),

@@ -168,7 +168,8 @@ export class AccountModel implements FeedHandler {
   #createTeam(): Team {
     const { caller, account } = this.context;
     const loadRooms = () => this.#loadList('rooms');
-    // A link can be opened before the room list has loaded, or before the event of a join has arrived.
+    // Reloads the room list if the room is not in it, because a link can be opened before the list has
+    // loaded, or before the event for the user's join has arrived.
     const isMember = async (roomId: bigint): Promise<boolean> => {
       if (!this.rooms.membership(roomId)) await loadRooms();
       return this.rooms.membership(roomId) !== undefined;

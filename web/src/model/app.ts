@@ -30,7 +30,8 @@ export interface RunningApp extends App {
   close(): void;
 }
 
-// What the model needs from the layer above it, which has the Markdown parser and the loader for code.
+// Functions that the UI layer passes to the model, because that layer owns the Markdown parser and downloads
+// code on demand.
 export interface AppHelpers {
   readonly plainText: PlainText;
   readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>; // Returns undefined if the download fails.

@@ -29,7 +29,7 @@ export class ConversationRows {
       ),
     ({ key }) => key,
   );
-  // The counts of direct conversations also cover those that are not loaded.
+  // Direct conversations are summed from `unread` instead of the rows, to include those that are not loaded.
   readonly totalUnread = computed(() => {
     const { unread, preferences } = this.context;
     let total = 0;
@@ -61,8 +61,8 @@ export class ConversationRows {
     };
   }
 
-  // Until the activity has loaded, the room list has the count. Before the upgrade there is no activity, and
-  // the mentions after the read position count instead.
+  // Returns the number of unread activity items in the room. The room list supplies it until the activity has
+  // loaded. While the cluster's upgrade is unfinished, returns the number of unread mentions instead.
   #activityCount(room: Room): number {
     const { activity, rooms } = this.context;
     if (!activity.isAvailable.value) return room.mentions;

@@ -20,7 +20,7 @@ const kBatchDelay_ms = 400;
 const kReplayAge_ms = 120_000;
 const kMinSoundInterval_ms = 3_000; // The minimum time between two sounds.
 
-// Returns a message's words without the signs of its formatting.
+// Returns a message's text without its Markdown syntax.
 export type PlainText = (body: string) => string | Promise<string>;
 
 export interface NotifierContext {
@@ -55,7 +55,8 @@ export class Notifier {
     tabs.listen((message) => {
       if (message.kind === 'in_front') this.waiting.clear();
     });
-    // A string changes only when its content does, so a busy room causes no calls to the browser.
+    // The ids are joined into a string so that the effect below runs only when they change, and not for every
+    // message in a busy room.
     const unreadKey = computed(() => (context.isLoaded() ? this.#unreadIds().join() : undefined));
     this.stopWatching = effect(() => {
       if (tabs.isLeader.value && unreadKey.value !== undefined)
@@ -88,7 +89,7 @@ export class Notifier {
       notifications.updateBody(message.id, async () => lastLine(await plainText(message.body)));
   }
 
-  // Removes the text of deleted messages from the screen.
+  // Cancels the waiting notifications for deleted messages, and closes those that are already shown.
   #withdraw(ids: readonly bigint[]): void {
     for (const id of ids) this.waiting.delete(id);
     if (this.context.tabs.isLeader.peek())
@@ -147,7 +148,8 @@ export class Notifier {
     if (editedAt !== undefined) return isItem && item.orderId >= editedAt ? 'activity' : undefined;
     if (isItem || activity.unreadReplies(threadIdOf(message)) > 0) return 'activity';
     if (message.details?.threadOnly) return undefined;
-    // A mention has no item before the upgrade, and @all in a large room gets its items later.
+    // Also notify of a mention that has no activity item. There are no items while the cluster's upgrade is
+    // unfinished, and the items for @all in a large room are created later.
     const mayLackItem = !activity.isAvailable.peek() || message.details?.mentionsAll;
     const isMention =
       mayLackItem && mentions(message, account, !row.room.muted) && row.unread + row.forMe > 0;
@@ -158,7 +160,7 @@ export class Notifier {
     this.timer = undefined;
     const due = [...this.waiting.values()];
     await this.context.activity.settled();
-    // Each conversation shows its newest message, but other messages do not hide an activity item.
+    // Choose one message per conversation: the newest activity item, or else the newest message.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
       const reason = this.waiting.has(candidate.message.id) ? this.#reasonFor(candidate) : undefined;

@@ -93,7 +93,8 @@ function useWindowEvents(): void {
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const)
       document.addEventListener(type, files, { signal });
-    // Nearly every visit opens a conversation, so its code is fetched at the first sign of the user.
+    // Download the conversation's code at the first pointer or key event, because nearly every visit needs
+    // it.
     for (const type of ['pointermove', 'pointerdown', 'keydown'])
       document.addEventListener(type, MainPane.preload, { signal, once: true });
     // Warn before leaving, also right after a send: a message and its files take a moment to reach the
@@ -115,8 +116,8 @@ function Shell() {
   const view = useView();
   const { people } = useTeam();
   useEffect(() => pollPresence(people), [people]);
-  // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
-  // the kind.
+  // A tab that is not the leader tab gets a new connection object with every heartbeat. Computing `isLive`
+  // keeps the effect below from running each time.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => {
     if (isLive.value) void view.app.access.refreshAdminStatus();
@@ -158,8 +159,8 @@ function Screens() {
   useSignalEffect(() => {
     showInTab(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0, app.access.chatName.value);
   });
-  // A visitor who is not logged in yet keeps the URL, so that a link opens after the login. A notice means
-  // that the session ended without the user's doing.
+  // Reset the view only when a session ends, so that a visitor's link still opens after the login. If the
+  // session ended without a logout, which `notice` indicates, keep the link in the URL too.
   const wasSignedIn = useRef(false);
   useSignalEffect(() => {
     const now = app.session.value;

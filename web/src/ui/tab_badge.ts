@@ -23,7 +23,8 @@ function iconWith(count: number): string {
 export function showInTab(count: number, chatName: string): void {
   document.title = tabTitle(count, chatName || 'Parley');
   const link = iconLink();
-  // The icon never returns to its file, because the browser would fetch that from a node which may be down.
+  // Once the icon is a data URL, keep using one. Switching back to icon.svg would make the browser fetch that
+  // file from a node that may be down.
   if (link && (count > 0 || link.href.startsWith('data:'))) link.href = iconWith(count);
   (navigator as Partial<Navigator>).setAppBadge?.(count).catch(() => undefined);
 }

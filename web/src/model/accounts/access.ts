@@ -35,7 +35,8 @@ export function createAccess(
 ): Access {
   const chatName = signal('');
   const admin = createAdmin(chatName);
-  // Nodes of older releases lack this method, and let anyone register.
+  // Reports open registration if the call fails, because nodes of older releases lack GetRegistration and let
+  // anyone register.
   const chatInfo = async (): Promise<ChatInfo> => {
     const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
     if (response) chatName.value = response.chatName;

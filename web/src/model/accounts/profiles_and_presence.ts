@@ -122,7 +122,7 @@ export class Profiles implements People {
       online: online ?? current?.online ?? false,
     };
     if (asOf > entry.asOf) entry.asOf = asOf;
-    // Setting the signal would render every avatar of this account again.
+    // Skip an unchanged profile, because setting the signal would render every avatar of this account again.
     if (isSameData(current, next)) return;
     entry.profile.value = next;
     this.cached.changed();

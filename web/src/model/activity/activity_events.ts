@@ -50,7 +50,7 @@ export class ActivityEvents {
     this.follows.clear();
   }
 
-  // Must be called with every event, in order.
+  // Returns whether the event may change the user's activity. Must be called with every event, in order.
   changesActivity({ event }: WatchResponse): boolean | Promise<boolean> {
     switch (event.case) {
       case 'message':
@@ -100,7 +100,8 @@ export class ActivityEvents {
     return isFollowed;
   }
 
-  // If no node has a current answer, assumes for this reply only that the user follows the thread.
+  // Asks a node whether the user follows the thread. If the call fails or its response is older than
+  // `notBefore`, returns true and caches nothing, so that the next reply asks again.
   async #lookUp(threadId: bigint, notBefore: bigint): Promise<boolean> {
     const response = await this.reader
       .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))

@@ -14,7 +14,8 @@ import { ActivityPages } from './activity_pages';
 import type { ReadState } from './read_state';
 
 const kPageSize = 30;
-// In a large room, the items for @all appear after the message, and no event announces them.
+// The activity is reloaded once more this long after a message with @all. In a large room, the items for @all
+// are created after the message, and no event announces them.
 const kAllItemsDelay_ms = 2_000;
 const kKinds: Readonly<Partial<Record<api.ActivityKind, ActivityKind>>> = {
   [api.ActivityKind.REPLY]: 'reply',
@@ -144,7 +145,8 @@ export class ActivityModel implements Activity {
   markAllRead(): Promise<Outcome> {
     const { caller } = this.context;
     const { token } = caller;
-    // Items that this tab has not loaded yet stay unread, because the user cannot have meant them.
+    // Mark only up to the position of the loaded lists. Newer items stay unread, because the user cannot have
+    // seen them.
     const upTo = [...this.allPages].reduce((last, { position }) => (position > last ? position : last), 1n);
     const markRest = async (): Promise<void> => {
       const { more, position } = await caller.write(

@@ -71,7 +71,7 @@ export class ActivityPages {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       void this.refetcher.request();
-      // The view may ask again immediately while the end of the list is visible.
+      // Wait before returning, because the view may retry immediately while the end of the list is visible.
       await pause(kRetryDelay_ms, this.context.lifetime);
     }
   }

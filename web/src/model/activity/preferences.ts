@@ -139,7 +139,7 @@ export class StoredPreferences implements Preferences {
     );
   }
 
-  // A level replaces the older mute setting, which would otherwise keep hiding the room's unread count.
+  // Sets the level and also unmutes the room, because muting would keep hiding the room's unread count.
   async setLevel(conversationId: bigint, level: NotificationLevel): Promise<Outcome> {
     const { caller, isMuted } = this.context;
     const { token } = caller;

@@ -1,6 +1,6 @@
-// Everything that the user has read in this tab and that must reach the cluster: direct messages, activity
-// items, and the positions in rooms and threads. It also marks messages as unread, which must not be
-// overtaken by an earlier read mark.
+// Collects what the user has read in this tab and sends it to the cluster: direct messages, activity items,
+// and the read positions in rooms and threads. It also marks messages as unread. It sends the waiting read
+// marks first, so that they cannot undo that change.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
@@ -39,7 +39,8 @@ export class ReadState {
   readonly direct: ReadMarks;
   readonly rooms: ReadPositions;
   readonly threads: ReadPositions;
-  // The messages whose activity items were seen here, and may still be unread in the loaded lists.
+  // The ids of the messages whose activity items the user has seen in this tab. The loaded activity lists may
+  // still report these items as unread.
   readonly seenItems = signal<ReadonlySet<bigint>>(new Set());
   private readonly items: ReadMarks;
 
@@ -113,7 +114,8 @@ export class ReadState {
     );
   }
 
-  // When a message becomes unread, on any device, the local marks that would hide that are dropped.
+  // When the user marks a message as unread, on any device, drops the local read marks that would still show
+  // the message as read.
   apply(event: WatchResponse): void {
     const change = markedUnreadBy(event);
     if (!change) return;
@@ -121,10 +123,11 @@ export class ReadState {
     this.items.forget([change.messageId]);
     this.pruneItems((id) => id !== change.messageId);
     this.rooms.forget(change.conversationId);
-    this.threads.forgetConfirmed(); // The event does not name the thread.
+    this.threads.forgetConfirmed(); // The event does not name the thread, so this covers all threads.
   }
 
-  // Called after missed events, which may have marked anything as unread.
+  // Drops the local read marks that the cluster has confirmed. Called after missed events, which may have
+  // marked any message as unread.
   forgetConfirmed(): void {
     this.rooms.forgetConfirmed();
     this.threads.forgetConfirmed();

@@ -21,7 +21,8 @@ export interface MessageNotification extends NotifiedMessage {
 export interface NotificationCenter extends Notifications {
   isInForeground(): boolean; // Whether this tab is visible and focused.
   show(notice: MessageNotification): void; // Replaces the conversation's previous notification.
-  updateBody(messageId: bigint, body: () => Promise<string>): void; // Only if that message is still shown.
+  // Changes the text of the message's notification, if that notification is still shown.
+  updateBody(messageId: bigint, body: () => Promise<string>): void;
   close(shouldClose: (shown: NotifiedMessage) => boolean): void;
 }
 

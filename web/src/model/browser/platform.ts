@@ -43,7 +43,8 @@ export function browserPlatform(): Platform {
     channel: openChannel,
     onSleep,
     onLeave(leaving, signal) {
-      // beforeunload leaves the most time, but phones fire only the other two.
+      // Listen to all three events. beforeunload leaves the most time for a request, but phones fire only the
+      // other two.
       addEventListener('beforeunload', leaving, { signal });
       addEventListener('pagehide', leaving, { signal });
       document.addEventListener('visibilitychange', leaving, { signal });

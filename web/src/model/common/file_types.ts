@@ -13,7 +13,8 @@ export const isRaster = (mediaType: string): boolean =>
 export const showsInline = (file: FileMetadata): boolean =>
   file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMaxInline_bytes);
 
-// Tables of values are saved instead, because a spreadsheet program shows them better and knows their encoding.
+// Whether the file opens in a browser tab. CSV and TSV files are downloaded instead, because a spreadsheet
+// program shows them better and detects their encoding.
 export const opensInTab = ({ mediaType }: FileMetadata): boolean =>
   isRaster(mediaType) ||
   /^(audio\/|video\/|text\/(?!html|xml|csv|tab-separated)|application\/(ogg|pdf)$)/u.test(mediaType);

@@ -12,17 +12,19 @@ import {
 } from '../../gen/parley/v1/api_pb';
 
 const kQuoteChars = 200;
-const kMaxParticipants = 5; // Nodes list the same number.
+const kMaxParticipants = 5; // Matches the limit in the summaries that nodes send.
 
 export const threadIdOf = (message: Message): bigint => message.details?.threadId ?? 0n;
 
-// The response to a send has no details. This adds those that decide in which timelines a reply belongs.
+// The response to a send has no details. This function adds `threadId` and `threadOnly`, which decide in
+// which timelines a reply is shown.
 export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean): Message => ({
   ...sent,
   details: sent.details ?? create(MessageDetailsSchema, { threadId, threadOnly }),
 });
 
-// Returns the details unless they come from `withThread`. A node's copy of a reply always has `replyTo`.
+// Returns the details that a node sent, or undefined for the partial details that `withThread` adds. Only the
+// partial details have a `threadId` without a `replyTo`.
 export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
   details?.threadId && !details.replyTo ? undefined : details;
 
@@ -40,7 +42,8 @@ export function newerCopy(current: Message, copy: Message): Message {
     versionOf(copy) > versionOf(current)
       ? { ...copy, read: current.read || copy.read, requestId: current.requestId }
       : current;
-  // A reply does not change the version, so the newer summary may be in the older copy.
+  // Pick the newer thread summary separately. A reply does not change the version of the thread's first
+  // message, so either copy may have the newer summary.
   const thread = (lastReplyIdOf(copy) > lastReplyIdOf(current) ? copy : current).details?.thread;
   return thread && thread.lastReplyId > lastReplyIdOf(newer) ? withDetails(newer, { thread }) : newer;
 }

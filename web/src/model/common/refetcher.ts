@@ -1,5 +1,5 @@
-// Keeps data current whose changes cannot be computed from events, by loading the data again. Loads run one
-// at a time, a burst of requests causes one load, and a failed or outdated load is repeated.
+// Reloads data whose changes cannot be computed from events. Loads run one at a time, a burst of requests
+// causes one load, and a failed or outdated load is repeated.
 import { CallError } from '../../api/errors';
 import { pause } from '../../api/failover_caller';
 import { isBeforeUpgrade } from './outcomes';
@@ -45,7 +45,8 @@ export class Refetcher<T> {
     });
   }
 
-  // Like `request`, after missed events. The position may have gone back, if the cluster was restored.
+  // Like `request`, but also accepts a lower position than before. Called after missed events, because the
+  // cluster may have been restored from a backup.
   restart(position: bigint): Promise<void> {
     this.notBefore = position;
     return this.request();

@@ -1,5 +1,5 @@
-// The interface through which the views use what is meant for the user: activity, saved messages and
-// notification preferences.
+// The interfaces through which the views use the user's activity, saved messages and notification
+// preferences.
 import type { ReadonlySignal } from '@preact/signals';
 
 import type { ListPage, Outcome } from './common';
@@ -43,7 +43,8 @@ export interface Activity {
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;
-  // Whether a followed thread has unread replies, and how many. Reactive: reads a signal.
+  // Returns the number of unread replies in a thread, or zero if the user does not follow it. Reactive: reads
+  // a signal.
   unreadReplies(threadId: bigint): number;
 }
 
@@ -56,14 +57,14 @@ export interface SavedMessages {
 // Which messages of a conversation cause a notification. 'mentions' includes replies and followed threads.
 export type NotificationLevel = 'all' | 'mentions' | 'nothing';
 
-// A daily period without notifications, in minutes from midnight. It may include midnight.
+// A daily period without notifications, in minutes from midnight. The period may span midnight.
 export interface QuietHours {
   readonly startMinute: number;
   readonly endMinute: number;
   readonly timeZone: string; // An IANA name. If it is empty, the browser's local time applies.
 }
 
-// A conversation's current level and favorite mark are in its ConversationRow.
+// Changes the user's preferences. To read a conversation's level or favorite mark, use its ConversationRow.
 export interface Preferences {
   readonly quietHours: ReadonlySignal<QuietHours | undefined>;
   setQuietHours(hours: QuietHours | undefined): Promise<Outcome>;

@@ -29,8 +29,8 @@ export interface ConversationRow {
   readonly lastMine: boolean;
   readonly lastSender?: string; // Only for rooms.
   readonly unread: number; // Zero for a room that is muted or has the level 'nothing'.
-  // How much is meant for the user: the unread messages of a direct conversation or a group, or the unread
-  // activity items of a room.
+  // The number of unread things that are addressed to the user: the messages of a direct conversation, or the
+  // activity items of a room. A group with the level 'all' uses the larger of its two counts.
   readonly forMe: number;
   readonly hasDraft: boolean;
   readonly favorite: boolean;
@@ -85,7 +85,7 @@ export interface App {
     readonly sound: Signal<boolean>;
     readonly collapsedSections: Signal<readonly string[]>; // The sidebar's sections that are collapsed.
     readonly recentEmojis: Signal<readonly string[]>;
-    readonly skinTone: Signal<number>; // From 1 to 5, or 0 for none.
+    readonly skinTone: Signal<number>; // The skin tone of emojis, from 1 to 5, or 0 for none.
   };
   readonly notifications: Notifications;
   readonly access: Access;

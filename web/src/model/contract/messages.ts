@@ -81,7 +81,7 @@ export interface ShownMessage {
 export interface JoinNotice {
   readonly position: bigint;
   readonly at: Date | undefined;
-  readonly accountIds: readonly bigint[]; // The first five.
+  readonly accountIds: readonly bigint[]; // The first five accounts that joined.
   readonly count: number;
 }
 
@@ -141,7 +141,8 @@ export interface Timeline {
   readonly threadId: bigint | undefined; // Defined if this is a ThreadTimeline.
   readonly isPreview: boolean;
   readonly start: ReadonlySignal<StartPosition | undefined>; // Set once, together with the first loaded messages.
-  readonly joins: ReadonlySignal<readonly JoinNotice[]>; // Those among `messages`, oldest first.
+  // The join notices within the range of `messages`, oldest first.
+  readonly joins: ReadonlySignal<readonly JoinNotice[]>;
   readonly hasOlder: ReadonlySignal<boolean>;
   readonly hasNewer: ReadonlySignal<boolean>; // True if the window ends before the newest message.
   readonly unseen: ReadonlySignal<UnseenMessages>;
@@ -165,8 +166,8 @@ export interface Timeline {
   // While reading is paused, `markSeen` marks nothing as read. A jump pauses it until `resumeReading`.
   // `markUnread` pauses it until the timeline closes or `markAllSeen` is called.
   readonly isReadingPaused: ReadonlySignal<boolean>;
-  // Ends the pause after a jump. Call it when the user scrolls by their own act, and then report the visible
-  // messages again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause too.
+  // Ends the pause after a jump. Call it when the user scrolls, but not when the app does, and then call
+  // `markSeen` again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause too.
   resumeReading(): void;
   markUnread(id: bigint): Promise<Outcome>; // Also moves the "New messages" divider to that message.
   // Sends `body`, untrimmed, with the tray's files, and clears the draft, the reply target and the tray. Does
@@ -180,7 +181,7 @@ export interface Timeline {
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation. It survives reloads and is shared between tabs.
-  // The next two are saved per conversation or thread, and survive reloads.
+  // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
   // Stores the scroll position, at which the conversation opens next time in this tab. Pass undefined while

@@ -92,7 +92,7 @@ export interface MessageLocation {
 }
 
 export interface Messages {
-  locate(id: bigint): Promise<Outcome<MessageLocation>>; // For a permanent link.
+  locate(id: bigint): Promise<Outcome<MessageLocation>>; // Finds where to open a message's permanent link.
   edit(id: bigint, body: string): Promise<Outcome>;
   retract(id: bigint): Promise<Outcome>;
   react(id: bigint, emoji: string, isOn: boolean): Promise<Outcome>;

@@ -116,8 +116,8 @@ export class Conversations {
     return { position, isComplete };
   }
 
-  // Whether `id` is missing although a later page may have it. A reload fetches at most one large page, so the
-  // list does not grow beyond that by itself. Reactive: reads signals.
+  // Whether conversation `id` is not loaded and may be on a later page. Returns false once the list has
+  // kMaxPageSize conversations, because a reload fetches no more than that. Reactive: reads signals.
   mayLoadLater(id: bigint): boolean {
     return this.hasMore.value && this.known.value.size < kMaxPageSize && !this.known.value.has(id);
   }

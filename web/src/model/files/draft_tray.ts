@@ -53,7 +53,7 @@ function attachmentOf(
   { file, location, withoutLocation = file, scaled, isAnimated }: Item,
   keepsLocation: boolean,
 ): Attachment {
-  // A preview would make an animation look like a still picture. Without one, the file itself is shown.
+  // An animation gets no preview, which would be a still picture. The views then show the file itself.
   const preview = isAnimated ? undefined : scaled?.jpeg;
   return {
     facts: {

@@ -13,7 +13,8 @@ type Kind = 'drafts' | 'replyTargets' | 'edits';
 
 const storageKeyOf = (kind: Kind, account: string): string => `parley.${kind}.${account}`;
 
-// Reply targets and edits hold the text of sent messages, so they are deleted with the cache at logout.
+// Deletes the saved reply targets and edits, and with `includingTexts` also the drafts. Reply targets and
+// edits hold the text of sent messages, so they must not remain after a logout.
 export function forgetDrafts(keyValue: KeyValueStore, account: string, includingTexts: boolean): void {
   keyValue.set(storageKeyOf('replyTargets', account), null);
   keyValue.set(storageKeyOf('edits', account), null);
@@ -89,7 +90,8 @@ export class Drafts {
   readonly replyTargets: SavedValues<QuotedMessage | null>;
   readonly edits: SavedValues<EditInProgress | null>;
   readonly anchors = new Map<string, ScrollAnchor>();
-  // The names that have a draft. This set does not change with every keystroke.
+  // The draft names (see `draftNameOf`) whose text is not blank. The set changes only when a name is added or
+  // removed, not at every keystroke.
   readonly names = computed(() => new Set(this.nameList.value));
   readonly close: () => void;
   private readonly nameList = stableList(
@@ -107,7 +109,8 @@ export class Drafts {
     });
   }
 
-  // Updates the reply targets that quote an edited message, and ends replies to and edits of a deleted one.
+  // After an edit, updates the reply targets that quote the message. After a retraction, clears those reply
+  // targets and cancels any edit of the message.
   onTextChanged(message: Message): void {
     const isGone = message.details?.retracted;
     for (const [name, target] of this.replyTargets.all.peek())

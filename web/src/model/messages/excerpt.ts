@@ -12,7 +12,7 @@ export interface ExcerptContext {
   readonly end: Signal<MessageWindow>;
   readonly window: Signal<MessageWindow | undefined>; // Receives the excerpt's messages.
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
-  // Called after each page is loaded. The owner must apply the events that overtook the page.
+  // Called after each page is loaded. The callback must apply the events that are newer than the page.
   readonly onRead: (page: ListMessagesResponse) => void;
   readonly onMerged: () => void;
 }

@@ -11,7 +11,7 @@ import type { JoinNotice } from '../contract/messages';
 import { MessageWindow } from './message_window';
 import type { TimelinePeer } from './timeline_peer';
 
-const kMaxJoinedIds = 5; // Nodes list the same number.
+const kMaxJoinedIds = 5; // Matches the limit in the join notices that nodes send.
 
 export class LoadedMessages {
   readonly end = signal(MessageWindow.empty);
@@ -40,7 +40,8 @@ export class LoadedMessages {
     switch (event.case) {
       case 'message':
         this.add(event.value);
-        // Only events count, because the response to a send can overtake the event of an earlier reply.
+        // Update the thread's summary here and not in `add`. Replies must be counted in log order, and the
+        // response to a send can arrive before the event of an earlier reply.
         if (threadIdOf(event.value) !== 0n) this.change((window) => window.withReply(event.value));
         return;
       case 'messageChanged': {
@@ -110,7 +111,8 @@ export class LoadedMessages {
     });
   }
 
-  // The event has no time, so this machine's clock stands in until the next reload.
+  // Adds a join notice for an event. The event has no time, so the notice shows the browser's current time
+  // until the next reload.
   #addLiveJoin(position: bigint, ids: readonly bigint[]): void {
     if (this.threadId !== undefined || ids.length === 0 || this.joins.peek().has(position)) return;
     const notice = { position, at: new Date(), accountIds: ids.slice(0, kMaxJoinedIds), count: ids.length };

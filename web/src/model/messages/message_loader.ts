@@ -212,7 +212,8 @@ export class MessageLoader {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (load === this.loads) this.error.value = errorMessage(error);
-      // The view retries immediately while the top of the list is visible.
+      // Wait before allowing another load, because the view retries immediately while the top of the list is
+      // visible.
       await pause(kRetryDelay_ms, this.lifetime.signal);
       if (load === this.loads) this.loading.value = null;
     }
@@ -272,7 +273,7 @@ export class MessageLoader {
   #replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
     const { end } = this.messages;
     const all = [...response, ...this.#newerThan(response, asOf)];
-    // The cached messages say nothing about where the first load should be shown.
+    // The first load discards the window of cached messages, so that its range does not decide what is shown.
     const before = this.asOf === undefined ? MessageWindow.empty : end.peek();
     this.asOf = asOf;
     end.value = before.replacedBy(all, olderToken !== '');

@@ -8,8 +8,8 @@ import type { Message } from '../../gen/parley/v1/api_pb';
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { kMaxShownMessages } from '../contract/messages';
 
-// The number of messages in a page, and by which the shown range moves. It is small, because the view renders
-// each step in one task.
+// The number of messages in a page. The shown range also moves in steps of this size. It is small because
+// rendering a step blocks the browser's main thread.
 export const kPageSize = 40;
 export const kShownBeforeTarget = 20; // The number of messages shown above the target of a jump.
 const kShownFromTarget = 60;
@@ -70,12 +70,12 @@ export class MessageWindow {
     return at >= this.first && at < this.last ? this : this.startingAt(id);
   }
 
-  // Shows only a few messages around message `id`, or without `id` only the newest page.
+  // Returns a window that shows a short range around message `id`, or the newest page if `id` is absent.
   startingAt(id?: bigint): MessageWindow {
     const { length } = this.all;
     const at = id === undefined ? length : countUpTo(this.all, id - 1n);
     const first = Math.max(0, Math.min(at - kShownBeforeTarget, length - kPageSize));
-    // A short remainder is included, so that the range reaches the end and follows new messages.
+    // If few messages follow, show them all, so that the range reaches the end and follows new messages.
     return this.#withRange(first, length - at <= kMaxShownToEnd ? length : at + kShownFromTarget);
   }
 

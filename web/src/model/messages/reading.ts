@@ -38,7 +38,7 @@ export class Reading {
   readonly unseen = computed(() => this.#countUnseen());
   readonly isPaused = computed(() => this.pause.value !== undefined);
   readonly close: () => void;
-  // Why reading is paused. A pause for 'marked_unread' outlasts scrolling.
+  // Why reading is paused. Scrolling ends a 'jump' pause, but not a 'marked_unread' pause.
   private readonly pause = signal<'jump' | 'marked_unread' | undefined>(undefined);
   // The messages that the user has seen since opening the conversation. They may still be unread, because
   // marking them takes a moment or is switched off.
@@ -72,8 +72,8 @@ export class Reading {
     if (this.pause.peek() === 'jump') this.pause.value = undefined;
   }
 
-  // How many more messages must be loaded to reach the first unread one and a few before it. With marking as
-  // read off, messages stay unread, so the first unread message is not a useful place to open.
+  // Returns how many more messages must be loaded to reach the first unread one and a few before it. Returns
+  // zero if marking as read is off, because the first unread message is then not a useful place to open.
   missingUnread(newestFirst: readonly Message[]): number {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
     const missing = this.options.unreadCount() - this.#unreadIn(newestFirst).length;
@@ -102,8 +102,9 @@ export class Reading {
     else this.#markRead(this.messages.all.filter(({ id }) => wanted.has(id)));
   }
 
-  // A reply that was opened from the activity also made its thread's item unread. The thread becomes read up
-  // to that reply, if no unread reply before it is off screen.
+  // Called while reading is paused. If the user opened a reply from Activity, marks the thread as read up to
+  // that reply, so that the thread's own item does not stay unread. Does nothing if an earlier unread reply
+  // is off screen.
   #markUpToOpenedItem(visible: ReadonlySet<bigint>): void {
     const { openedItem } = this;
     if (!this.options.isThread || openedItem === undefined || !visible.has(openedItem)) return;
@@ -113,12 +114,13 @@ export class Reading {
     if (this.#unreadIn(earlier).every((id) => visible.has(id))) this.#markRead(earlier);
   }
 
-  // Marks the messages again after a failed deletion, which has dropped their read marks.
+  // Queues the read marks of these messages again after their deletion has failed. The marks were dropped
+  // when the deletion began.
   restoreMarks(ids: readonly bigint[]): void {
     this.context.readState.direct.add(ids.filter((id) => this.seenHere.peek().has(id)));
   }
 
-  // Leaves the activity items unread, because the user has not seen their messages.
+  // Marks all messages as read. Their activity items stay unread, because the user has not seen the messages.
   markAllSeen(): void {
     if (this.options.isPreview) return;
     this.pause.value = undefined;
@@ -158,8 +160,8 @@ export class Reading {
 
   #markRead(messages: readonly Message[]): void {
     const { advance } = this.options;
-    // Before the first load, the newest cached messages may be shown. A position there would also cover all
-    // earlier unread messages.
+    // Until the first load, only the newest cached messages may be on screen. Advancing the read position to
+    // them would also mark all earlier messages as read, although the user has not seen those.
     if (advance && this.openedAt === undefined) return;
     const unread = this.#unreadIn(messages);
     if (unread.some((id) => !this.seenHere.peek().has(id)))

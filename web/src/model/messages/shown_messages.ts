@@ -45,7 +45,8 @@ export class ShownMessages {
   isUnread(message: Message): boolean {
     if (message.senderId === this.account) return false;
     if (message.roomId !== 0n) return message.id > (this.timeline?.readUpTo() ?? kMaxPosition);
-    // A thread does not track the state of its first message, which the conversation marks as read.
+    // In a direct conversation, a thread never shows its first message as unread. Only the conversation's own
+    // timeline marks that message as read.
     return message.recipientId === this.account && !message.read && message.id !== this.timeline?.threadId;
   }
 

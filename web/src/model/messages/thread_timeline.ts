@@ -139,8 +139,9 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     if (message !== state.message) this.state.value = { ...state, message };
   }
 
-  // Whether the event may change the user's following or read position. An account starts to follow when it
-  // replies or is mentioned, and the first message's author does so at the first reply.
+  // Whether the event may change the user's read position, or whether the user follows the thread. An account
+  // starts to follow when it replies or is mentioned, and the first message's author does so at the first
+  // reply.
   #mayChangeFollowing(response: WatchResponse): boolean {
     const { event } = response;
     const { account } = this.context;

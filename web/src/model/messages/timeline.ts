@@ -1,5 +1,5 @@
-// One open conversation, and the base of an open thread. It connects the parts that load the messages and
-// track what is read, builds the list that the view shows, and carries out the user's actions. The
+// One open conversation, and the base class of an open thread. It connects the parts that load the messages
+// and track what is read, builds the list that the view shows, and carries out the user's actions. The
 // conversation's outbox entries are shown after the newest message.
 import { batch, computed, signal } from '@preact/signals';
 
@@ -59,7 +59,7 @@ export interface TimelineContext extends PeerContext, LoaderContext, ReadingCont
   readonly onClose: (timeline: ConversationTimeline) => void;
 }
 
-// The owner must call `refresh` once to start loading.
+// The code that creates a timeline must call `refresh` once to start loading.
 export class ConversationTimeline implements Timeline {
   readonly key;
   readonly conversationId;
@@ -98,7 +98,8 @@ export class ConversationTimeline implements Timeline {
   private readonly reading: Reading;
   private readonly draftName: string;
   private readonly anchor: ScrollAnchor | undefined;
-  // Whether the loaded messages reach back to the first unread one, or should do so after the current load.
+  // Whether the messages back to the first unread one are loaded. 'wanted' means that the current or next
+  // load fetches them, and 'skipped' that the timeline opened at a given message without them.
   private unreadRange: 'skipped' | 'wanted' | 'loaded';
 
   constructor(
@@ -290,7 +291,8 @@ export class ConversationTimeline implements Timeline {
   }
 
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void {
-    // Reopening there would mark the unread messages above the anchor as read.
+    // If reading is paused and messages are unread, drop the anchor. Reopening at the anchor would mark the
+    // unread messages above it as read.
     const skipsUnread = this.isReadingPaused.peek() && this.unreadCount() > 0;
     if (anchor && !skipsUnread) this.context.drafts.anchors.set(this.draftName, anchor);
     else this.context.drafts.anchors.delete(this.draftName);

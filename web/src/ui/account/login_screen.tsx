@@ -231,7 +231,8 @@ export function AccountLinkDialog({ accountLink }: { readonly accountLink: Accou
 
 const kEmptyChatPoll_ms = 3_000;
 
-// An empty chat has no login form, so it is polled until somebody has created an account.
+// Loads the chat's information. While the chat has no accounts, the screen has no login form, so this hook
+// polls until somebody has created an account.
 function useChatInfo(accountLink: AccountLink | null): ChatInfo {
   const { access } = useView().app;
   const [polls, setPolls] = useState(0);

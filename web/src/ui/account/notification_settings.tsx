@@ -42,7 +42,7 @@ function QuietHoursSetting() {
   const { preferences } = useTeam();
   const { run, problem } = useAction();
   const [edited, setEdited] = useState<QuietHours>();
-  // The switch's new position, while the cluster stores it.
+  // The state that the switch shows while the change is being saved.
   const [pending, setPending] = useState<boolean>();
   const hours = edited ?? preferences.quietHours.value;
   const store = (next: QuietHours | undefined): void => {

@@ -28,7 +28,7 @@ import {
 } from './use_composer';
 
 const kProblemDelay_ms = 1_000;
-const kLongDraft = /\n|.{20}/u; // More than fits beside the buttons on a phone.
+const kLongDraft = /\n|.{20}/u; // Matches a draft that does not fit beside the buttons on a phone.
 
 const isThread = (timeline: Timeline): timeline is ThreadTimeline => timeline.threadId !== undefined;
 
@@ -112,7 +112,7 @@ function EmojiButton({ open }: { readonly open: (near: DOMRect) => void }) {
 
 function Typing({ timeline }: { readonly timeline: Timeline }) {
   const names = useProfiles(timeline.typing.value).map(({ name, displayName }) => displayName || name);
-  // The isolates keep a right-to-left name from reordering the sentence.
+  // Wrap names in Unicode bidi isolates, so that a right-to-left name cannot reorder the sentence.
   return (
     <span class="composer-typing">
       {typingText(names.map((name) => (/[^ -\u052f]/u.test(name) ? `\u2068${name}\u2069` : name)))}

@@ -23,7 +23,8 @@ interface MentionWarningProps {
 const listed = (names: readonly string[], type: Intl.ListFormatType = 'conjunction'): string =>
   new Intl.ListFormat('en', { type }).format(names.map((name) => `@${name}`));
 
-// Parsing and looking up names wait for a pause, so that typing stays cheap.
+// Returns the text as it was at the last pause in typing, so that mentions are not parsed and looked up at
+// every keystroke.
 function usePausedText(text: string): string {
   const [paused, setPaused] = useState('');
   useEffect(() => {

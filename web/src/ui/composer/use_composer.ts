@@ -42,7 +42,7 @@ function typedText(box: HTMLTextAreaElement): string {
 // Grows the textarea with its text.
 function fitToText(box: HTMLTextAreaElement | null): void {
   if (!box?.form) return;
-  // An empty textarea has its minimum height. Measuring it would force a layout at every change of room.
+  // Leave an empty textarea at its minimum height. Measuring it would force a layout at every change of room.
   if (box.value === '') {
     box.style.height = '';
     return;
@@ -153,7 +153,8 @@ export function inputHandlerFor({ setText, autocomplete, withEmojis }: ComposerS
     setText(typedText(box));
     autocomplete.typedAt(box.selectionEnd);
     if (data !== ':') return;
-    // The browser refuses to edit the text during an input event.
+    // Replace the shortcode after a timeout, because the browser refuses to edit the text during an input
+    // event.
     setTimeout(() => {
       const before = beforeCursor(box);
       const word = /\S{0,100}:$/u.exec(before.slice(-100))?.[0] ?? '';
@@ -197,7 +198,8 @@ export function keyHandlerFor({ timeline, actions, rules }: ComposerProps, compo
   };
 }
 
-// Inserts the cells as they were copied before it converts them, so that Undo restores them.
+// Converts pasted spreadsheet cells to a Markdown table. It inserts the original text first and then replaces
+// it, so that Undo restores the original.
 export function pasteAsTable(event: BoxEvent<ClipboardEvent>): void {
   const { currentTarget: box, clipboardData } = event;
   const before = beforeCursor(box);

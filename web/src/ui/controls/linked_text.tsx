@@ -1,4 +1,4 @@
-// Links in people's text.
+// Renders the links in text that users wrote.
 import type { ComponentChildren } from 'preact';
 import { appUrl } from '../state/routes';
 import { markdownParser } from '../text/markdown';

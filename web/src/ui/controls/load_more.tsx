@@ -1,4 +1,5 @@
-// The end of a list that has more pages. Give it a new key after each page, so that it asks again.
+// Marks the end of a list that has more pages, and calls `load` when it scrolls into view. Give it a new key
+// after each page, so that it calls `load` again.
 import { useEffect, useRef } from 'preact/hooks';
 
 export function LoadMore({ load }: { readonly load: () => Promise<void> }) {

@@ -39,7 +39,8 @@ export function Tooltip() {
     const keys = (event: KeyboardEvent): void => {
       if (event.key === 'Escape') hide();
     };
-    // A finger never moves off a button, so its tooltip would outlast the view that the button closes.
+    // Hide the tooltip at a click. On a touch screen the pointer never leaves the button, so the tooltip
+    // would stay after the button's view has closed.
     const click = ({ target }: Event): void => {
       if (target instanceof Element && target.closest('a, .icon-button, .me')) hide();
     };

@@ -24,7 +24,8 @@ const kOtherRank = 1_000;
 const kOldestVersion = 13.1;
 const kComponentGroup = 2; // Skin tones and hair styles, which are not emoji by themselves.
 
-// An emoji that the system's font lacks is drawn as a box or in parts, and so has another width.
+// Returns the newest Unicode version whose emoji the system's font can draw. A missing emoji is drawn as a
+// box or in parts, so its width differs from that of other emoji.
 function newestDrawableVersion(): number {
   const canvas = typeof document === 'undefined' ? null : document.createElement('canvas').getContext('2d');
   if (!canvas) return Infinity;
@@ -33,7 +34,7 @@ function newestDrawableVersion(): number {
   return kSamples.find(([, sample]) => widthOf(sample) === widthOf('😀'))?.[0] ?? kOldestVersion;
 }
 
-// Emojibase adds U+FE0F even where keyboards do not.
+// Removes the variation selector U+FE0F where Emojibase adds it but keyboards do not.
 const asKeyboardsType = (emoji: string): string => emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
 
 const wordsOf = (text: string): string[] => text.toLowerCase().match(/[+-]\d|[\p{L}\p{N}]+/gu) ?? [];

@@ -165,7 +165,7 @@ export function EmojiPicker({ title = 'React', near, chosen, pick, close }: Emoj
     const [first] = resultsFor(typed, catalog, settings.skinTone.peek());
     if (first !== undefined && search.current?.value === typed) choose(first);
   };
-  // On a phone, the keyboard would cover the emoji.
+  // On a phone, do not focus the search field, because the keyboard would cover the emoji.
   const isTouch = matchMedia('(pointer: coarse)').matches;
   return (
     <Dialog title={title} class="menu emoji-picker" bare near={near} close={close}>

@@ -5,7 +5,7 @@ const kCommon = '👍 ❤️ 😂 🎉 👀 ✅ 🙏 👏 🙌 🔥 🚀 💯 �
 
 type Settings = Pick<App['settings'], 'recentEmojis'>;
 
-// Keyboards differ in where they put U+FE0F.
+// Ignores the variation selector U+FE0F, because keyboards differ in where they put it.
 export const sameEmoji = (a: string, b: string): boolean =>
   a.replaceAll('\ufe0f', '') === b.replaceAll('\ufe0f', '');
 

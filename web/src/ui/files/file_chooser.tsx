@@ -42,8 +42,8 @@ export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
     : [...data.files];
 }
 
-// Whether an event belongs to the composer that contains `marker`. An open thread takes the events inside its
-// panel, and all events while it hides its conversation.
+// Whether an event belongs to the composer that contains `marker`. Events inside the thread's panel belong to
+// the thread's composer. While the panel hides the conversation, all events do.
 function isFor(marker: Element | null, { target }: Event): boolean {
   const panel = document.querySelector('.thread-panel');
   const isForThread =

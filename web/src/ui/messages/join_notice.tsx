@@ -1,4 +1,4 @@
-// The quiet line that says who joined a room.
+// The line between messages that shows who joined a room.
 import type { JoinNotice as Join } from '../../model/contract/messages';
 import { useProfiles } from '../state/team_context';
 import { useView } from '../state/view_state';

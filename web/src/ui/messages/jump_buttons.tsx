@@ -21,7 +21,8 @@ function keepFocus({ currentTarget: button }: { readonly currentTarget: HTMLElem
 
 function NextMention({ timeline, viewport, count }: JumpProps & { readonly count: number }) {
   const view = useView();
-  // Mentions stay unread if marking as read is off, so the button remembers where it has been.
+  // The id of the last mention that the button jumped to. Mentions stay unread if marking as read is off, so
+  // the button would otherwise jump to the same one again.
   const visited = useRef(0n);
   const jump = (): void => {
     const mentions = viewport.mentionsOutside();
@@ -45,7 +46,8 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
 export function JumpButtons({ timeline, viewport }: JumpProps) {
   const marksRead = useView().app.settings.markRead.value;
   const { isAway, above, below, mentions } = viewport.scrollState.value;
-  // A timeline that was opened at a message may not have loaded the earlier unread messages.
+  // Show the count only if it is complete. A timeline that was opened at a message may not have loaded the
+  // earlier unread messages.
   const isAboveCounted =
     timeline.start.value?.kind !== 'message' ||
     !timeline.hasOlder.value ||

@@ -6,7 +6,8 @@ import { RenderedRange } from './rendered_range';
 import { ScrollController } from './scroll_controller';
 
 const kLoadAhead = 1.5; // More messages are loaded within this many viewport heights of an end.
-const kLoadAheadAtRest = 0.1; // The same until the user scrolls, so that opening loads only what it shows.
+// Replaces kLoadAhead until the user scrolls, so that opening a conversation loads only what it shows.
+const kLoadAheadAtRest = 0.1;
 const kLowRow_px = 38;
 // A conversation that is loaded completely is rendered completely after this time, even without scrolling, so
 // that the browser's search finds all of it.

@@ -94,7 +94,8 @@ export function actionsFor(view: View, team: Team, timeline: Timeline) {
     },
     openThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId),
     showInThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId, id),
-    // A quoted message that is not in this list may be in a thread, or outside this thread.
+    // Jumps to a quoted message. If the message is not in this list, its location is looked up first, because
+    // it may be in a thread, or outside this thread.
     jump: (id: bigint) => {
       const jumpHere = (): void => {
         batch(() => {

@@ -24,7 +24,7 @@ function CardFile({ file, markName }: { readonly file: ShownFile; readonly markN
   const isPicture = showsInline(file) && !isGone;
   const isNear = useIsNear(element, isPicture);
   const url = usePicture({ file, isPreview: file.previewBytes > 0 }, isPicture && isNear);
-  // Bidi controls could make "fdp.exe" look like "exe.pdf".
+  // Remove bidi control characters, which could make "fdp.exe" look like "exe.pdf".
   const name = file.name.replace(/\p{Bidi_Control}/gu, '');
   return (
     <span ref={element} class="card-file">

@@ -1,6 +1,6 @@
 // Chooses which of a timeline's messages are in the DOM. The list starts with about one screen of messages,
-// and adds the others in small steps, so that neither opening a conversation nor loading a page is a long
-// task.
+// and adds the others in small steps, so that neither opening a conversation nor loading a page blocks the
+// browser for long.
 
 export interface Range {
   readonly first: number;
@@ -19,7 +19,8 @@ export function rangeAround(index: number, count: number, screenful: number): Ra
   return { first: Math.max(0, Math.min(index - Math.ceil(screenful / 2), last - screenful)), last };
 }
 
-// Finds the messages that were rendered in a changed list. Returns undefined if none of them is left.
+// Returns the range that the previously rendered messages occupy in the changed list `messages`, or undefined
+// if none of them is left.
 export function carriedRange(rendered: readonly Keyed[], messages: readonly Keyed[]): Range | undefined {
   const keys = new Set(rendered.map(({ key }) => key));
   const first = messages.findIndex(({ key }) => keys.has(key));
@@ -43,8 +44,8 @@ export class RenderedRange<Item extends Keyed> {
     return this.messages_.length - this.range_.last;
   }
 
-  // Follows a change of the timeline. An end that was complete grows by one step, and a list that follows new
-  // messages renders them all.
+  // Updates the range after the timeline's messages have changed. If the range reached an end of the old
+  // list, it grows by one step at that end. With `isFollowing`, it extends to the newest message.
   update(messages: readonly Item[], screenful: number, isFollowing: boolean): void {
     if (messages === this.messages_) return;
     const count = messages.length;
@@ -63,12 +64,13 @@ export class RenderedRange<Item extends Keyed> {
   include(index: number, screenful: number): void {
     const wanted = rangeAround(index, this.messages_.length, screenful);
     const { first, last } = this.range_;
-    // Keeping the rendered messages as well is only worth it if that adds few others.
+    // Extend the current range if the wanted range is near it. Otherwise replace it, to avoid rendering all
+    // the messages in between.
     const isFar = first - wanted.first > screenful || wanted.last - last > screenful;
     this.#set(isFar ? wanted : { first: Math.min(first, wanted.first), last: Math.max(last, wanted.last) });
   }
 
-  // Adds one step, which both ends share if both are incomplete.
+  // Renders kStep more messages. If messages are hidden both above and below, each end gets half of them.
   grow(): void {
     const step = this.hiddenAbove > 0 && this.hiddenBelow > 0 ? kStep / 2 : kStep;
     this.#set({ first: this.range_.first - step, last: this.range_.last + step });

@@ -31,7 +31,8 @@ class RoomNames {
     app: App,
     private readonly team: Team,
   ) {
-    // The rows change with every message. A string compares by value, so links render only after a renaming.
+    // The user's rooms are joined into a string, which compares by value. Links then render again only when a
+    // room's name or the set of rooms changes, and not with every message.
     const own = computed(() =>
       app.conversations.value
         .flatMap(({ room }) => (room && !room.group ? `${room.id} ${room.name}` : []))
@@ -45,7 +46,7 @@ class RoomNames {
     });
   }
 
-  // The list of open rooms finds current names, and the lookup of each candidate finds former names.
+  // Loads the list of open rooms to find current names, and looks up each candidate to find former names.
   lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {
@@ -84,8 +85,8 @@ function roomAtStart(text: string, rooms: ReadonlyMap<string, KnownRoom>) {
   return undefined;
 }
 
-// Nothing marks the end of a name with spaces, so each of the first words may be its last. A number such as
-// #12 is no candidate.
+// Returns the room names that the text after a # could mean: its first word, its first two words, and so on,
+// because a name may contain spaces. A number such as #12 has no candidates.
 function candidateNames(text: string): string[] {
   const phrase = /^(?:(?![.,;:!?](?:\s|$))[^\n#，。])*/u.exec(text.toLowerCase())?.[0] ?? '';
   if (/^\d+(?![\p{L}\d-])/u.test(phrase)) return [];

@@ -64,7 +64,8 @@ export class ScrollController {
   attach(scroller: HTMLElement, content: HTMLElement, onResize: () => void): () => void {
     this.scroller_ = scroller;
     const resized = new ResizeObserver(() => {
-      // A render has already made its correction. Repeating it would undo any scrolling since then.
+      // Skip the correction if a render has already made it for this size. Repeating it would undo any
+      // scrolling since then.
       if (sizeOf(scroller) !== this.restoredSize_) this.restore();
       onResize();
     });

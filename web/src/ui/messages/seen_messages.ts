@@ -11,10 +11,11 @@ export function useSeen(
   messages: readonly ShownMessage[],
 ): void {
   const watcher = useRef<SeenWatcher | null>(null);
-  // When this setting is switched on, the visible messages are reported again.
+  // The visible messages are reported again when marking as read is switched on, after the first load, and
+  // when the pause after a jump ends.
   const isMarkReadOn = useView().app.settings.markRead.value;
-  const isLoaded = timeline.loading.value !== 'first'; // They are also reported again after the first load.
-  const isPaused = timeline.isReadingPaused.value; // And when the pause after a jump ends.
+  const isLoaded = timeline.loading.value !== 'first';
+  const isPaused = timeline.isReadingPaused.value;
   // When the window regains the focus, put the "New messages" divider above the messages that arrived
   // meanwhile. This listener is added before the watcher's, which marks those messages as seen.
   useEffect(() => {

@@ -54,7 +54,7 @@ class TouchGestures {
     preloadMessageDialogs();
     // A link keeps the browser's own menu.
     const timer = target.closest('a') ? undefined : window.setTimeout(() => this.#showMenu(), kLongPress_ms);
-    // Wide code and tables scroll sideways instead.
+    // A swipe on wide code or a wide table scrolls it sideways, and starts no reply.
     const wide = target.closest('pre, .table-scroller');
     const maySwipe =
       allowedActions(message, this.target_.rules, new Date()).reply &&

@@ -83,7 +83,7 @@ export function PeoplePicker({ picker, submit, emptyText }: PeoplePickerProps) {
   const chosenIds = new Set(chosen.map(({ id }) => id));
   // Selected people stay in the list even if they no longer match the search.
   const offered = [...candidates, ...without(chosen, candidates).slice(0, kMaxExtraRows)];
-  // Pages that hold only excluded people would leave the list empty.
+  // Load the next page if all loaded people are excluded, because the list would otherwise stay empty.
   useEffect(() => {
     if (isLoaded && found.hasMore && found.people.length > 0 && candidates.length === 0) found.more();
   }, [isLoaded, found.people, candidates.length]);

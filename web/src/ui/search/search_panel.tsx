@@ -86,7 +86,8 @@ function usePanelFocus(input: { readonly current: HTMLInputElement | null }): ()
   }, [searchFocus.value]);
   return () => {
     searchPanel.value = 'closed';
-    // In a narrow window that element is hidden until the next render.
+    // Wait for the next frame, because in a narrow window the previously focused element is hidden until
+    // then.
     requestAnimationFrame(() => {
       if (before.current instanceof HTMLElement && document.activeElement === document.body)
         before.current.focus();

@@ -30,11 +30,11 @@ function useAiming() {
     onPointerMove: point,
     onPointerDown: point,
     onWheel: point,
-    // A finger leaves before its click arrives, so only the timer ends a touch.
+    // Ignore this event for a touch, where it arrives before the click. The timer resets `isPointing` then.
     onPointerLeave: ({ pointerType }: PointerEvent) => {
       if (pointerType !== 'touch') isPointing.value = false;
     },
-    // A row that moved to another section would lose the focus.
+    // Keep the rows in place while one has the keyboard focus, which it would lose in another section.
     onFocusIn: ({ target }: FocusEvent) => {
       isTabbing.value = target instanceof Element && target.matches('.conversation-row:focus-visible');
     },

@@ -84,7 +84,8 @@ export class Router {
     const route = parseRoute(location.hash);
     const accountLink = parseAccountLink(location.hash);
     batch(() => {
-      // An invitation keeps the earlier place, so that a link to a room survives the registration.
+      // An invitation or reset link does not change the open place, so that a link to a room that was opened
+      // earlier still applies after the registration.
       if (!accountLink) this.show({ ...route, peer: peerOf(route) });
       this.clusterShown.value = route.cluster;
       this.accountLink.value = accountLink;

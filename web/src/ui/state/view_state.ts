@@ -143,7 +143,8 @@ const createTransient = (): Transient => ({
 
 function createNavigation(router: Router, state: Transient): Navigation {
   const go = (place: Place, jump?: bigint, threadJump?: bigint, isActivity = false): void => {
-    // A message link is replaced by its target, or Back would return to the link and move forward again.
+    // Replace a message link's history entry with its target. Otherwise Back would return to the link, which
+    // would redirect forward again.
     const isRedirect = router.linkedMessage.peek() !== null;
     batch(() => {
       router.show(place);
@@ -194,7 +195,7 @@ function createNavigation(router: Router, state: Transient): Navigation {
 function reset(router: Router, state: Transient, keepsLink: boolean): void {
   const peer = router.opened.peek()?.peer;
   batch(() => {
-    // Another account cannot open this account's direct conversation.
+    // Always close a direct conversation, because the next account to log in may not be able to open it.
     if (!keepsLink || (peer && !isRoom(peer.name))) router.show({});
     router.clusterShown.value = false;
     state.query.value = '';

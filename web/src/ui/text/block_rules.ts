@@ -9,7 +9,8 @@ import list from 'markdown-it/lib/rules_block/list.mjs';
 import type StateBlock from 'markdown-it/lib/rules_block/state_block.mjs';
 import table from 'markdown-it/lib/rules_block/table.mjs';
 
-// markdown-it drops the content of blocks that are nested deeper than its `maxNesting`.
+// Limits the nesting of quotes and lists, because markdown-it drops the content of blocks that are nested
+// deeper than its `maxNesting`.
 const kDeepestContainer = 12;
 const kMostTableCells = 1_500; // In one message.
 const kMostColumns = 100;
@@ -51,7 +52,8 @@ function hasNeighboringItem(state: StateBlock, start: number, step: 1 | -1, limi
   return false;
 }
 
-// A single item is more often a date, a signature or a line of a diff than a list.
+// A list needs at least two items, because a single one is more often a date, a signature or a line of a
+// diff.
 const listOfSeveral: RuleBlock = (state, start, limit, silent) =>
   kItem.test(contentOf(state, start)) &&
   mayOpenContainer(state, start) &&
@@ -76,7 +78,8 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
   const columns = cellsOf(contentOf(state, start)).length;
   const isRow = (row: string): boolean =>
     row.includes('|') && cellsOf(row).every((cell, at) => at < columns && !endsSplitLink(cell));
-  // Short rows are filled with empty cells, so a small message could otherwise produce a huge table.
+  // Limit the number of cells. markdown-it fills short rows with empty cells, so a small message could
+  // otherwise produce a huge table.
   const used = state.env as { cells?: number };
   const mostRows = Math.floor((kMostTableCells - (used.cells ?? 0)) / columns);
   if (mostRows < 1 || columns > kMostColumns || !isRow(contentOf(state, start))) return false;
@@ -98,7 +101,8 @@ const title: RuleBlock = (state, start, limit, silent) => {
   return isTitle && heading(state, start, limit, silent);
 };
 
-// Dashes directly below or above a line underline it, or belong to pasted output.
+// A horizontal rule needs blank lines around it. Dashes directly below or above a line of text usually
+// underline it, or belong to pasted output.
 const separator: RuleBlock = (state, start, limit, silent) =>
   start > 0 &&
   start + 1 < limit &&

@@ -51,7 +51,8 @@ function findFenceRuns(text: string): FenceRun[] {
   return runs;
 }
 
-// Backticks before a space in the middle of a line are only talked about, as in "type ``` first".
+// Whether the run may open code that was pasted between backticks. A run in the middle of a line that is
+// followed by a space does not, as in "type ``` first".
 const opensPastedCode = (text: string, { marker, startsLine, endsLine, end }: FenceRun): boolean =>
   marker === '`' && (startsLine || endsLine || text[end] !== ' ');
 

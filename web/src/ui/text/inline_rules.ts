@@ -20,7 +20,7 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
   '*': sticky(
     String.raw`${kBeforeWord}\*{1,3}(?:~~|_)?${kWordStart}`,
     String.raw`${kBeforeWord}\*{2,3}[-+.<]+[\p{L}\p{N}]`,
-    // One character between single asterisks is a factor in a product.
+    // One character between single asterisks is not emphasized, because it is usually a factor in a product.
     String.raw`(?<=${kUnspaced})(?!\*[^*]\*)\*{1,3}${kWordStart}`,
     String.raw`\*{2,3}${kUnspaced}`,
   ),
@@ -28,7 +28,8 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
   _: sticky(String.raw`${kBeforeWord}_(?!._)(?:\*{1,2}|~~)?\p{L}`),
   '~': sticky(
     String.raw`${kBeforeWord}~~[*_]{0,3}${kWordStart}`,
-    // In these scripts, tildes at the end of a phrase only soften its tone.
+    // Text must follow the closing tildes, because in these scripts tildes at the end of a phrase only soften
+    // its tone.
     String.raw`(?<=${kUnspaced})~~[^~]+~~${kUnspaced}`,
   ),
 };

@@ -84,7 +84,7 @@ export function waitingText(queued: number): string {
   return queued === 0 ? '' : `${plural(queued, 'message', 'messages')} waiting`;
 }
 
-// `forMe` counts only what is meant for the user.
+// `forMe` is the number of unread direct messages and activity items.
 export function tabTitle(forMe: number, chatName = ''): string {
   return (forMe === 0 ? '' : `(${badgeText(forMe)}) `) + (chatName || 'Parley');
 }

@@ -33,7 +33,8 @@ export function linkTo(address: string, isNamed: boolean, children: MarkdownNode
 // Returns the link at the start of `text`.
 function linkAtStart(text: string, start: number): FoundLink | undefined {
   const scheme = /^www\./iu.test(text) ? 'https://' : '';
-  // These replacements keep the length. As an http URL, a mailto URL may have a query such as ?subject=Hi.
+  // Rewrite the URL into a form that linkify-it accepts, without changing its length. A mailto URL is treated
+  // as an http URL, so that it may have a query such as ?subject=Hi.
   const probe = (scheme + text)
     .replace(/^mailto:/iu, 'http://')
     .replace(kUnusualHost, (host) => 'x'.repeat(host.length));

@@ -7,7 +7,7 @@ export const markdownParser = onDemand(() => import('./commonmark_parser'));
 
 const kMarkup = /[*`]|~~|(?<!\w)_|\]\(|^(?:> |#+ |- |\d+[.)] | *---)|\|[^\n]*\n[ |:]*-/mu;
 const kMostCachedChars = 1_000_000;
-// A message that costs more would block the page, so it is shown as it was typed.
+// A message whose `renderCostOf` exceeds this limit would block the page, so it is shown as it was typed.
 const kHighestRenderCost = 2_400;
 
 const cache = new Map<string, readonly MarkdownNode[]>();

@@ -26,7 +26,7 @@ export function mayStartMention(text: string, at: number, previousMentionEnd: nu
   return before === '.' ? text[at - 2] === '.' : !/\w/u.test(before);
 }
 
-// Knows nothing about code and named links. The Markdown parser skips the references inside them.
+// Also returns the references inside code and named links. The Markdown parser skips those.
 export function findReferences(text: string): Reference[] {
   const references: Reference[] = [];
   let previousEnd = -1;
