@@ -56,7 +56,7 @@ export async function startNode(program, data) {
   throw new Error(`${program} did not become ready`);
 }
 
-async function call(origin, method, body, token) {
+export async function call(origin, method, body, token) {
   const response = await fetch(`${origin}/parley.v1.${method}`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) },
@@ -86,6 +86,7 @@ async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
   }
 }
 
+// Returns the tokens of the first people, beginning with the reader, and the ids of the rooms by name.
 export async function seedChat(origin) {
   const accountIds = [];
   const tokens = [];
@@ -98,6 +99,7 @@ export async function seedChat(origin) {
     await call(origin, 'AccountService/SetProfile', { displayName: `Person Number ${index}` }, token);
   }
   const [reader] = tokens;
+  const roomIds = new Map();
   for (let index = 0; index < kRooms; ++index) {
     const name = index === 0 ? kBigRoom : `team-${String(index).padStart(2, '0')}`;
     const { roomId } = await call(
@@ -115,5 +117,7 @@ export async function seedChat(origin) {
         : [kSmallRoomMessages, isVisited ? kSmallRoomMessages : 0];
     await fillRoom(origin, tokens, { roomId, name }, count, mixed);
     await call(origin, 'RoomService/MarkRoomRead', { roomId }, reader);
+    roomIds.set(name, roomId);
   }
+  return { tokens, roomIds };
 }

@@ -24,6 +24,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { RequestIds } from '../src/api/request_ids';
 import {
   AccountService,
+  ActivityService,
   ClusterService,
   ErrorInfoSchema,
   FileService,
@@ -51,6 +52,7 @@ interface Clients {
   accounts: Client<typeof AccountService>;
   messages: Client<typeof MessageService>;
   rooms: Client<typeof RoomService>;
+  activity: Client<typeof ActivityService>;
   files: Client<typeof FileService>;
   cluster: Client<typeof ClusterService>;
 }
@@ -85,6 +87,7 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     accounts: createClient(AccountService, transport),
     messages: createClient(MessageService, transport),
     rooms: createClient(RoomService, transport),
+    activity: createClient(ActivityService, transport),
     files: createClient(FileService, transport),
     cluster: createClient(ClusterService, transport),
   };
@@ -215,6 +218,36 @@ async function callFiles({ files, messages }: Clients, guest: Clients, recipient
   expect((await files.listUploads({})).files).toEqual([]);
 }
 
+async function callActivity(a: Clients, b: Clients, bob: string): Promise<void> {
+  // person-1 is the admin, who is created before all tests.
+  const others = await Promise.all([bob, 'person-1'].map((name) => a.accounts.getAccount({ name })));
+  const { roomId } = await a.rooms.openGroup({ accountIds: others.map(({ account }) => account!.id) });
+  await a.messages.sendTyping({ conversationId: roomId });
+  const { position: messageId } = await a.messages.sendMessage({ roomId, body: `@${bob} hello` });
+  const unreadCount = async (): Promise<number> => (await b.activity.listActivity({})).unreadCount;
+  await b.activity.markActivityRead({ messageIds: [messageId] });
+  expect(await unreadCount()).toBe(0);
+  await b.activity.markUnread({ messageId });
+  expect(await unreadCount()).toBe(1);
+
+  await b.activity.followThread({ threadId: messageId });
+  const { position: upTo } = await a.messages.sendMessage({ roomId, body: 'more', threadId: messageId });
+  await b.activity.markThreadRead({ threadId: messageId, upTo });
+  expect(await b.activity.getThread({ threadId: messageId })).toMatchObject({
+    following: true,
+    readUpTo: upTo,
+  });
+
+  await b.activity.saveMessage({ messageId });
+  expect((await b.activity.listSavedMessages({})).messages).toMatchObject([{ id: messageId }]);
+  await b.activity.setConversationPreference({ conversationId: roomId, favorite: true });
+  await b.activity.setQuietHours({ quietHours: { startMinute: 1_320, endMinute: 420 } });
+  expect(await b.activity.getPreferences({})).toMatchObject({
+    quietHours: { startMinute: 1_320 },
+    conversations: [{ conversationId: roomId, favorite: true }],
+  });
+}
+
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
   test('every method can be called', async () => {
     const called = new Set<string>();
@@ -336,6 +369,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await callAccess(nobody, b);
     await callRooms(a, b, created.account!.id);
     await callFiles(a, b, bob);
+    await callActivity(a, b, bob);
 
     await a.accounts.changePassword({
       password: 'a password',
@@ -350,9 +384,14 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       (await errorOf(nobody.accounts.logIn({ name: alice, password: 'another one' }))).info?.reason,
     ).toBe('WRONG_NAME_OR_PASSWORD');
 
-    const all = [AccountService, MessageService, RoomService, FileService, ClusterService].flatMap(
-      (service) => service.methods.map((method) => `${service.typeName}/${method.name}`),
-    );
+    const all = [
+      AccountService,
+      MessageService,
+      RoomService,
+      ActivityService,
+      FileService,
+      ClusterService,
+    ].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
   });
 
