@@ -21,7 +21,7 @@ void write_to_room(const auto& call, auto command) {
 
 // Runs `query` with the caller's account id. The operator needs no token, so that admin commands can look up
 // a room's id. In that case `query` receives the account id zero.
-void read_as_viewer(const auto& call, auto query) {
+void read_as_viewer(const auto& call, const auto& query) {
   if (call->is_operator() && call->authorization().empty()) {
     read_unauthenticated(
         call, call->request().stale(),
