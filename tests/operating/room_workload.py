@@ -87,8 +87,8 @@ class RoomWorkload:
         for number in range(rooms):
             members = self.random.sample(self.users, max(3, users // (number + 1)))
             self.members[create_room(cluster, f"room {number}", members)] = members
-        # By room: the id, the sender and the mentioned user of each message.
-        self.messages: dict[str, list[tuple[int, User, User]]] = defaultdict(list)
+        # By room: the id and the sender of each message.
+        self.messages: dict[str, list[tuple[int, User]]] = defaultdict(list)
         # By room: the position and the kind of each event that a watch should receive.
         self.expected_events: dict[str, list[tuple[int, str]]] = defaultdict(list)
         # By user: the position and the kind of each event that the watch did receive.
@@ -132,11 +132,11 @@ class RoomWorkload:
         mentioned = self.random.choice(self.members[room])
         body = f"@{mentioned.name} {self.random.random()}"
         action = self.random.choice(("send", "send", "edit", "react", "read"))
-        recent = [each for each, sender, _ in self.messages[room][-20:] if action != "edit" or (sender is user and self.bodies[each][0] == "@")]
+        recent = [each for each, sender in self.messages[room][-20:] if action != "edit" or (sender is user and self.bodies[each][0] == "@")]
         if action == "send" or not recent:
             message = await self.write(user, "MessageService/SendMessage", roomId=room, body=body)
             self.bodies[message] = body
-            self.messages[room].append((message, user, mentioned))
+            self.messages[room].append((message, user))
             self.expected_events[room].append((message, "sent"))
             return
         message = self.random.choice(recent)
@@ -181,13 +181,13 @@ class RoomWorkload:
             listed = [(int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"])) for each in self.cluster.pages(
                 "MessageService/ListMessages", "messages", members[0].token, members[0].node, conversationId=room, pageSize=500)]
             self.messages[room].sort()
-            assert listed == [(each, self.bodies[each], len(self.reactions[each])) for each, _, _ in self.messages[room]], f"room {room}"
+            assert listed == [(each, self.bodies[each], len(self.reactions[each])) for each, _ in self.messages[room]], f"room {room}"
         for user in self.users:
             assert self.received_events[user] == sorted(each for room in user.read_positions for each in self.expected_events[room]), f"{user.name} received other events"
             rooms = list(self.cluster.pages("RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True))
             assert [room["id"] for room in rooms] == list(user.read_positions)
             for room in rooms:
-                new = [(sender is not user, mentioned is user) for each, sender, mentioned in self.messages[room["id"]] if each > user.read_positions[room["id"]]]
+                new = [(sender is not user, f"@{user.name} " in self.bodies[each]) for each, sender in self.messages[room["id"]] if each > user.read_positions[room["id"]]]
                 counts = (sum(other for other, _ in new[-1_000:]), sum(map(all, new)))
                 assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (user.name, room, counts)
         return (f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, delivered {sum(map(len, self.received_events.values())):,} times, "
