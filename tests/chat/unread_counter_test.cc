@@ -2,12 +2,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <random>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/limits.h"
+#include "chat/query/unread_counter.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/statement_tracer.h"
 
@@ -41,6 +43,18 @@ TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
       ASSERT_EQ(view.unread_count, expected) << "round " << round << ", " << sent.size() << " messages";
     }
   }
+}
+
+TEST(UnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
+  const AccountId reader(1);
+  const AccountId other(2);
+  // The lanes alternate, and the reader has sent the newest ten of the 1,600 messages.
+  std::array<std::vector<MessageSender>, 2> lanes;
+  for (std::uint64_t id = 1'600; id > 0; --id) {
+    lanes.at(id % 2).push_back({MessageId(id), id > 1'590 ? reader : other});
+  }
+  EXPECT_EQ(UnreadCounter::count(reader, lanes[0], lanes[1]), 990);
+  EXPECT_EQ(UnreadCounter::count(reader, lanes[0], {}), 795);
 }
 
 TEST(UnreadCounter, ListingRoomsReadsEachUnreadMessageOnlyOnce) {

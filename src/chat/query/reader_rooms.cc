@@ -1,5 +1,6 @@
 // Reader's queries about rooms, room members and profiles.
 #include <algorithm>
+#include <span>
 
 #include "base/limits.h"
 #include "chat/model/text_normalization.h"
@@ -35,16 +36,18 @@ RoomView Reader::State::room_view(RoomId id, AccountId viewer, const RoomOptions
   RoomMembership& membership = *view.membership;
   membership.is_owner = has_owner_rights(store, membership);
   MessageId newest;
+  std::span<const MessageSender> in_room;
+  std::span<const MessageSender> in_threads;
   for (const Lane lane : room_lanes(options.hide_thread_replies)) {
     const MessageId last = store.messages.last_below(id, lane, kMaxMessageId).value_or(MessageId());
     newest = std::max(newest, last);
     if (last > membership.read_up_to) {
-      UnreadCounter& unread = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
-      view.unread_count += unread.count(store.messages, membership, last);
+      UnreadCounter& counter = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
+      (lane == kThreadLane ? in_threads : in_room) = counter.unread(store.messages, membership, last);
       view.mention_count += store.mentions.count_unread(membership, lane);
     }
   }
-  view.unread_count = std::min<std::uint32_t>(view.unread_count, base::kMaxUnreadCounted);
+  view.unread_count = UnreadCounter::count(viewer, in_room, in_threads);
   view.mention_count = std::min<std::uint32_t>(view.mention_count, base::kMaxUnreadCounted);
   if (newest > membership.visible_after) {
     view.last_message = quote_of(store, newest);

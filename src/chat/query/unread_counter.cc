@@ -5,7 +5,8 @@
 
 namespace parley::chat {
 
-std::uint32_t UnreadCounter::count(MessageTable& messages, const RoomMembership& membership, MessageId last) {
+std::span<const MessageSender> UnreadCounter::unread(MessageTable& messages, const RoomMembership& membership,
+                                                     MessageId last) {
   Window& window = window_of(membership.room, last);
   std::vector<MessageSender>& cached = window.newest_first;
   const auto extend = [](std::vector<MessageSender>& newer, const std::vector<MessageSender>& older) {
@@ -24,10 +25,23 @@ std::uint32_t UnreadCounter::count(MessageTable& messages, const RoomMembership&
                                             base::kMaxUnreadCounted - cached.size()));
     window.after = membership.read_up_to;
   }
-  return static_cast<std::uint32_t>(
-      std::ranges::count_if(cached, [&membership](const MessageSender& message) {
-        return message.id > membership.read_up_to && message.sender != membership.account;
-      }));
+  return {cached.begin(), std::ranges::partition_point(cached, [&membership](const MessageSender& message) {
+            return message.id > membership.read_up_to;
+          })};
+}
+
+std::uint32_t UnreadCounter::count(AccountId account, std::span<const MessageSender> in_room,
+                                   std::span<const MessageSender> in_threads) {
+  std::uint32_t from_others = 0;
+  for (std::size_t left = std::min<std::size_t>(in_room.size() + in_threads.size(), base::kMaxUnreadCounted);
+       left > 0; --left) {
+    const bool is_room_newer =
+        in_threads.empty() || (!in_room.empty() && in_room.front().id > in_threads.front().id);
+    std::span<const MessageSender>& lane = is_room_newer ? in_room : in_threads;
+    from_others += lane.front().sender != account ? 1U : 0U;
+    lane = lane.subspan(1);
+  }
+  return from_others;
 }
 
 UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "base/limits.h"
@@ -22,9 +23,15 @@ class UnreadCounter {
  public:
   explicit UnreadCounter(Lane lane = kRoomLane) : lane_(lane) {}
 
-  // Counts other members' messages after `membership.read_up_to`, among the lane's newest kMaxUnreadCounted
-  // messages. `last` is the lane's last message in the current read snapshot.
-  [[nodiscard]] std::uint32_t count(MessageTable& messages, const RoomMembership& membership, MessageId last);
+  // Returns the lane's messages after `membership.read_up_to`, newest first, and at most kMaxUnreadCounted.
+  // `last` is the lane's last message in the current read snapshot. The result is valid until the next call.
+  [[nodiscard]] std::span<const MessageSender> unread(MessageTable& messages,
+                                                      const RoomMembership& membership, MessageId last);
+
+  // Merges the results of unread() for a room's two lanes, and counts how many of the newest
+  // kMaxUnreadCounted messages were not sent by `account`.
+  [[nodiscard]] static std::uint32_t count(AccountId account, std::span<const MessageSender> in_room,
+                                           std::span<const MessageSender> in_threads);
 
  private:
   // All messages of a room with an id in (after, last], or the newest kMaxUnreadCounted of them.
