@@ -45,7 +45,9 @@ class Activity(ProgramTest):
         """Returns the CPU time for each listed element, with `scale` times 200 users, 60 rooms and 20,000 messages."""
         node = self.cluster(1, f"scale-{scale}")
         reader, sender, *others = start_with_users(node, 200 * scale)
-        rooms = [create_room(node, f"room {number}", [sender, reader, *(others if number == 0 else ())]) for number in range(60 * scale)]
+        rooms = [create_room(node, f"room {number}", [sender, *(others if number == 0 else ())]) for number in range(60 * scale)]
+        for room in rooms:
+            write(node, "RoomService/JoinRoom", reader.token, roomId=room)
         for _ in range(20 * scale):
             # Every 20th message mentions the reader.
             send_batch(node, sender, [{"roomId": random.choice(rooms), "body": f"@{reader.name if at % 20 == 0 else 'nobody'} hello"} for at in range(1_000)])
@@ -56,7 +58,7 @@ class Activity(ProgramTest):
 
         def room_list() -> int:
             return len(list(node.pages("RoomService/ListRooms", "rooms", reader.token, joinedOnly=True, hideThreadReplies=True, pageSize=500)))
-        costs = {name: min(cpu_ms(node, action, 100) for _ in range(7)) / action() for name, action in (("Activity", activity), ("room list", room_list))}
+        costs = {name: min(cpu_ms(node, action, 30) for _ in range(7)) / action() for name, action in (("Activity", activity), ("room list", room_list))}
         node.stop()
         return costs
 
