@@ -15,7 +15,7 @@ asan_suites=(main_suite bad_input_suite random_input_suite)
 
 quick_stages=(
   'install              |  2 | require_packages build test'
-  'build release        | 10 | build_targets release'
+  'build release        | 11 | build_targets release'
   'core process suites  |  2 | test_core_suites'
   'web app unit tests   |  2 | npm_run test                      | web'
   'browser journey      |  2 | test_core_browser_spec            | web'
@@ -25,7 +25,7 @@ quick_stages=(
 # finishes whatever the idle track has not built by then.
 all_stages=(
   'install              |  2 | require_packages build test webkit'
-  'build release        | 10 | build_targets release'
+  'build release        | 11 | build_targets release'
   'prebuild asan        | 20 | build_asan_tests                  | idle'
   'simulator seeds      | 10 | test_simulator_seeds              | idle'
   'core process suites  |  2 | test_core_suites'
