@@ -1,10 +1,13 @@
 """Tests activity, threads, default rooms and invitations with rooms on real nodes, while leaders are killed."""
 import asyncio
+import select
+import socket
 import unittest
 from typing import Any
 
 from activity_workload import ActivityWorkload
 from fixtures import PASSWORD, ProgramTest, register, request_id, retry_while_unavailable, wait_until, write
+from room_workload import post
 
 
 class Activity(ProgramTest):
@@ -52,6 +55,23 @@ class Activity(ProgramTest):
         self.assertEqual([each["count"] for each in joins], [1, 1])
         registration = read("AccountService/GetRegistration")
         self.assertEqual((registration["noAccounts"], registration["chatName"]), (False, "Acme"))
+
+    def test_typing_reaches_a_watch_at_another_node(self) -> None:
+        nodes = self.cluster(3)
+        nodes.start()
+        ann, bob = register(nodes), register(nodes, "bob")
+        conversation = write(nodes, "MessageService/SendMessage", ann, recipient="bob", body="hello")["position"]
+        wait_until(lambda: retry_while_unavailable(lambda: nodes.call("MessageService/ListMessages", bob, 2))["messages"], "node 2 has the conversation")
+        watch = self.enterContext(socket.create_connection(("127.0.0.1", nodes.http[2])))
+        watch.sendall(post("MessageService/Watch", bob, {"typing": True}))
+        received = bytearray()
+
+        # A typing notice may be lost, so the call is repeated, as a client does while its user types.
+        def is_typing_seen() -> bool:
+            retry_while_unavailable(lambda: nodes.call("MessageService/SendTyping", ann, 1, conversationId=conversation))
+            received.extend(watch.recv(65_536) if select.select([watch], [], [], 0)[0] else b"")
+            return b'"typing"' in received
+        wait_until(is_typing_seen, "bob's watch reports that ann is typing")
 
 
 if __name__ == "__main__":
