@@ -18,7 +18,7 @@ from typing import Any
 from activity_workload import ActivityWorkload
 from contention import cpu_seconds
 from fixtures import Cluster, ProgramTest, write
-from room_workload import User, create_room, start_with_users
+from room_workload import create_room, send_all, start_with_users
 
 
 def cpu_ms(node: Cluster, action: Callable[[], Any], times: int) -> float:
@@ -27,10 +27,6 @@ def cpu_ms(node: Cluster, action: Callable[[], Any], times: int) -> float:
     for _ in range(times):
         action()
     return 1_000 * (cpu_seconds(node.running[1].pid) - before) / times
-
-
-def send_batch(node: Cluster, user: User, messages: list[dict[str, Any]]) -> None:
-    assert all(int(each["position"]) for each in node.call("MessageService/SendMessages", user.token, messages=messages)["results"])
 
 
 class Activity(ProgramTest):
@@ -50,7 +46,7 @@ class Activity(ProgramTest):
             write(node, "RoomService/JoinRoom", reader.token, roomId=room)
         for _ in range(20 * scale):
             # Every 20th message mentions the reader.
-            send_batch(node, sender, [{"roomId": random.choice(rooms), "body": f"@{reader.name if at % 20 == 0 else 'nobody'} hello"} for at in range(1_000)])
+            send_all(node, sender, [{"roomId": random.choice(rooms), "body": f"@{reader.name if at % 20 == 0 else 'nobody'} hello"} for at in range(1_000)])
         node.call("MessageService/SearchMessages", sender.token, query="hello")
 
         def activity() -> int:

@@ -69,6 +69,10 @@ def create_room(cluster: Cluster, name: str, members: list[User]) -> str:
     return room
 
 
+def send_all(cluster: Cluster, user: User, messages: list[Any]) -> None:
+    assert all(int(each["position"]) for each in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"])
+
+
 def post(method: str, token: str, fields: Any) -> bytes:
     """Builds an HTTP/1.0 request. That version keeps the response free of chunked encoding."""
     body, kind = json.dumps(fields).encode(), "json"

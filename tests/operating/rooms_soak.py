@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from fixtures import TIMEOUT_S, Cluster, ProgramTest, wait_until
-from room_workload import RoomWorkload, User, create_room, post, start_with_users
+from room_workload import RoomWorkload, User, create_room, post, send_all, start_with_users
 
 
 def median_ms(action: Callable[[], Any], times: int = 5) -> float:
@@ -35,10 +35,6 @@ def median_ms(action: Callable[[], Any], times: int = 5) -> float:
 def cpu_s(cluster: Cluster) -> float:
     ticks = (Path(f"/proc/{node.pid}/stat").read_text().split()[13:15] for node in cluster.running.values())
     return sum(map(int, itertools.chain(*ticks))) / os.sysconf("SC_CLK_TCK")
-
-
-def send_all(cluster: Cluster, user: User, messages: list[Any]) -> None:
-    assert all(int(each["position"]) for each in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"])
 
 
 class Rooms(ProgramTest):
