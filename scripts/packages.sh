@@ -11,7 +11,7 @@ packages_build=(
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
   libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev
-  libstemmer-dev libmd4c-dev
+  libstemmer-dev libmd4c-dev libabsl-dev tzdata
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
 packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
