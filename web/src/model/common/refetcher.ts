@@ -75,7 +75,8 @@ export class Refetcher<T> {
     try {
       const { data, position } = await this.context.load();
       const isCurrent = this.isCurrent(position);
-      // An outdated response that is no newer than the current data would only roll that data back.
+      // Use the response if it is up to date, or at least newer than the data that is already loaded.
+      // Any other response would replace that data with older data.
       if ((isCurrent || position > this.asOf) && !this.context.lifetime.aborted) {
         this.asOf = position;
         this.context.onLoaded(data, position);

@@ -20,7 +20,8 @@ export interface ShownIn {
   readonly hasUnreadActivity: (id: bigint) => boolean;
 }
 
-// Returns a function that converts messages for the lists outside their conversations.
+// Returns a function that converts an API message to a ListedMessage, which is the form for lists that show a
+// message outside its conversation, such as search results.
 export function messageLister(account: bigint): (message: Message) => ListedMessage {
   const shown = new ShownMessages(account);
   return (message) => ({

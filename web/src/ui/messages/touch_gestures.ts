@@ -52,7 +52,7 @@ class TouchGestures {
     const message = this.target_.timeline.messages.peek().find(({ key }) => key === element?.dataset['key']);
     if (!element || message?.id === undefined) return;
     preloadMessageDialogs();
-    // A link keeps the browser's own menu.
+    // A long press on a link opens the browser's link menu, so it must not open the message's menu too.
     const timer = target.closest('a') ? undefined : window.setTimeout(() => this.#showMenu(), kLongPress_ms);
     // A swipe on wide code or a wide table scrolls it sideways, and starts no reply.
     const wide = target.closest('pre, .table-scroller');
