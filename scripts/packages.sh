@@ -11,7 +11,7 @@ packages_build=(
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
   libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev
-  libstemmer-dev libmd4c-dev libabsl-dev tzdata
+  libstemmer-dev libmd4c-dev libabsl-dev tzdata libcurl4-openssl-dev libidn2-dev libpugixml-dev libqrencode-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
 packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
@@ -36,7 +36,7 @@ packages_containers=(
 )
 
 # Installing these packages would start a service. They are only unpacked into build/unpacked, where the tests find them.
-unpacked_test=(nginx=nginx caddy=caddy prometheus=prometheus)
+unpacked_test=(nginx=nginx caddy=caddy prometheus=prometheus pebble=pebble)
 
 # apt_get ARGUMENT…: runs apt-get without prompts, as root or through sudo.
 apt_get() {

@@ -28,16 +28,26 @@ ALLOWED = {
     "lab": {"base", "args", "raft"},
     "tls": {"base"},
     "http_client": {"base", "tls"},
+    "outbound": {"base"},
+    "acme": {"base", "tls", "outbound"},
+    "health": {"base"},
     "backup": {"base"},
+    "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},
     "node": {"base", "raft", "wal", "chat", "backup", "blobs"},
     "service": {"base", "raft", "wal", "chat", "blobs", "node"},
+    "operations": {
+        "base", "chat", "blobs", "node", "service", "tls", "outbound", "acme", "health", "backup", "backup_repository",
+    },
     "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
     "client": {"base", "tls"},
     "sim": {"base", "args", "raft", "wal", "chat", "blobs", "node"},
-    "parleyd": {"base", "args", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client"},
+    "parleyd": {
+        "base", "args", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client",
+        "outbound", "backup_repository", "operations",
+    },
     "load": {"base", "client", "tls", "http_client"},
-    "cli": {"base", "args", "backup", "client", "load", "tls", "http_client"},
+    "cli": {"base", "args", "backup", "client", "load", "tls", "http_client", "health", "outbound", "backup_repository"},
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"

@@ -1,0 +1,68 @@
+// ClusterAccess is what a background task needs from its cluster: replicated records, and requests to other
+// nodes. Tasks depend only on this interface, so tests can run several nodes' tasks against an in-memory
+// cluster.
+//
+// A cluster record is a small named value in the replicated state. A task keeps its progress in records, so
+// that any node can continue the work after a failover. Every write is a compare-and-set, so two nodes that
+// both believe that they are responsible cannot both advance the work.
+//
+// Thread-safe. The methods block, so they must not be called on a thread that serves clients or runs
+// consensus. They return an error at once when the node shuts down.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "node/api/chat_node.h"
+
+namespace parley::operations {
+
+struct Record {
+  std::string name;
+  std::string value;       // At most 64 KiB.
+  base::Position version;  // The position of the last write. None if the record does not exist.
+};
+
+// The reason of the error with which write() reports that another write came first.
+inline constexpr std::string_view kRecordChanged = "RECORD_CHANGED";
+
+// Answers a request from the node `from`. It runs on a thread of the ClusterAccess, and may block briefly.
+using PeerRequestHandler =
+    std::function<base::Result<std::string>(base::NodeId from, const std::string& request)>;
+
+class ClusterAccess {
+ public:
+  virtual ~ClusterAccess() = default;
+
+  [[nodiscard]] virtual node::NodeStatus status() const = 0;
+  // Returns the time of day. Tasks read no other clock for their schedules, so that tests can control it.
+  [[nodiscard]] virtual std::int64_t now_unix_s() const = 0;
+
+  // A record that does not exist is returned with an empty value and no version.
+  [[nodiscard]] virtual base::Result<Record> read(std::string_view name, node::ReadMode mode) = 0;
+  // Returns the records whose names begin with `prefix`, in order of name.
+  [[nodiscard]] virtual base::Result<std::vector<Record>> list(std::string_view prefix,
+                                                               node::ReadMode mode) = 0;
+  // Stores `record.value` if the stored record still has `record.version`, and returns the new version. Fails
+  // with UPGRADE_UNFINISHED while a member does not know records. After an error with an unknown outcome,
+  // read the record to find out whether the write happened.
+  [[nodiscard]] virtual base::Result<base::Position> write(const Record& record) = 0;
+
+  // Sends a request of at most 64 KiB to the handler that the member `to` has set for `topic`, and waits for
+  // the response. `to` may be this node. The request uses the peer connections, and never enters the log.
+  // Fails with UNIMPLEMENTED if that node has no such handler or runs an older release.
+  [[nodiscard]] virtual base::Result<std::string> ask(base::NodeId to, std::string_view topic,
+                                                      std::string request,
+                                                      std::chrono::milliseconds timeout) = 0;
+  // Call this before the tasks start.
+  virtual void set_handler(std::string topic, PeerRequestHandler handler) = 0;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,77 @@
+// The values that describe an outgoing HTTP request and its result.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace parley::outbound {
+
+// Says who chose a request's URL, which determines the addresses that the request may reach.
+enum class UrlSource : std::uint8_t {
+  // A user or an admin set the URL through the API, or a server that they chose returned it. The URL must use
+  // HTTPS, and its host must have only public addresses or addresses that the operator has allowed.
+  api,
+  // The operator wrote the URL into the settings file, or a server that the operator chose returned it. The
+  // URL may use HTTP and may lead to a private address.
+  settings,
+};
+
+using Headers = std::vector<std::pair<std::string, std::string>>;
+
+// The credentials with which a request is signed by AWS Signature Version 4.
+struct AwsSigning {
+  std::string access_key_id;
+  std::string secret_access_key;
+  std::string region;
+  std::string service = "s3";
+};
+
+struct Request {
+  std::string method = "GET";
+  std::string url;
+  UrlSource source = UrlSource::api;
+  Headers headers;
+  std::string body;
+  // The limit for the whole request, from the name lookup to the last byte of the response.
+  std::chrono::milliseconds timeout = std::chrono::seconds(30);
+  std::size_t max_response_bytes = std::size_t{1} << 20;
+  std::string trusted_cas_pem;  // If empty, the system's CAs are trusted.
+  std::optional<AwsSigning> aws_signing;
+};
+
+// A response with any status. Redirects are returned, and never followed.
+struct Response {
+  unsigned status = 0;
+  Headers headers;  // The names are in lower case.
+  std::string body;
+
+  // Returns the value of the first header with this lower-case name.
+  [[nodiscard]] std::optional<std::string> header(std::string_view name) const;
+};
+
+enum class FailureKind : std::uint8_t {
+  invalid_request,     // The URL, the method or a header is malformed.
+  address_refused,     // The address rules forbid the URL.
+  unreachable,         // The name was not found, or the connection failed or broke.
+  untrusted,           // The TLS handshake failed, for example because the certificate is not trusted.
+  timed_out,           // The request exceeded its timeout.
+  response_too_large,  // The response exceeded its size limit.
+  cancelled,           // The caller or the client stopped.
+};
+
+struct Failure {
+  FailureKind kind = FailureKind::unreachable;
+  // Describes the failure to people. It names the host, but never the URL's path, which may hold a secret.
+  std::string message;
+};
+
+using Result = std::expected<Response, Failure>;
+
+}  // namespace parley::outbound
