@@ -12,7 +12,7 @@ parley_library(parley_service
     handlers/message_handlers.cc handlers/profile_handlers.cc handlers/room_handlers.cc
     handlers/session_handlers.cc handlers/status_and_backup_handlers.cc handlers/upload_download_handlers.cc
     handlers/activity_handlers.cc handlers/mention_resolver.cc handlers/preference_handlers.cc
-    handlers/typing_handler.cc handlers/watch_handler.cc
+    handlers/operations_handlers.cc handlers/typing_handler.cc handlers/watch_handler.cc
     limits/barrier_reads.cc limits/read_throttle.cc limits/session_job_queue.cc
     markdown/chat_dialect.cc markdown/mentions.cc
     sessions/call_origin.cc sessions/session_renewer.cc

@@ -119,5 +119,14 @@ void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& c
 void replace_node(const CallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse>& call);
 void transfer_leadership(const CallPtr<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>& call);
 void verify_nodes(const CallPtr<v1::VerifyNodesRequest, v1::VerifyNodesResponse>& call);
+// Defined in operations_handlers.cc.
+void get_health(const CallPtr<v1::GetHealthRequest, v1::GetHealthResponse>& call);
+void check_restart(const CallPtr<v1::CheckRestartRequest, v1::CheckRestartResponse>& call);
+void reserve_node_id(const CallPtr<v1::ReserveNodeIdRequest, v1::ReserveNodeIdResponse>& call);
+void start_ca_rotation(const CallPtr<v1::StartCaRotationRequest, v1::StartCaRotationResponse>& call);
+void get_ca_rotation(const CallPtr<v1::GetCaRotationRequest, v1::GetCaRotationResponse>& call);
+void start_backup(const CallPtr<v1::StartBackupRequest, v1::StartBackupResponse>& call);
+void get_backup_status(const CallPtr<v1::GetBackupStatusRequest, v1::GetBackupStatusResponse>& call);
+void confirm_restore(const CallPtr<v1::ConfirmRestoreRequest, v1::ConfirmRestoreResponse>& call);
 
 }  // namespace parley::service

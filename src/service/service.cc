@@ -12,6 +12,7 @@
 #include "service/common_errors.h"
 #include "service/forwarded_call_handler.h"
 #include "service/handlers.h"
+#include "service/operations_api.h"
 #include "service/stream.h"
 
 namespace parley::service {
@@ -78,11 +79,12 @@ constexpr std::string_view kAdmins = "parley.v1.AdminService";
 constexpr std::string_view kRooms = "parley.v1.RoomService";
 constexpr std::string_view kActivity = "parley.v1.ActivityService";
 constexpr std::string_view kFiles = "parley.v1.FileService";
+constexpr std::string_view kOperations = "parley.v1.OperationsService";
 
 template <auto Handler>
 constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
-  return {{service, name, MethodKind::unary, is_write, service == kCluster, false,
+  return {{service, name, MethodKind::unary, is_write, service == kCluster || service == kOperations, false,
            service == kAccounts || service == kAdmins || name == "GetFileLimits" || name == "GetRoom" ||
                name == "ListRooms"},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
@@ -95,6 +97,14 @@ template <auto Handler>
 constexpr MethodEntry admin_operation(std::string_view name) {
   MethodEntry entry = unary<Handler>(kCluster, name, true);
   entry.info.is_node_local = false;
+  entry.info.is_admin_operation = true;
+  return entry;
+}
+
+// Builds the table row of a method of OperationsService that only the operator may call.
+template <auto Handler>
+constexpr MethodEntry operator_only(std::string_view name, bool is_write) {
+  MethodEntry entry = unary<Handler>(kOperations, name, is_write);
   entry.info.is_admin_operation = true;
   return entry;
 }
@@ -194,6 +204,14 @@ constexpr std::array kMethodTable = {
     unary<&list_uploads>(kFiles, "ListUploads", kReads),
     unary<&get_file_limits>(kFiles, "GetFileLimits", kReads),
     unary<&set_picture>(kFiles, "SetPicture", kWrites),
+    unary<&get_health>(kOperations, "GetHealth", kReads),
+    operator_only<&check_restart>("CheckRestart", kReads),
+    operator_only<&reserve_node_id>("ReserveNodeId", kWrites),
+    operator_only<&start_ca_rotation>("StartCaRotation", kWrites),
+    operator_only<&get_ca_rotation>("GetCaRotation", kReads),
+    operator_only<&start_backup>("StartBackup", kWrites),
+    operator_only<&get_backup_status>("GetBackupStatus", kReads),
+    operator_only<&confirm_restore>("ConfirmRestore", kWrites),
 };
 
 constexpr auto kMethodInfos = [] {
@@ -329,6 +347,11 @@ ServiceLoad Service::load() const {
           .request_bytes_in_flight = state_->request_bytes_in_flight,
           .response_bytes_in_flight = state_->response_budget->used_bytes(),
           .open_streams = state_->open_streams};
+}
+
+OperationsMetrics Service::operations_metrics() const {
+  const OperationsApi* const operations = state_->options.operations;
+  return operations != nullptr ? operations->metrics() : OperationsMetrics();
 }
 
 std::shared_ptr<ResponseBudget> Service::response_budget() const { return state_->response_budget; }

@@ -22,6 +22,9 @@
 
 namespace parley::service {
 
+class OperationsApi;
+struct OperationsMetrics;
+
 // Runs tasks in order on its own thread. post() never blocks. The transport supplies an executor, so that
 // responses are built on the transport's thread instead of on the node's threads.
 class Executor {
@@ -100,6 +103,8 @@ struct ServiceOptions {
   // How often a session that is in use is checked for whether it needs renewal.
   std::chrono::milliseconds session_check_interval = std::chrono::hours(1);
   ResponseObserver on_response;  // Optional. Used for metrics.
+  // Serves OperationsService, and must outlive the Service. If null, those methods are unimplemented.
+  OperationsApi* operations = nullptr;
 };
 
 // The work that the service currently has in progress.
@@ -133,6 +138,8 @@ class Service {
   [[nodiscard]] std::size_t open_streams() const;
 
   [[nodiscard]] ServiceLoad load() const;
+
+  [[nodiscard]] OperationsMetrics operations_metrics() const;
 
   // Returns the response budget, so that the transport can charge the responses that it generates itself.
   [[nodiscard]] std::shared_ptr<ResponseBudget> response_budget() const;

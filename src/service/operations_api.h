@@ -1,0 +1,66 @@
+// OperationsApi is the interface through which the service layer serves the methods of OperationsService. The
+// operations layer implements it. The service checks the caller's permissions before it calls a method.
+//
+// Thread-safe. Every method returns at once, and calls `reply` exactly once, on any thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "base/error.h"
+#include "node/api/chat_node.h"
+
+namespace parley::v1 {
+class CheckRestartResponse;
+class ConfirmRestoreResponse;
+class GetBackupStatusResponse;
+class GetCaRotationResponse;
+class GetHealthResponse;
+class ReserveNodeIdResponse;
+class StartBackupResponse;
+class StartCaRotationResponse;
+}  // namespace parley::v1
+
+namespace parley::service {
+
+// The state of the background tasks, as a node exports it at /metrics. A time of 0 means "never".
+struct OperationsMetrics {
+  struct Backups {
+    std::int64_t interval_s = 0;
+    std::int64_t last_good_unix_s = 0;
+    bool has_last_attempt_failed = false;
+  };
+  struct PublicCertificate {
+    std::int64_t issued_unix_s = 0;
+    std::int64_t expires_unix_s = 0;
+    bool has_last_attempt_failed = false;
+  };
+  std::optional<Backups> backups;                       // Empty if no backups are scheduled.
+  std::optional<PublicCertificate> public_certificate;  // Empty if this node does not use ACME.
+  bool is_restore_unconfirmed = false;
+  bool is_ca_rotating = false;
+};
+
+class OperationsApi {
+ public:
+  template <class Response>
+  using Reply = std::move_only_function<void(base::Result<Response>)>;
+
+  virtual ~OperationsApi() = default;
+
+  // api.proto describes these methods. A call that is still queued at its deadline is refused.
+  virtual void get_health(node::Deadline deadline, Reply<v1::GetHealthResponse> reply) = 0;
+  virtual void check_restart(node::Deadline deadline, Reply<v1::CheckRestartResponse> reply) = 0;
+  virtual void reserve_node_id(node::Deadline deadline, Reply<v1::ReserveNodeIdResponse> reply) = 0;
+  virtual void start_ca_rotation(node::Deadline deadline, Reply<v1::StartCaRotationResponse> reply) = 0;
+  virtual void get_ca_rotation(node::Deadline deadline, Reply<v1::GetCaRotationResponse> reply) = 0;
+  virtual void start_backup(node::Deadline deadline, Reply<v1::StartBackupResponse> reply) = 0;
+  virtual void get_backup_status(node::Deadline deadline, Reply<v1::GetBackupStatusResponse> reply) = 0;
+  virtual void confirm_restore(node::Deadline deadline, Reply<v1::ConfirmRestoreResponse> reply) = 0;
+
+  // Returns the newest sample, without reading the state. The sample is a few seconds old at most.
+  [[nodiscard]] virtual OperationsMetrics metrics() const = 0;
+};
+
+}  // namespace parley::service
