@@ -30,9 +30,11 @@ class HostResolver {
   // returned at once.
   [[nodiscard]] std::expected<Addresses, ResolveError> resolve(const std::string& host, Time deadline = {});
 
+  // Calls getaddrinfo() on the caller's thread, without the cache. Returns an empty list on failure.
+  [[nodiscard]] static Addresses system_lookup(const std::string& host);
+
  private:
   struct Host;
-  [[nodiscard]] static Addresses system_lookup(const std::string& host);
 
   const std::function<Addresses(const std::string&)> lookup_;
   std::mutex mutex_;

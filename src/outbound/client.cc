@@ -1,0 +1,126 @@
+#include "outbound/client.h"
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "base/net/host_resolver.h"
+#include "outbound/address_rules.h"
+#include "outbound/curl_session.h"
+#include "outbound/destination.h"
+#include "outbound/name_lookup.h"
+
+namespace parley::outbound {
+namespace {
+
+constexpr std::size_t kMaxIdleSessions = 8;
+
+// Returns true for text that HTTP allows as a method or as the name of a header.
+bool is_http_token(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) {
+    return c > ' ' && c <= '~' && !std::string_view("\"(),/:;<=>?@[\\]{}").contains(c);
+  });
+}
+
+// libcurl sends methods and headers as they are, so a line break in them would start another header.
+bool is_well_formed(const Request& request) {
+  return is_http_token(request.method) && std::ranges::all_of(request.headers, [](const auto& header) {
+           return is_http_token(header.first) &&
+                  header.second.find_first_of(std::string_view("\r\n\0", 3)) == std::string::npos;
+         });
+}
+
+std::unexpected<Failure> refuse_address(std::string message) {
+  return std::unexpected(Failure{FailureKind::address_refused, std::move(message)});
+}
+
+}  // namespace
+
+struct Client::State {
+  explicit State(ClientOptions client_options) : options(std::move(client_options)) {}
+
+  // Parses the request's URL, looks up its host, and applies the address rules.
+  [[nodiscard]] std::expected<Destination, Failure> find_destination(
+      const Request& request, std::chrono::steady_clock::time_point deadline,
+      const std::stop_token& stop) const {
+    auto destination = parse_destination(request.url);
+    if (!destination) {
+      return destination;
+    }
+    const bool is_restricted = request.source == UrlSource::api;
+    if (is_restricted && !destination->is_https) {
+      return refuse_address("the URL must begin with https://");
+    }
+    // A machine behind a proxy often has no DNS, so an unrestricted name is left to the proxy.
+    if (!destination->is_host_numeric && (is_restricted || options.proxy.empty())) {
+      auto addresses = look_up_name(options.lookup ? options.lookup : base::HostResolver::system_lookup,
+                                    destination->host, deadline, stop);
+      if (!addresses) {
+        return std::unexpected(addresses.error());
+      }
+      destination->addresses = *std::move(addresses);
+    }
+    const auto is_permitted = [this](const std::string& address) {
+      return is_address_permitted(address, options.allowed_networks);
+    };
+    if (is_restricted && !std::ranges::all_of(destination->addresses, is_permitted)) {
+      return refuse_address(destination->host +
+                            " has a private or special address; the operator can allow its network with the "
+                            "setting outgoing-allow");
+    }
+    return destination;
+  }
+
+  [[nodiscard]] std::unique_ptr<CurlSession> take_session(UrlSource source) {
+    const std::scoped_lock lock(mutex);
+    auto& idle = idle_sessions[source];
+    if (idle.empty()) {
+      return std::make_unique<CurlSession>(options.proxy);
+    }
+    auto session = std::move(idle.back());
+    idle.pop_back();
+    return session;
+  }
+
+  void return_session(UrlSource source, std::unique_ptr<CurlSession> session) {
+    const std::scoped_lock lock(mutex);
+    if (auto& idle = idle_sessions[source]; idle.size() < kMaxIdleSessions) {
+      idle.push_back(std::move(session));
+    }
+  }
+
+  const ClientOptions options;
+  std::mutex mutex;
+  // libcurl reuses a connection by its host name. Each URL source has its own sessions, so that a URL from
+  // the API never reuses a connection that was opened without the address rules.
+  std::map<UrlSource, std::vector<std::unique_ptr<CurlSession>>> idle_sessions;
+};
+
+Client::Client(ClientOptions options) : state_(std::make_unique<State>(std::move(options))) {
+  curl_global_init(CURL_GLOBAL_DEFAULT);  // libcurl counts these calls, so several clients can coexist.
+}
+
+Client::~Client() {
+  state_->idle_sessions.clear();
+  curl_global_cleanup();
+}
+
+Result Client::send(const Request& request, const std::stop_token& stop) {
+  const auto deadline = std::chrono::steady_clock::now() + request.timeout;
+  if (!is_well_formed(request)) {
+    return std::unexpected(
+        Failure{FailureKind::invalid_request,
+                "the request's method or one of its headers contains a forbidden character"});
+  }
+  const auto destination = state_->find_destination(request, deadline, stop);
+  if (!destination) {
+    return std::unexpected(destination.error());
+  }
+  auto session = state_->take_session(request.source);
+  Result result = session->perform(request, *destination, deadline, stop);
+  state_->return_session(request.source, std::move(session));
+  return result;
+}
+
+}  // namespace parley::outbound

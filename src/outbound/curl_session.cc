@@ -1,0 +1,232 @@
+#include "outbound/curl_session.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+
+namespace parley::outbound {
+namespace {
+
+constexpr std::size_t kMaxResponseHeaderBytes = std::size_t{64} << 10;
+// libcurl divides this time among a host's addresses, so one dead address does not use up the whole request.
+constexpr std::chrono::milliseconds kConnectTimeout = std::chrono::seconds(15);
+
+using CurlList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+CurlList to_curl_list(const std::vector<std::string>& lines) {
+  curl_slist* list = nullptr;
+  for (const std::string& line : lines) {
+    list = curl_slist_append(list, line.c_str());
+  }
+  return {list, &curl_slist_free_all};
+}
+
+std::string to_lower_ascii(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::tolower(c); });
+  return text;
+}
+
+std::string bracket_ipv6(const std::string& address) {
+  return address.contains(':') ? "[" + address + "]" : address;
+}
+
+// Collects a response's body, and aborts the transfer when the body or the headers exceed their limits.
+struct ResponseCollector {
+  std::size_t max_body_bytes = 0;
+  std::size_t header_bytes = 0;
+  std::string body;
+  bool is_too_large = false;
+
+  static std::size_t on_body(const char* bytes, std::size_t /*always_one*/, std::size_t size, void* context) {
+    auto& self = *static_cast<ResponseCollector*>(context);
+    self.is_too_large = self.body.size() + size > self.max_body_bytes;
+    if (self.is_too_large) {
+      return CURL_WRITEFUNC_ERROR;
+    }
+    self.body.append(bytes, size);
+    return size;
+  }
+
+  static std::size_t on_header(const char* /*bytes*/, std::size_t /*always_one*/, std::size_t size,
+                               void* context) {
+    auto& self = *static_cast<ResponseCollector*>(context);
+    self.header_bytes += size;
+    self.is_too_large = self.header_bytes > kMaxResponseHeaderBytes;
+    return self.is_too_large ? CURL_WRITEFUNC_ERROR : size;
+  }
+};
+
+bool has_body(const Request& request) {
+  return !request.body.empty() || request.method == "POST" || request.method == "PUT";
+}
+
+std::vector<std::string> header_lines(const Request& request) {
+  std::vector<std::string> lines;
+  bool has_content_type = false;
+  for (const auto& [name, value] : request.headers) {
+    // libcurl takes "Name:" as an instruction to omit a header, and "Name;" as a header with an empty value.
+    lines.push_back(value.empty() ? name + ";" : name + ": " + value);
+    has_content_type = has_content_type || to_lower_ascii(name) == "content-type";
+  }
+  if (has_body(request) && !has_content_type) {
+    lines.emplace_back("Content-Type: application/octet-stream");  // libcurl would declare a form.
+  }
+  return lines;
+}
+
+void set_method_and_body(CURL* transfer, const Request& request) {
+  if (request.method == "HEAD") {
+    curl_easy_setopt(transfer, CURLOPT_NOBODY, 1L);
+    return;
+  }
+  curl_easy_setopt(transfer, CURLOPT_CUSTOMREQUEST, request.method.c_str());
+  if (has_body(request)) {
+    curl_easy_setopt(transfer, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    curl_easy_setopt(transfer, CURLOPT_POSTFIELDS, request.body.data());
+  }
+}
+
+// libcurl copies all of these values, so they need not outlive this function.
+void set_credentials(CURL* transfer, const Request& request) {
+  curl_easy_setopt(transfer, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  if (!request.trusted_cas_pem.empty()) {
+    std::string pem = request.trusted_cas_pem;
+    curl_blob blob{.data = pem.data(), .len = pem.size(), .flags = CURL_BLOB_COPY};
+    curl_easy_setopt(transfer, CURLOPT_CAINFO_BLOB, &blob);
+    curl_easy_setopt(transfer, CURLOPT_CAINFO, nullptr);
+    curl_easy_setopt(transfer, CURLOPT_CAPATH, nullptr);
+  }
+  if (const auto& aws = request.aws_signing) {
+    curl_easy_setopt(transfer, CURLOPT_AWS_SIGV4,
+                     fmt::format("aws:amz:{}:{}", aws->region, aws->service).c_str());
+    curl_easy_setopt(transfer, CURLOPT_USERNAME, aws->access_key_id.c_str());
+    curl_easy_setopt(transfer, CURLOPT_PASSWORD, aws->secret_access_key.c_str());
+  }
+}
+
+void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline) {
+  // A timeout of 0 would mean no timeout.
+  const auto left =
+      std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()),
+               std::chrono::milliseconds(1));
+  curl_easy_setopt(transfer, CURLOPT_TIMEOUT_MS, static_cast<long>(left.count()));
+  curl_easy_setopt(transfer, CURLOPT_CONNECTTIMEOUT_MS,
+                   static_cast<long>(std::min(left, kConnectTimeout).count()));
+  curl_easy_setopt(transfer, CURLOPT_NOSIGNAL, 1L);
+}
+
+int refuse_own_lookup(void* /*resolver*/, void* /*reserved*/, void* /*context*/) { return 1; }
+
+Response make_response(CURL* transfer, std::string body) {
+  long status = 0;
+  curl_easy_getinfo(transfer, CURLINFO_RESPONSE_CODE, &status);
+  Response response{.status = static_cast<unsigned>(status), .body = std::move(body)};
+  constexpr int kLastRequest = -1;
+  for (curl_header* header = curl_easy_nextheader(transfer, CURLH_HEADER, kLastRequest, nullptr);
+       header != nullptr; header = curl_easy_nextheader(transfer, CURLH_HEADER, kLastRequest, header)) {
+    response.headers.emplace_back(to_lower_ascii(header->name), header->value);
+  }
+  return response;
+}
+
+Failure describe_failure(CURLcode code, const std::string& host, std::string_view detail) {
+  switch (code) {
+    case CURLE_ABORTED_BY_CALLBACK:
+      return {FailureKind::cancelled, fmt::format("the request to {} was cancelled", host)};
+    case CURLE_OPERATION_TIMEDOUT:
+      return {FailureKind::timed_out, fmt::format("{} did not respond in time", host)};
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_SSL_CACERT_BADFILE:
+      return {FailureKind::untrusted, fmt::format("the TLS handshake with {} failed: {}", host, detail)};
+    default:
+      return {FailureKind::unreachable, fmt::format("the request to {} failed: {}", host, detail)};
+  }
+}
+
+}  // namespace
+
+Result CurlSession::perform(const Request& request, const Destination& destination,
+                            std::chrono::steady_clock::time_point deadline, const std::stop_token& stop) {
+  // libcurl keeps pointers to these values, so they are declared before the transfer and outlive it.
+  std::array<char, CURL_ERROR_SIZE> error_text{};
+  ResponseCollector collector{.max_body_bytes = request.max_response_bytes};
+  const CurlList headers = to_curl_list(header_lines(request));
+  const CurlList addresses = to_curl_list(pin_addresses(destination));
+
+  const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> owner(curl_easy_init(), &curl_easy_cleanup);
+  CURL* const transfer = owner.get();
+  curl_easy_setopt(transfer, CURLOPT_URL, destination.url.c_str());
+  curl_easy_setopt(transfer, CURLOPT_PROTOCOLS_STR, "http,https");
+  // Setting both options, even to empty text, makes libcurl ignore the environment's proxy variables.
+  curl_easy_setopt(transfer, CURLOPT_PROXY, proxy_.c_str());
+  curl_easy_setopt(transfer, CURLOPT_NOPROXY, "");
+  curl_easy_setopt(transfer, proxy_.empty() ? CURLOPT_RESOLVE : CURLOPT_CONNECT_TO, addresses.get());
+  if (proxy_.empty() && !destination.is_host_numeric) {
+    curl_easy_setopt(transfer, CURLOPT_RESOLVER_START_FUNCTION, &refuse_own_lookup);
+  }
+  curl_easy_setopt(transfer, CURLOPT_USERAGENT, "Parley");
+  curl_easy_setopt(transfer, CURLOPT_HTTPHEADER, headers.get());
+  curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, error_text.data());
+  curl_easy_setopt(transfer, CURLOPT_WRITEFUNCTION, &ResponseCollector::on_body);
+  curl_easy_setopt(transfer, CURLOPT_WRITEDATA, &collector);
+  curl_easy_setopt(transfer, CURLOPT_HEADERFUNCTION, &ResponseCollector::on_header);
+  curl_easy_setopt(transfer, CURLOPT_HEADERDATA, &collector);
+  set_method_and_body(transfer, request);
+  set_credentials(transfer, request);
+  set_timeouts(transfer, deadline);
+
+  const CURLcode code = run_until_done(transfer, stop);
+  if (collector.is_too_large) {
+    return std::unexpected(Failure{FailureKind::response_too_large,
+                                   fmt::format("the response of {} is too large", destination.host)});
+  }
+  if (code != CURLE_OK) {
+    return std::unexpected(describe_failure(
+        code, destination.host, error_text[0] == '\0' ? curl_easy_strerror(code) : error_text.data()));
+  }
+  return make_response(transfer, std::move(collector.body));
+}
+
+// Returns the instructions that make libcurl connect to the destination's addresses. A second DNS lookup, by
+// libcurl or by the proxy, could return an address that the address rules have not seen.
+std::vector<std::string> CurlSession::pin_addresses(const Destination& destination) {
+  if (destination.is_host_numeric || destination.addresses.empty()) {
+    return {};
+  }
+  if (!proxy_.empty()) {
+    return {fmt::format("::{}:", bracket_ipv6(destination.addresses.front()))};
+  }
+  std::vector<std::string> instructions;
+  if (!pinned_host_.empty()) {
+    instructions.push_back("-" + pinned_host_);  // libcurl never expires such entries by itself.
+  }
+  pinned_host_ = destination.host + ":" + destination.port;
+  std::vector<std::string> addresses;
+  std::ranges::transform(destination.addresses, std::back_inserter(addresses), bracket_ipv6);
+  instructions.push_back(fmt::format("{}:{}", pinned_host_, fmt::join(addresses, ",")));
+  return instructions;
+}
+
+CURLcode CurlSession::run_until_done(CURL* transfer, const std::stop_token& stop) {
+  constexpr int kLongestWait_ms = 1'000;
+  if (curl_multi_add_handle(multi_.get(), transfer) != CURLM_OK) {
+    return CURLE_FAILED_INIT;
+  }
+  const std::stop_callback wake_on_stop(stop, [this] { curl_multi_wakeup(multi_.get()); });
+  int running = 1;
+  while (!stop.stop_requested() && curl_multi_perform(multi_.get(), &running) == CURLM_OK && running > 0) {
+    curl_multi_poll(multi_.get(), nullptr, 0, kLongestWait_ms, nullptr);
+  }
+  int queued_messages = 0;
+  const CURLMsg* const done = curl_multi_info_read(multi_.get(), &queued_messages);
+  const CURLcode unfinished = stop.stop_requested() ? CURLE_ABORTED_BY_CALLBACK : CURLE_FAILED_INIT;
+  const CURLcode code = done != nullptr ? done->data.result : unfinished;
+  curl_multi_remove_handle(multi_.get(), transfer);
+  return code;
+}
+
+}  // namespace parley::outbound

@@ -1,0 +1,1 @@
+parley_test(outbound_test SOURCES address_rules_test.cc client_test.cc DEPENDS parley_outbound parley_tls)
