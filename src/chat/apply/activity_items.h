@@ -1,6 +1,6 @@
-// ActivityItems creates, changes and erases activity items. It keeps each account within its limit of items,
-// and keeps the budget that limits how many items clients' commands change in a second.
-// Private to chat, and used only on the apply thread.
+// ActivityItems creates, changes and erases activity items. It keeps each account within its limit of items.
+// It also accounts for the item budget, which limits how many items the commands of all clients may change in
+// one second. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +23,8 @@ class ActivityItems {
   // then has too many items, erases its oldest read item, or else an unread item of the same room. A busy
   // room therefore never displaces another room's unread items.
   void put_unread(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
+  // Like put_unread(), but the item is read, so it never displaces an unread item.
+  void put_read(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
   // Returns whether the item changed.
   bool set_unread(const ActivityRow& item, bool is_unread);
   void set_kind(const ActivityRow& item, ActivityKind kind);
@@ -36,6 +38,7 @@ class ActivityItems {
   [[nodiscard]] bool try_charge(std::size_t count);
 
  private:
+  void put(const MembershipKey& member, MessageId message, ActivityKind kind, Position order, bool is_unread);
   [[nodiscard]] ItemPace current_pace();
 
   Store& store_;

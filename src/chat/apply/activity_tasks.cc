@@ -10,8 +10,10 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowsPerItem = 2;      // The item and its account's counters.
-constexpr std::size_t kRowsPerFollower = 2;  // The follower and the thread's summary.
+// Changing an activity item writes the item's row and the row with its account's counters.
+constexpr std::size_t kRowsPerItem = 2;
+// Erasing a follower changes the follower's row and the follower count in the thread's summary.
+constexpr std::size_t kRowsPerFollower = 2;
 
 // Creates the activity items for the unread mentions in a message from before format 5. If the message was
 // retracted, deletes its mention rows instead, because older formats kept them. Returns the number of rows

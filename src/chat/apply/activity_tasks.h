@@ -1,6 +1,7 @@
-// The tasks that maintain activity items, followed threads and preferences. None of them records an event.
-// Each function that takes a `budget` spends part of it, and returns whether its task is finished.
-// Private to chat, and used only on the apply thread.
+// The tasks that maintain activity items, followed threads and preferences. None of them records an event. A
+// `budget` parameter is the number of rows that the current Sweep may still touch. A function that takes it
+// subtracts the rows that it has touched, and returns whether its task is finished. Private to chat, and used
+// only on the apply thread.
 #pragma once
 
 #include <cstddef>

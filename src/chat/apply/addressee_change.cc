@@ -11,8 +11,11 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowsPerChangedItem = 2;  // The item and its account's counters.
-constexpr std::size_t kRowsPerRoomTurn = 2;     // The deferred change and the row of `item_pace`.
+// Changing an activity item writes the item's row and the row with its account's counters.
+constexpr std::size_t kRowsPerChangedItem = 2;
+// Each time that a Sweep picks a room's next deferred change, it writes that change's row and the `item_pace`
+// row.
+constexpr std::size_t kRowsPerRoomTurn = 2;
 
 // Compares the addressees of a message before and after a send, edit or retraction, and updates their mention
 // rows and activity items.
@@ -56,6 +59,8 @@ class AddresseeChange {
     return audience == ChangeAudience::individuals && !after_.thread.is_none() ? 2 : 1;
   }
 
+  [[nodiscard]] bool is_member(AccountId account) const { return find_member(account) != nullptr; }
+
   void apply_to(AccountId account) {
     if (had_mention_row(account) && !has_mention_row(account)) {
       store_.mentions.erase(before_.message, account);
@@ -96,8 +101,8 @@ class AddresseeChange {
   }
 
  private:
-  // Returns nullptr if the account is not a member, or joined after the send, edit or retraction. The second
-  // case occurs when a Sweep applies a deferred change.
+  // Returns the account's entry in the room's member list. Returns nullptr if the account is not a member, or
+  // if it joined after the send, edit or retraction, which can happen while the change is deferred.
   [[nodiscard]] const RoomMember* find_member(AccountId account) const {
     const RoomMember* const member = find_room_member(members_, account);
     return member != nullptr && member->joined_at < position_ ? member : nullptr;
@@ -146,25 +151,28 @@ class AddresseeChange {
   std::vector<AccountId> new_individuals_;
 };
 
-// Makes the thread of a deferred reply unread for the next batch of followers. Returns whether all followers
-// have been handled.
+// Makes the thread of a deferred reply unread for the next batch of followers, and appends those followers to
+// `changed`. Returns whether all followers have been handled.
 bool notify_deferred_followers(Store& store, const FormatLimits& limits, DeferredChange& change,
-                               std::size_t& budget) {
+                               std::size_t& budget, std::vector<AccountId>& changed) {
   constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;  // The follower's row is written too.
   const MessageId thread = store.threads.thread_of(change.message);
   const std::size_t limit = affordable_steps(budget, kRowsPerStep);
   const auto rows = store.threads.read_followers(thread, change.cursor, limit);
   ThreadFollowers followers(store, limits, thread);
   for (const FollowerRow& follower : rows) {
-    followers.catch_up(follower, MessageId(change.message.value() - 1));
+    if (followers.catch_up(follower, MessageId(change.message.value() - 1))) {
+      changed.push_back(follower.account);
+    }
     change.cursor = follower.account;
   }
   budget = spend(budget, kRowsPerStep * rows.size());
   return rows.size() < limit;
 }
 
+// Like notify_deferred_followers(), for the members that the message mentions or quotes.
 bool update_deferred_addressees(Store& store, const FormatLimits& limits, DeferredChange& change,
-                                std::size_t& budget) {
+                                std::size_t& budget, std::vector<AccountId>& changed) {
   const auto message = store.messages.find(change.message);
   const auto details = store.details.find(change.message);
   if (!message || !details) {
@@ -186,6 +194,9 @@ bool update_deferred_addressees(Store& store, const FormatLimits& limits, Deferr
   for (std::size_t steps = affordable_steps(budget, cost); steps > 0 && next != accounts.end();
        --steps, ++next) {
     difference.apply_to(*next);
+    if (difference.is_member(*next)) {
+      changed.push_back(*next);
+    }
     change.cursor = *next;
     budget = spend(budget, cost);
   }
@@ -215,8 +226,10 @@ void update_addressees(Store& store, const FormatLimits& limits, const Addressee
   }
 }
 
-void apply_deferred_changes(Store& store, const FormatLimits& limits, std::size_t budget) {
+EventRecord::LateActivityPayload apply_deferred_changes(Store& store, const FormatLimits& limits,
+                                                        std::size_t budget) {
   DeferredChangeTable& table = store.deferred_changes;
+  EventRecord::LateActivityPayload late;
   while (budget > 0 && !table.is_empty()) {
     ItemPace pace = table.pace();
     DeferredChange change =
@@ -224,11 +237,18 @@ void apply_deferred_changes(Store& store, const FormatLimits& limits, std::size_
     pace.last_room = change.room;
     table.set_pace(pace);
     budget = spend(budget, kRowsPerRoomTurn);
+    const std::size_t changed_before = late.accounts.size();
     const bool is_finished = change.audience == ChangeAudience::followers
-                                 ? notify_deferred_followers(store, limits, change, budget)
-                                 : update_deferred_addressees(store, limits, change, budget);
+                                 ? notify_deferred_followers(store, limits, change, budget, late.accounts)
+                                 : update_deferred_addressees(store, limits, change, budget, late.accounts);
     is_finished ? table.erase(change) : table.put(change);
+    if (late.accounts.size() > changed_before) {
+      late.room = changed_before == 0 || late.room == change.room ? change.room : RoomId();
+    }
   }
+  std::ranges::sort(late.accounts);
+  late.accounts.erase(std::ranges::unique(late.accounts).begin(), late.accounts.end());
+  return late;
 }
 
 }  // namespace parley::chat

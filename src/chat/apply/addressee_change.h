@@ -1,12 +1,13 @@
-// Keeps mention counts, activity items and automatic follows in step with a message in a room when it is
-// sent, edited or retracted. Work that exceeds the item budget is queued, and Sweeps later carry it out by
-// the same rules. Private to chat, and used only on the apply thread.
+// Updates mention counts, activity items and thread followers when a message in a room is sent, edited or
+// retracted. Work that exceeds the item budget is stored as a deferred change, which later Sweep commands
+// apply with the same code. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <cstddef>
 
 #include "chat/apply/addressees.h"
 #include "chat/model/format_limits.h"
+#include "chat/tables/event_table.h"
 
 namespace parley::chat {
 
@@ -16,7 +17,9 @@ void update_addressees(Store& store, const FormatLimits& limits, const Addressee
                        const Addressees& after, Position position);
 
 // Carries out deferred changes until about `budget` rows are touched. Rooms take turns, so that the backlog
-// of one room does not hold up the others.
-void apply_deferred_changes(Store& store, const FormatLimits& limits, std::size_t budget);
+// of one room does not hold up the others. Returns the members whose activity has changed, in id order.
+[[nodiscard]] EventRecord::LateActivityPayload apply_deferred_changes(Store& store,
+                                                                      const FormatLimits& limits,
+                                                                      std::size_t budget);
 
 }  // namespace parley::chat

@@ -17,7 +17,8 @@ void mark_thread_item_read(Store& store, const FormatLimits& limits, const Activ
   const MembershipKey member{item.room, item.account, item.joined_at};
   const auto follower = followers.find(member);
   if (!follower) {
-    items.erase(item);  // The item belongs to an earlier membership.
+    // The account no longer follows the thread, because it has left the room since it got the item.
+    items.erase(item);
     return;
   }
   followers.mark_read(*follower, up_to);

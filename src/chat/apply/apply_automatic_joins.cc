@@ -10,13 +10,15 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowsPerJoin = 4;  // Account, status, membership, pending join.
+// Joining one account touches its account row, its status, the new room membership and the pending join.
+constexpr std::size_t kRowsPerJoin = 4;
 
 std::size_t affordable_joins(std::size_t budget) {
   return std::min(affordable_steps(budget, kRowsPerJoin), base::kMaxMembersPerChange);
 }
 
-// Whether `creator`, who is none for the operator, may invite accounts to the room.
+// Whether the creator of an invitation may invite accounts to the room. `creator` is none if the operator
+// created the invitation.
 bool may_invite_to(Store& store, RoomId id, AccountId creator) {
   const auto room = store.rooms.find(id);
   return room && !room->is_group() && (creator.is_none() || !is_room_hidden_from(store, id, creator));
@@ -46,6 +48,10 @@ CommandResult CommandExecutor::apply(const SetDefaultRoom& command) {
     store_.tasks.put({.kind = TaskKind::fill_default_room, .subject = room->id.value(), .actor = actor});
   }
   store_.rooms.set_default(room->id, !command.remove);
+  if (has_format(StateFormat::sixth)) {
+    append_audit_entry(command.remove ? AuditAction::removed_default_room : AuditAction::added_default_room,
+                       actor, room->id);
+  }
   record_event(
       {.author = actor, .request_id = command.request.id, .payload = EventRecord::RoomPayload{room->id}});
   return done(actor);
@@ -124,8 +130,9 @@ void CommandExecutor::join_automatically(const Room& room, std::vector<AccountId
     return;
   }
   insert_members(room, accounts, {});
-  // If a single account joins and there is no actor, make that account the event's author. Clients then show
-  // that the account joined, rather than that it was added.
+  // `actor` is the account that caused the joins, if any. If there is none and a single account joins, make
+  // the joining account the event's author. Clients then show that the account joined, rather than that it
+  // was added.
   const AccountId author = actor.is_none() && accounts.size() == 1 ? accounts.front() : actor;
   record_event({.author = author,
                 .payload = EventRecord::RoomPayload{room.id, MemberChange::add, std::move(accounts)}});

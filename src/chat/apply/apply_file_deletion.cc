@@ -69,7 +69,9 @@ void CommandExecutor::remove_file_name(MessageId id, FileId file) {
   }
   const std::vector<File> files = store_.files.used_by(holder(id));
   MessageDetailRow details = store_.details.find(id).value_or(MessageDetailRow{.message = id});
-  // From format 5 on, text that the author typed stays unchanged, even if it looks like the list of names.
+  // A message that was sent with files but without text has the list of the files' names as its body. Remove
+  // the deleted file's name only from such a generated body. From format 5 on, text that the author typed
+  // stays unchanged, even if it looks like that list.
   const bool has_caption = store_.details.has_caption(id);
   const bool is_typed = has_caption || (details.edited_at_unix_ms != 0 && has_format(StateFormat::fifth));
   if (const std::string body = without_file_name(message->body, files, file);

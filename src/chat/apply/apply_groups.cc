@@ -50,8 +50,8 @@ CommandResult CommandExecutor::apply(const OpenGroup& command) {
   if (const Verdict verdict = check_new_members(room, accounts, added_by); verdict != Verdict::done) {
     return refuse(verdict);
   }
-  // Name the group if it is new, or if all members had left it. In the second case, remove_members() has
-  // cleared its key.
+  // Name the group if it is new, or if all members had left it. In the second case the name must be stored
+  // again, because remove_members() has cleared the key under which the group is found by name.
   if (room.member_count == 0) {
     room.name = group_name(store_, room, caller);
     const std::string key = RoomTable::group_key(room.name);

@@ -14,7 +14,17 @@ namespace {
 constexpr std::size_t kRowsPerConversation = 4;   // The cost of examining one conversation, counted in rows.
 constexpr std::size_t kRowsPerMembership = 3;     // The membership, its room, and the room's next owner.
 constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
-constexpr Lane kDirectLaneCount = 16;
+constexpr Lane kDirectLaneCount = 16;             // Without the lanes of thread-only replies.
+
+std::vector<Lane> all_direct_lanes() {
+  std::vector<Lane> lanes;
+  for (const Lane first : {Lane{0}, kLaneThreadOnly}) {
+    for (Lane lane = first; lane < first + kDirectLaneCount; ++lane) {
+      lanes.push_back(lane);
+    }
+  }
+  return lanes;
+}
 
 bool is_result_expired(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
   return row.result_count > limits.max_results ||
@@ -34,12 +44,29 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 // Touches about max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9). Deferred
 // changes run last, because clients can queue them fast enough to starve all other work. They get a minimum
 // share of the budget even if the other work has used it up.
+//
+// From format 6 on, deferred changes record an event, and a position can have only one. If the other work has
+// produced an event, the deferred changes therefore wait, and get the whole next Sweep for themselves.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
-  sweep_rows_and_tasks(budget);
-  apply_deferred_changes(store_, limits_,
-                         std::max(budget, limits_.max_rows_per_command / kDeferredShareDivisor));
+  const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
+  const bool needs_event = has_format(StateFormat::sixth) && !store_.deferred_changes.is_empty();
+  if (!needs_event || !store_.tasks.erase(reservation)) {
+    sweep_rows_and_tasks(budget);
+  }
+  if (needs_event && (has_recorded_event_ || !events_.empty())) {
+    store_.tasks.put(reservation);
+  } else {
+    sweep_deferred_changes(std::max(budget, limits_.max_rows_per_command / kDeferredShareDivisor));
+  }
   return done({});
+}
+
+void CommandExecutor::sweep_deferred_changes(std::size_t budget) {
+  EventRecord::LateActivityPayload changed = apply_deferred_changes(store_, limits_, budget);
+  if (has_format(StateFormat::sixth) && !changed.accounts.empty()) {
+    record_event({.payload = std::move(changed)});
+  }
 }
 
 void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
@@ -155,7 +182,7 @@ bool CommandExecutor::clear_conversation(AccountId deleted_account, const Direct
   const AccountPair pair = pair_of(deleted_account, member.peer);
   const bool are_both_deleted = pair.is_self() || !store_.is_alive(member.peer);
   const Lane received = lane_of_sender(pair, member.peer);
-  for (Lane lane = 0; lane < kDirectLaneCount; ++lane) {
+  for (const Lane lane : all_direct_lanes()) {
     const bool is_received = (lane & kLaneFromHigh) == received;
     if (!are_both_deleted && !is_received && (lane & kLaneHiddenFromRecipient) == 0) {
       continue;

@@ -20,8 +20,9 @@ std::optional<MessageRow> CommandExecutor::find_thread_for(const SendMessage& co
               : !can_see(store_, sender, named->location)) {
     return std::nullopt;
   }
-  // If the named message is a reply, return the first message of its thread. A message that has replies is
-  // never a reply itself, so checking the cached reply count first can save the query in thread_of().
+  // If `command.thread` is a reply, return the first message of that reply's thread. thread_of() runs a
+  // query, so skip it if the cached summary shows that the message has replies: such a message is never a
+  // reply itself.
   const bool has_replies = store_.threads.find(command.thread).reply_count > 0;
   const MessageId thread = has_replies ? MessageId() : store_.threads.thread_of(command.thread);
   return thread.is_none() ? std::move(named) : store_.messages.find(thread);
@@ -71,6 +72,9 @@ CommandResult CommandExecutor::apply(const FollowThread& command) {
   if (!command.remove &&
       !followers.follow(member, std::max(thread, store_.threads.find(thread).last_reply))) {
     return refuse(Verdict::too_many_followers);
+  }
+  if (!command.remove && has_format(StateFormat::sixth)) {
+    ActivityItems(store_, limits_).put_read(member, thread, ActivityKind::thread, position_);
   }
   return done(command, PersonalChange{PersonalChangeKind::thread, member.room, thread});
 }

@@ -46,8 +46,9 @@ bool ThreadFollowers::unfollow(const MembershipKey& member) {
 }
 
 void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {
-  // Read two more followers than the allowance. One of them may be the sender, and the other shows whether
-  // the allowance is exceeded.
+  // Load only as many followers as are needed to decide whether notifying them fits into the item budget.
+  // `allowance` is the number of items that may be changed. Load two followers more than that: one may be the
+  // sender, who gets no item, and one more reveals that the allowance is exceeded.
   const auto read_up_to_allowance = [this](std::size_t allowance) {
     return store_.threads.read_followers(thread_, AccountId(), allowance + 2);
   };
@@ -73,12 +74,14 @@ void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {
   }
 }
 
-void ThreadFollowers::catch_up(const FollowerRow& follower, MessageId after) {
+bool ThreadFollowers::catch_up(const FollowerRow& follower, MessageId after) {
   const auto unread =
       store_.threads.replies_from_others(thread_, follower.account, std::max(after, follower.read_up_to), 1);
-  if (!unread.empty() && is_member(follower)) {
-    make_unread(follower, unread.front());
+  if (unread.empty() || !is_member(follower)) {
+    return false;
   }
+  make_unread(follower, unread.front());
+  return true;
 }
 
 bool ThreadFollowers::mark_read(FollowerRow follower, MessageId up_to) {

@@ -19,7 +19,8 @@ class ThreadFollowers {
   // Makes the member follow the thread with the read position `read_up_to`, and returns its row. An existing
   // follower stays unchanged. Returns nullopt, and changes nothing, if the thread has too many followers.
   std::optional<FollowerRow> follow(const MembershipKey& member, MessageId read_up_to);
-  // Like follow(), but returns nullopt, and changes nothing, if the member follows or has unfollowed.
+  // Like follow(), but respects the member's earlier choice: if the member already follows the thread or has
+  // unfollowed it, changes nothing and returns nullopt.
   std::optional<FollowerRow> follow_automatically(const MembershipKey& member, MessageId read_up_to);
   // Makes the member unfollow the thread, and erases its item for the thread. Returns whether the member was
   // a follower.
@@ -29,15 +30,16 @@ class ThreadFollowers {
   // If that exceeds the item budget, queues a deferred change instead. Followers for whom the thread is
   // already unread are not loaded.
   void on_reply(const MembershipKey& sender, MessageId reply);
-  // Makes the thread unread for the follower if it has an unread reply after `after`.
-  void catch_up(const FollowerRow& follower, MessageId after);
+  // Makes the thread unread for the follower if it has an unread reply after `after`. Returns whether it has.
+  bool catch_up(const FollowerRow& follower, MessageId after);
   // Advances the read position to the newest reply up to `up_to`. Returns whether anything changed.
   bool mark_read(FollowerRow follower, MessageId up_to);
   // Moves the read position back to just before `reply`.
   void mark_unread(FollowerRow follower, MessageId reply);
 
  private:
-  // Returns false if the account has left the room since the row was created, even if it has joined again.
+  // Whether the follower is still a member of the room. Returns false if the account has left the room since
+  // the follower row was created, even if it has joined again.
   [[nodiscard]] bool is_member(const FollowerRow& follower);
   void make_unread(FollowerRow follower, MessageId reply);
 

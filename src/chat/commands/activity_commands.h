@@ -22,8 +22,12 @@ struct MarkActivityRead {
 
   RequestKey request;
   Principal principal;
-  std::vector<MessageId> message_ids;  // May be empty. Does not select the items of threads.
-  MessageId up_to;                     // If set, also selects the oldest unread items up to this position.
+  // Selects the items for these messages, but not the items for threads that these messages start. May be
+  // empty.
+  std::vector<MessageId> message_ids;
+  // Unless none, also selects the unread items up to this position, oldest first and at most
+  // kMaxItemsMarkedAtOnce of them.
+  MessageId up_to;
 
   using Fields = FieldList<Field<1, &MarkActivityRead::request>, Field<2, &MarkActivityRead::principal>,
                            Field<3, &MarkActivityRead::message_ids>, Field<4, &MarkActivityRead::up_to>>;

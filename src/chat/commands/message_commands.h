@@ -32,7 +32,8 @@ struct SendMessage {
   std::vector<FileId> files;  // The body may be empty if there are files.
   MessageId thread;           // The thread's first message or one of its replies, or none outside threads.
   bool also_to_room = false;  // Whether a reply in a thread appears in the room as well.
-  // If absent, the state machine finds the mentions itself with find_mentions(). Ignored in a direct message.
+  // The mentions that the proposing node found in the body. If the field is absent, the state machine scans
+  // the body itself with find_mentions(). Ignored in a direct message.
   std::optional<Mentions> mentions;
 
   using Fields =

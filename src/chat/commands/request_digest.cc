@@ -17,8 +17,9 @@ namespace {
 struct CanonicalEncoding {
   std::string encoded;
 
-  // Appends `value`, unless it only identifies the request, the caller or the caller's address. Mentions
-  // are left out too: the node derives them from the text, and they can differ between attempts.
+  // Appends `value` to the digest's input, unless it only identifies the request, the caller or the caller's
+  // address. Mentions are left out too, because the node derives them from the text and from who is online,
+  // so a retry of the same request can have different mentions.
   template <class T>
   void add(const T& value) {
     if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Principal>> ||

@@ -96,8 +96,9 @@ struct CommandResult {
   std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
   // A time that is acceptable in a new request id. It is normally the command's wall time.
   std::int64_t server_time_unix_ms = 0;
-  RoomId room;            // The group that OpenGroup found or created.
-  bool has_more = false;  // Whether MarkActivityRead left unread items that its `up_to` matches.
+  RoomId room;  // The group that OpenGroup found or created.
+  // Whether unread items up to MarkActivityRead's `up_to` remain, because the command reached its limit.
+  bool has_more = false;
   bool operator==(const CommandResult&) const = default;
 };
 

@@ -44,10 +44,11 @@ inline constexpr std::size_t kMaxHereMentions = 300;  // The most members that o
 // The most accounts that a thread's summary or a join notice lists.
 inline constexpr std::size_t kMaxAccountsInSummary = 5;
 inline constexpr std::size_t kMaxUnreadRepliesCounted = 100;
-// The most items that one MarkActivityRead selects with `message_ids`, and the most that it selects with
+// The most items that one MarkActivityRead marks. The limit applies separately to `message_ids` and to
 // `up_to`.
 inline constexpr std::size_t kMaxItemsMarkedAtOnce = 200;
-inline constexpr std::size_t kMinGroupPeers = 2;  // The accounts in a group, apart from the caller.
+// The smallest and the largest number of accounts in a group, not counting the account that opens it.
+inline constexpr std::size_t kMinGroupPeers = 2;
 inline constexpr std::size_t kMaxGroupPeers = 8;
 inline constexpr std::size_t kMaxDefaultRooms = 20;
 inline constexpr std::size_t kMaxInvitationRooms = 20;
@@ -67,11 +68,13 @@ struct FormatLimits {
   std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
   // Beyond this number of items, each new item of an account replaces one of its older items.
   std::size_t max_activity_items = 2'000;
-  // This many of an account's newest unread items in each room are kept, even beyond max_activity_items.
+  // When an account exceeds max_activity_items, this many of its newest unread items in each room are never
+  // erased to make space.
   std::size_t unread_items_kept_per_room = 200;
   // In a room with more members than this, Sweeps create and remove the activity items for @all.
   std::size_t max_members_notified_at_once = 300;
-  // How many activity items clients' commands may change in each second of cluster time. Sweeps do the rest.
+  // The item budget: how many activity items the commands of all clients may change in each second of cluster
+  // time. Further changes are deferred, and Sweep commands apply them.
   std::size_t item_budget_per_second = 3'000;
   // A change of at most this many items does not count against the item budget, so that ordinary mentions
   // take effect at once even when the budget is used up.

@@ -18,12 +18,22 @@ inline constexpr Lane kLaneRead = 1;
 inline constexpr Lane kLaneHiddenFromRecipient = 2;
 inline constexpr Lane kLaneHiddenFromSender = 4;
 inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the higher id.
-// A room has two lanes: one for the replies that belong only in a thread, and one for all other messages.
-// Read positions in a room are stored in the room memberships instead.
+// A room has two lanes: kThreadLane for thread-only replies, and kRoomLane for all other messages. A room's
+// lanes do not encode who has read a message, because each member's read position is stored in its room
+// membership.
 inline constexpr Lane kRoomLane = 16;
 inline constexpr Lane kThreadLane = 32;
+// From state format 6 on, this fifth bit marks a direct message that belongs only in a thread. The lanes with
+// this bit are the highest, so that one index seek shows whether a conversation uses any of them.
+inline constexpr Lane kLaneThreadOnly = 64;
+
+// Selects which of a conversation's thread-only replies a list includes.
+enum class ThreadReplies : std::uint8_t { included, hidden, only };
 
 [[nodiscard]] inline bool is_room_lane(Lane lane) { return lane == kRoomLane || lane == kThreadLane; }
+[[nodiscard]] inline bool is_thread_only(Lane lane) {
+  return lane == kThreadLane || (lane & kLaneThreadOnly) != 0;
+}
 [[nodiscard]] inline std::vector<Lane> room_lanes(bool hides_thread_replies = false) {
   return hides_thread_replies ? std::vector{kRoomLane} : std::vector{kRoomLane, kThreadLane};
 }
@@ -61,7 +71,8 @@ struct AccountPair {
   return (lane & kLaneFromHigh) != 0 ? pair.low : pair.high;
 }
 
-// Returns the lanes of the messages that `account` has received and has not deleted.
+// Returns the lanes of the messages that `account` has received and has not deleted. This function and the
+// next leave out the lanes of thread-only replies, which select_lanes() adds.
 [[nodiscard]] inline std::vector<Lane> received_lanes(const AccountPair& pair, AccountId account,
                                                       bool unread_only) {
   if (pair.is_self()) {

@@ -22,10 +22,12 @@ class MessageSelection {
   // Returns the selected messages that follow `from` in the requested order. The sequence may end after
   // `limit` messages.
   [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
-  // Returns the last selected message that was sent before the time, or none. The binary search assumes that
-  // times rise with ids. If a leader's clock was set back, the result is one of several possible boundaries.
+  // Returns the last selected message that was sent before `unix_ms`, or none. The binary search assumes that
+  // send times rise with ids. If a leader's clock was set back, the send times can cross `unix_ms` more than
+  // once, and the result is the message before any one of those crossings.
   [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
-  // Returns the joins strictly between the two positions, if the selection is a room's history.
+  // Returns the room's join notices strictly between the two positions. The result is empty unless the
+  // selection is a room's history.
   [[nodiscard]] std::vector<JoinNotice> joins_between(MessageId after, MessageId before) const;
 
  private:
@@ -45,7 +47,8 @@ class MessageSelection {
 
   Store* store_;
   AccountId caller_;
-  // Only one of the next three members is in use.
+  // Where the messages come from: a set of lanes, a list of pinned messages, or a thread. Only one of these
+  // three fields is in use.
   std::vector<Lanes> lanes_;
   std::vector<MessageId> pinned_;
   MessageId thread_;

@@ -66,20 +66,22 @@ struct MessageQuery {
   bool pinned_only = false;
   // If set, selects the replies in this message's thread. The query then needs no `peer` or `conversation`.
   MessageId thread;
-  bool hide_thread_replies = false;  // Leaves out the replies that belong only in a thread.
+  bool hide_thread_replies = false;  // Leaves out thread-only replies.
   // If present, replaces `beyond`: the first page starts at the first message that was sent at or after this
   // time, or with `newest_first` at the last message before it. Ignored for the inbox.
   std::optional<std::int64_t> start_at_unix_ms;
   bool include_joins = false;
-  bool preview = false;  // Lets a non-member read an open room that does not hide its past.
+  bool preview = false;              // Lets a non-member read an open room that does not hide its past.
+  bool only_thread_replies = false;  // Selects only the replies that `hide_thread_replies` leaves out.
 };
 struct MessagePage : Page<Message> {
   std::vector<JoinNotice> joins;  // The joins in the range of positions that the page covers, oldest first.
 };
 struct RoomOptions {
-  // Whether the counts and the last message leave out the replies that belong only in a thread.
+  // Whether each room's unread counts and last message leave out thread-only replies.
   bool hide_thread_replies = false;
-  bool match_former_name = false;  // Used only when a room is looked up by its name.
+  // Whether a lookup by name also finds a room that had the name before it was renamed.
+  bool match_former_name = false;
 };
 struct ActivityPage {
   Page<ActivityItem> page;
@@ -171,10 +173,13 @@ class Reader {
   [[nodiscard]] base::Result<Page<Message>> saved_messages(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<Preferences> preferences(AccountId caller);
 
-  [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
+  // With `room_preview`, file() and chunk() also find the files that were sent to a room which the caller may
+  // read without joining it.
+  [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id, bool room_preview = false);
   // Returns the hash of a chunk, or nullopt if the file has no such chunk. Fails if the upload is incomplete.
   [[nodiscard]] base::Result<std::optional<base::BlobHash>> chunk(AccountId caller, FileId id,
-                                                                  ChunkNumber number);
+                                                                  ChunkNumber number,
+                                                                  bool room_preview = false);
   // Returns the messages that have files, newest first. Uses only `peer`, `conversation` and `page` of
   // `query`.
   [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);

@@ -28,8 +28,8 @@ class UnreadCounter {
   [[nodiscard]] std::span<const MessageSender> unread(MessageTable& messages,
                                                       const RoomMembership& membership, MessageId last);
 
-  // Merges the results of unread() for a room's two lanes, and counts how many of the newest
-  // kMaxUnreadCounted messages were not sent by `account`.
+  // Returns the unread count of `account`. `in_room` and `in_threads` are the results of unread() for the
+  // room's two lanes. Of their newest kMaxUnreadCounted messages, those that other accounts sent are counted.
   [[nodiscard]] static std::uint32_t count(AccountId account, std::span<const MessageSender> in_room,
                                            std::span<const MessageSender> in_threads);
 

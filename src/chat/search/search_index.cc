@@ -33,7 +33,8 @@ constexpr std::size_t kRowsPerClear = 1'000;
 constexpr std::size_t kMaxExactCandidates = 5'000;   // Candidates that the exact query checks for one page.
 constexpr std::size_t kMaxUnscopedCandidates = 300;  // The same limit for the unscoped query.
 constexpr std::size_t kShortWordBytes = 3;           // Examples of short words are "the" and "会".
-constexpr std::size_t kMaxSenderCandidates = 2'000;  // Profiles that a from: filter examines.
+// The most profiles that a from: filter examines when it looks for a display name.
+constexpr std::size_t kMaxSenderCandidates = 2'000;
 constexpr std::size_t kMaxSenders = 50;
 constexpr std::int32_t kMaxHits = 50;
 constexpr std::chrono::seconds kMaxSearchTime{2};
@@ -250,7 +251,7 @@ Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bo
   if (const auto membership = store.rooms.find_membership(place.conversation, caller)) {
     merge.add(membership->room, room_lanes(), membership->visible_after);
   } else if (const auto pair = store.conversations.members(place.conversation)) {
-    merge.add(place.conversation, visible_lanes(store, caller, *pair));
+    merge.add(place.conversation, visible_lanes(store, caller, {pair->peer_of(caller), place.conversation}));
   }
   return quote_of(store, merge.empty() ? MessageId() : merge.peek());
 }

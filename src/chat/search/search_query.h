@@ -16,7 +16,8 @@ struct SearchQuery {
   struct Phrase {
     std::string words;       // The output of search_words(), which contains no FTS5 operators.
     bool is_prefix = false;  // The last word also matches longer words, as in "plan*".
-    bool is_exact = false;   // The phrase was quoted, so a single word does not match its other forms.
+    // The phrase was in quotation marks, so a single word does not also match its plural and verb forms.
+    bool is_exact = false;
     bool operator==(const Phrase&) const = default;
   };
   std::vector<Phrase> phrases;

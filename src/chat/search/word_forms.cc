@@ -61,7 +61,8 @@ class EnglishStemmer {
 std::set<std::string> possible_roots(std::string_view word) {
   std::set<std::string> roots;
   for (const Ending& ending : kEndings) {
-    // A root of one letter is allowed before the longer endings, as in "ties" and "tying".
+    // A root needs kMinRootLetters letters, except that one letter is enough before an ending of three or
+    // more letters, as in "t-ies" and "t-ying".
     if (word.size() > std::max(ending.letters.size(), kMinRootLetters - 1) &&
         word.ends_with(ending.letters)) {
       const std::string_view root = word.substr(0, word.size() - ending.letters.size());
@@ -83,9 +84,9 @@ bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) 
 
 }  // namespace
 
-// Combines each possible root with each ending, and keeps the combinations that have the word's stem.
-// Comparing stems excludes unrelated words, such as "news" for "new". Using only kEndings excludes words that
-// share a stem but not a meaning, such as "universe" and "university".
+// Combines each possible root with each ending, and keeps the combinations to which Snowball gives the same
+// stem as to `word`. Comparing stems excludes unrelated words, such as "news" for "new". Using only kEndings
+// excludes words that share a stem but not a meaning, such as "universe" and "university".
 std::set<std::string> word_forms(std::string_view word) {
   std::set<std::string> forms = {std::string(word)};
   if (!std::ranges::all_of(word, [](char c) { return c >= 'a' && c <= 'z'; })) {

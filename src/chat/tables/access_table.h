@@ -74,7 +74,8 @@ class AccessTable {
   void erase_unused_room_lists();
 
   Statements sql_;
-  Statements extras_;  // For the chat's name and the rooms of invitations.
+  // The statements for the tables that format 5 added: the chat's name and the rooms of invitations.
+  Statements extras_;
   PreparedStatement oldest_account_;
   std::optional<std::optional<std::int64_t>> first_expiry_ms_;
 };

@@ -13,7 +13,9 @@ namespace parley::chat {
 struct PendingJoin {
   RoomId room;
   AccountId account;
-  bool is_invited = false;  // If false, the account joins only if the room is still a default room.
+  // Whether the account's invitation lists the room. If not, the account joins only if the room is still a
+  // default room.
+  bool is_invited = false;
 };
 
 class JoinTable {
@@ -28,7 +30,7 @@ class JoinTable {
 
   void put_pending(const PendingJoin& join);
   void erase_pending(const PendingJoin& join);
-  // Returns pending joins in the order of their rooms.
+  // Returns the first `limit` pending joins, sorted by room.
   [[nodiscard]] std::vector<PendingJoin> first_pending(std::size_t limit);
 
  private:

@@ -80,7 +80,8 @@ class RoomTable {
 
   Statements sql_;
   Statements additions_;
-  Statements extras_;  // For default rooms, groups and former names.
+  // The statements for the tables that format 5 added: default rooms, groups and former names.
+  Statements extras_;
   BoundedCache<RoomId, std::shared_ptr<const Room>> rooms_;
   BoundedCache<RoomId, RoomMemberList> member_lists_;
 };

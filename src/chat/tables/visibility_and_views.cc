@@ -35,7 +35,8 @@ Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   return is_shown ? quote_of(store, *row) : Quote{.id = id};
 }
 
-// Groups the reactions by emoji, and spells each emoji as its first reaction does.
+// Groups the message's reactions by emoji. If an emoji occurs in several spellings (see reaction_key()), the
+// result uses the spelling of the earliest reaction.
 std::vector<Reaction> reactions_to(Store& store, MessageId message) {
   std::vector<Reaction> reactions;
   std::vector<std::string> keys;  // One for each element of `reactions`.
@@ -73,7 +74,7 @@ SharedDetails to_details(Store& store, const MessageDetailRow& row, Lane lane, A
                          .reactions = reactions_to(store, row.message),
                          .files = store.files.used_by(holder(row.message)),
                          .thread_id = thread,
-                         .is_thread_only = lane == kThreadLane};
+                         .is_thread_only = is_thread_only(lane)};
   set_mentions(details, StoredMentions::decode(row.mentioned));
   if (const ThreadRow summary = thread.is_none() ? store.threads.find(row.message) : ThreadRow{};
       summary.reply_count > 0) {
@@ -135,6 +136,9 @@ class EventExpander {
   }
   void operator()(const MemberStateChanged& changed) { add({record_.author}, changed); }
   void operator()(const PersonalChange& change) { add({record_.author}, change); }
+  void operator()(const EventRecord::LateActivityPayload& late) {
+    add(late.accounts, PersonalChange{PersonalChangeKind::late_activity, late.room});
+  }
   void operator()(const EventRecord::ProfilePayload&) {
     add({}, ProfileChanged{profile_of(store_, record_.author)});
   }
@@ -180,13 +184,35 @@ bool is_in_conversation(Store& store, AccountId account, ConversationId conversa
   return pair ? pair->has(account) : store.rooms.find_membership(conversation, account).has_value();
 }
 
-std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair) {
+// Few conversations have thread-only replies, so reading their lanes blindly would double the cost of most
+// lists. The seek for the highest lane avoids that, and usually saves seeks in other empty lanes as well.
+std::vector<Lane> select_lanes(Store& store, ConversationId conversation, std::vector<Lane> lanes,
+                               ThreadReplies replies) {
+  if (replies == ThreadReplies::hidden) {
+    return lanes;
+  }
+  const Lane highest = store.messages.highest_lane(conversation);
+  std::vector<Lane> selected;
+  for (const Lane lane : lanes) {
+    if (replies == ThreadReplies::included && lane <= highest) {
+      selected.push_back(lane);
+    }
+    if ((lane | kLaneThreadOnly) <= highest) {
+      selected.push_back(lane | kLaneThreadOnly);
+    }
+  }
+  return selected;
+}
+
+std::vector<Lane> visible_lanes(Store& store, AccountId account, const DirectConversationRow& row,
+                                ThreadReplies replies) {
+  const AccountPair pair = pair_of(account, row.peer);
   std::vector<Lane> lanes = received_lanes(pair, account, false);
   if (store.is_alive(pair.peer_of(account))) {
     const auto sent = sent_lanes(pair, account);
     lanes.insert(lanes.end(), sent.begin(), sent.end());
   }
-  return lanes;
+  return select_lanes(store, row.conversation, std::move(lanes), replies);
 }
 
 std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room, AccountId account) {

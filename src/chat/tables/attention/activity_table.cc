@@ -81,8 +81,8 @@ ActivityTable::Counts ActivityTable::counts(AccountId account) {
       .value_or(Counts{});
 }
 
-// The stored counter includes obsolete items, so subtract the unread items of each departure that a task has
-// not cleaned up yet.
+// The stored counter still includes the items from rooms that the account has left, until a task deletes
+// those items. Subtract the unread ones among them.
 std::uint32_t ActivityTable::count_unread(AccountId account) {
   std::uint32_t unread = counts(account).unread;
   for (const Departure& departure :

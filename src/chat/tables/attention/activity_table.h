@@ -1,6 +1,7 @@
-// ActivityTable holds each account's activity items, their counters, and the departures from rooms that have
-// made items obsolete (chat/tables/attention/membership_key.h). The tables exist from state format 5 on.
-// Private to chat, and used only on the thread that owns the Store.
+// ActivityTable holds each account's activity items, the counters of those items, and the account's
+// departures from rooms. An item is *obsolete* if its account has left the room since it got the item
+// (chat/tables/attention/membership_key.h). The tables exist from state format 5 on. Private to chat, and
+// used only on the thread that owns the Store.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +17,18 @@ namespace parley::chat {
 struct ActivityRow {
   AccountId account;
   Position order;
-  // Whether the item is for a followed thread. Such an item can share its `order` with the item for a reply,
-  // and its `message` with the item for the first message. Lookups by either field therefore include this
-  // flag.
+  // Whether the item is for a followed thread, as opposed to a mention or a quote. A thread's item can have
+  // the same `order` as the item for a mention in a reply, and the same `message` as the item for a mention
+  // in the first message. Lookups by `order` or `message` therefore also need this flag.
   bool is_thread = false;
   MessageId message;
   ActivityKind kind{};
   RoomId room;
-  Position joined_at;  // Identifies the membership that the item belongs to.
+  Position joined_at;  // The position at which the account joined the room. See MembershipKey.
   bool is_unread = false;
 };
 
-// Queries also return obsolete items, unless their comments say otherwise.
+// The queries of this class also return obsolete items, unless their comments say otherwise.
 class ActivityTable {
  public:
   ActivityTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
@@ -37,13 +38,15 @@ class ActivityTable {
   [[nodiscard]] std::vector<ActivityRow> before(AccountId account, Position order, bool is_thread,
                                                 bool unread_only, std::size_t limit);
   [[nodiscard]] std::optional<ActivityRow> oldest_read(AccountId account);
-  // Returns the member's oldest unread item in its room, if the member has more than `kept` of them there.
+  // Returns the member's oldest unread item in the member's room, provided that the member has more than
+  // `kept` unread items in that room.
   [[nodiscard]] std::optional<ActivityRow> oldest_unread_beyond(const MembershipKey& member,
                                                                 std::size_t kept);
   [[nodiscard]] std::vector<ActivityRow> oldest_unread(AccountId account, Position up_to, std::size_t limit);
 
-  // Inserts, changes or erases one item, and updates the account's counters. `stored` must be the row as it
-  // is in the table. Returns the number of items that the account has afterwards.
+  // Replaces the item `stored` with `wanted`, and updates the account's counters. Pass nullopt as `stored` to
+  // insert an item, or as `wanted` to erase one. `stored` must be the row as it is in the table. Returns the
+  // number of items that the account has afterwards.
   std::size_t replace(const std::optional<ActivityRow>& stored, const std::optional<ActivityRow>& wanted);
 
   // Both counts leave out obsolete items.

@@ -1,6 +1,6 @@
 // DeferredChangeTable queues the sends, edits and retractions whose effect on activity items is left to Sweep
-// commands, and holds the counters that pace this work. The tables exist from state format 5 on. Private to
-// chat, and used only on the thread that owns the Store.
+// commands. It also stores how much of the item budget is spent, and which room a Sweep worked on last. The
+// tables exist from state format 5 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstddef>
@@ -25,17 +25,20 @@ struct DeferredChange {
   Position position;  // The position of the send, edit or retraction.
   ChangeAudience audience{};
   MessageId message;
-  AccountId cursor;  // The last account that was handled.
+  // The last account that a Sweep has updated for this change. The next Sweep continues after it.
+  AccountId cursor;
   AccountId old_quoted;
   AccountId new_quoted;
-  std::string old_mentions;  // Both are encoded by StoredMentions::encode(), or empty.
+  // The message's mentions before and after the change, each encoded by StoredMentions::encode(), or empty.
+  std::string old_mentions;
   std::string new_mentions;
 };
 
 struct ItemPace {
   std::int64_t second = 0;  // The second of cluster time that `spent` refers to.
-  std::size_t spent = 0;    // How much of FormatLimits::item_budget_per_second commands have requested.
-  RoomId last_room;         // The room of the deferred change that a Sweep worked on last.
+  // How many items commands have charged to the item budget in that second. May exceed the budget.
+  std::size_t spent = 0;
+  RoomId last_room;  // The room of the deferred change that a Sweep worked on last.
 };
 
 class DeferredChangeTable {
@@ -46,7 +49,7 @@ class DeferredChangeTable {
 
   [[nodiscard]] bool is_empty();  // The result is cached.
   [[nodiscard]] bool has_change_of(MessageId message);
-  // Returns the oldest change of the next room after `room` that has one.
+  // Finds the first room with an id above `room` that has deferred changes, and returns its oldest change.
   [[nodiscard]] std::optional<DeferredChange> first_after(RoomId room);
   void put(const DeferredChange& change);
   void erase(const DeferredChange& change);

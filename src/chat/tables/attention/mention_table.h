@@ -1,6 +1,6 @@
-// MentionTable holds the rows from which a member's unread mentions in a room are counted. Each of a room's
-// two lanes has its own SQL table, so that a count without thread replies skips no rows.
-// Private to chat, and used only on the thread that owns the Store.
+// MentionTable holds the rows from which a member's unread mentions in a room are counted. Mentions in
+// thread-only replies are in a separate SQL table, so that a count which leaves out those replies does not
+// have to read and skip their rows. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,8 @@ struct StoredMentions {
   std::vector<AccountId> named;
   bool all = false;
   // The following fields are used from state format 5 on.
-  std::optional<std::vector<AccountId>> here;  // Present if the text contains @here.
+  // The members that @here mentioned. Present if the text contains @here.
+  std::optional<std::vector<AccountId>> here;
   Position all_added_at;  // The position of the edit that added @all, or none if no edit added it.
 
   [[nodiscard]] bool is_empty() const { return named.empty() && !all && !here; }

@@ -36,7 +36,7 @@ struct FollowerRow {
   MessageId thread;
   AccountId account;
   RoomId room;
-  Position joined_at;  // Identifies the membership that the row belongs to.
+  Position joined_at;  // The position at which the account joined the room. See MembershipKey.
   // False if the account has unfollowed. The row remains, so that a mention does not make it follow again.
   bool is_following = false;
   bool is_unread = false;  // Whether the account has an unread activity item for the thread.
@@ -63,7 +63,8 @@ class ThreadTable {
   [[nodiscard]] MessageId first_message_for(MessageId message);
   // Adds the reply, and updates the summary. Returns whether this is the thread's first reply.
   bool add_reply(MessageId thread, MessageId reply, AccountId sender);
-  // Erases the rows of an erased direct message. Returns their number.
+  // Erases the rows that this table has for a direct message that has been erased. Returns the number of
+  // rows.
   std::size_t erase_message(MessageId message);
 
   // Returns the replies that follow `from` in the requested order.
@@ -78,7 +79,8 @@ class ThreadTable {
   // Returns the account's row even if the account has unfollowed the thread or left the room. The caller must
   // check `is_following` and `joined_at`.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
-  // Returns, in id order, the followers who have no unread item for the thread.
+  // Returns the followers who have read the thread, meaning that they have no unread item for it. The result
+  // is in id order, and starts after the account `after`.
   [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread, AccountId after, std::size_t limit);
   [[nodiscard]] std::vector<FollowerRow> obsolete_after(const Departure& departure, std::size_t limit);
   // Both functions keep the thread's count of followers up to date.
