@@ -21,7 +21,7 @@ namespace parley::client {
 namespace {
 
 // The longest time for which a call is retried while the node has not bootstrapped. A node opens its admin
-// socket first, so a script that has just started the node can call too early.
+// socket before it bootstraps, so a script that has just started the node can call too early.
 constexpr std::chrono::milliseconds kMaxBootstrapWait{5'000};
 constexpr std::chrono::milliseconds kBootstrapRetryPause{50};
 

@@ -16,8 +16,8 @@ namespace parley::cli {
 // Returns, in lower case, the distinct names that follow an "@" at the start of a word outside backticks.
 [[nodiscard]] std::vector<std::string> intended_mentions(std::string_view body);
 
-// Returns one sentence for each intended mention that notified nobody. The message was sent in any case, so
-// a failed read only ends the check early.
+// Returns one warning for each intended mention that notified nobody. If a read fails, the check ends early
+// without an error, because the message has already been sent.
 [[nodiscard]] std::vector<std::string> describe_missed_mentions(client::Client& client,
                                                                 const v1::Message& sent,
                                                                 const std::stop_token& stop);

@@ -14,7 +14,8 @@ namespace parley::cli {
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;
-  bool is_muted = false;  // Muting silences @all, and the messages that are not meant for the account.
+  // In a muted room, neither @all nor a message that does not address the account causes a notification.
+  bool is_muted = false;
   bool follows_thread = false;
 };
 

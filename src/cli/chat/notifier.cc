@@ -13,7 +13,7 @@
 namespace parley::cli {
 namespace {
 
-// No event is printed while a setting is being read, so such a read must not take long.
+// The watch prints no events while the notifier reads a setting from a node, so the timeout is short.
 constexpr std::chrono::seconds kSettingReadTimeout{2};
 
 // Asks the terminal for a desktop notification, with the escape sequence OSC 9 or OSC 777. Both also work
@@ -43,7 +43,8 @@ void Notifier::on_event(const v1::WatchResponse& event) {
     rooms_.erase(event.seat_changed().room_id());
   } else if (event.has_room_changed()) {
     rooms_.erase(event.room_changed().room().id());
-    are_preferences_current_ = false;  // Leaving a room discards its preferences.
+    // The event may mean that the account left the room, which discards its preferences for that room.
+    are_preferences_current_ = false;
   }
 }
 

@@ -28,8 +28,8 @@ using ActivityArgsPtr = std::shared_ptr<ActivityArgs>;
 
 ExitCode mark_all_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   v1::MarkActivityReadRequest request;
-  // Use the maximum instead of the current position, so that a retry with --request-id sends the same
-  // request.
+  // Mark items up to the highest possible position. The cluster's current position would change between runs,
+  // and a retry with --request-id must send the same request.
   request.set_up_to(INT64_MAX);
   request.set_request_id(args.request_id);
   while (true) {

@@ -30,8 +30,9 @@ namespace parley::cli {
 // first message.
 [[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
 
-// Returns "bob,cy" for a group, and "#room" for any other room. A group also gets the second form if the
-// first would not identify it, because a member's name cannot be found. The result is not escaped.
+// Returns the name that the user would type for `room`: the other members, as in "bob,cy", for a group, and
+// "#room" for any other room. A group also gets the "#room" form if a member's name cannot be found, because
+// an incomplete list would not identify the group. The result is not escaped.
 [[nodiscard]] std::string typed_name_of(CliContext& context, const v1::Room& room);
 
 // Returns the name that the user would type for each of their conversations, by id. The names are not

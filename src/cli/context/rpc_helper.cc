@@ -48,8 +48,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
 std::expected<std::string, ExitCode> RpcHelper::find_web_app_url() {
   auto status = read<v1::GetStatusResponse>(v1::GetStatusRequest());
   if (admin_ && status && status->cluster_id().empty()) {
-    // The node knows no addresses before it has bootstrapped, and GetStatus does not wait for the bootstrap.
-    // Call GetRegistration, which does wait, and then read the status again.
+    // A node that has not bootstrapped yet reports no addresses, and GetStatus does not wait for the
+    // bootstrap. GetRegistration does wait, so call it only for that effect, and then read the status again.
     const auto waited = read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest());
     status = waited ? read<v1::GetStatusResponse>(v1::GetStatusRequest()) : std::unexpected(waited.error());
   }
