@@ -33,8 +33,9 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
       parts_.hub.publish_typing(std::move(*typing));
     }
   }
-  // Remove typing notices from the messages for the core loop. There they would use up permits, and could
-  // make a former leader look active.
+  // Do not pass typing notices on to the core loop. They would use up the permits that limit its queue of
+  // peer messages. The core loop would also count them as contact with the sender, which could make a former
+  // leader look active.
   const auto is_typing = [](const PeerMessage& message) {
     return std::holds_alternative<TypingNotice>(message);
   };

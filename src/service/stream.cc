@@ -32,7 +32,9 @@ bool Stream::send(std::string message) {
 }
 
 void Stream::send_unless_backlogged(std::string message) {
-  constexpr std::size_t kBacklogMessages = 16;  // Far below the size of a transport's queue.
+  // A client counts as slow once this many responses are queued. The limit is far below the capacity of the
+  // transport's queue, so that responses which may be lost never fill that queue.
+  constexpr std::size_t kBacklogMessages = 16;
   if (is_closed_) {
     return;
   }

@@ -67,8 +67,8 @@ std::string inline_content_type(const std::string& type) {
   return is_text ? kUtf8Text : "";
 }
 
-// Returns true if the start of `text` is valid UTF-8. The rest is not checked, because this function runs on
-// the network thread.
+// Returns true if the first 64 KiB of `text` are valid UTF-8. Checking more would delay the network thread,
+// on which this function runs.
 bool starts_as_utf8(std::string_view text) {
   constexpr std::size_t kSampleBytes = 64UL * 1024;
   constexpr std::size_t kMaxContinuationBytes = 3;
@@ -150,6 +150,7 @@ DownloadRequest parse_download_request(const Request& request) {
   const std::string query = "&" + request.query + "&";
   DownloadRequest download{.id = chat::FileId(parse_uint64(path.substr(0, path.find('/'))).value_or(0)),
                            .force_download = query.contains("&download&") || query.contains("&download="),
+                           .room_preview = query.contains("&room_preview&"),
                            // RFC 9110 defines ranges for GET only.
                            .range = request.verb == Verb::head ? "" : to_lower_ascii(request.header("range")),
                            .if_match = header_list(request, "if-match"),

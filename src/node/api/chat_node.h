@@ -230,7 +230,7 @@ class ChatNode {
   }
   // Returns true if the account has an open watch at any node.
   [[nodiscard]] virtual bool is_online(chat::AccountId /*account*/) const { return false; }
-  // Passes the notice to its recipients' watches at all nodes. It may be lost.
+  // Passes the notice to its recipients' watches at all nodes. Delivery is not guaranteed.
   virtual void publish_typing(const TypingNotice& /*notice*/) {}
   [[nodiscard]] virtual BlobAccess& blobs() = 0;
 

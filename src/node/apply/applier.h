@@ -55,7 +55,7 @@ struct ApplyProgress {
   std::atomic<std::int64_t> wall_unix_ms{0};
   std::atomic<chat::StateFormat> format{chat::StateFormat::first};
   std::atomic<bool> has_sweep_work{false};
-  std::atomic<bool> has_urgent_sweep_work{false};       // Users are waiting for some of that work.
+  std::atomic<bool> has_urgent_sweep_work{false};       // Users are waiting for work that a Sweep must do.
   std::atomic<std::int64_t> next_expiry_ms{INT64_MAX};  // In cluster time. INT64_MAX if nothing will expire.
   std::atomic<std::uint64_t> reusable_bytes{0};         // Free pages in the state file, which never shrinks.
 };

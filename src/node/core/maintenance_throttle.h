@@ -1,10 +1,10 @@
 // MaintenanceThrottle decides when the leader may propose a maintenance command such as Sweep or Tick. It
-// allows one whenever no client write is waiting (rule 9), and otherwise once a second. Without that
-// exception, deleted and expired data would never be removed under constant load. The cost to clients is one
-// step of at most 500 rows per second.
+// allows such a command whenever no client write is waiting (rule 9). While client writes are waiting, it
+// still allows one a second, because deleted and expired data would otherwise never be removed under constant
+// load. The cost to clients is one command of at most 500 rows per second.
 //
-// Urgent work, which users are waiting for, gets up to 20 steps a second. An example is joining the default
-// rooms.
+// While users are waiting for the work, for example for new accounts to join the default rooms, it allows up
+// to 20 commands a second.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -177,8 +177,8 @@ void EventRing::replace_copy_at(base::Position position, const chat::Message& cu
     }
     if (message->id == current.id) {
       *message = current;
-      // Update `references_`, because the new copy can quote other messages than the old one. Keep the
-      // references to `current` itself, because the enclosing loop is iterating over them.
+      // Update `references_`, because the new copy can quote different messages than the old copy did. Do not
+      // erase the entries for `current` itself, because the calling function is iterating over them.
       for_each_reference(*stored, [&](chat::MessageId id) {
         if (id != current.id) {
           references_.erase({id, position});

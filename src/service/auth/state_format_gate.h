@@ -11,7 +11,8 @@
 
 namespace parley::service {
 
-// Returns true if commands of `format` may be proposed, as far as this node knows without reading the state.
+// Returns true if commands that need the state format `format` may be proposed. Uses only what this node has
+// cached, and does not read the state.
 [[nodiscard]] bool is_format_usable(const CallBase& call, chat::StateFormat format);
 // Like is_format_usable(), but returns UPGRADE_UNFINISHED instead of false.
 [[nodiscard]] base::Result<void> check_format(const CallBase& call, chat::StateFormat format);

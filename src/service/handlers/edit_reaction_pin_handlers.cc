@@ -49,7 +49,8 @@ void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>
       chat::ChangeMessage{.message = chat::MessageId(request.message_id()),
                           .change = chat::MessageChange::edit,
                           .text = request.body()});
-  // Even a text without mentions is resolved, because the edit then removes the earlier ones.
+  // Resolve the mentions even if the new text has none. An empty result makes the edit remove the message's
+  // earlier mentions, whereas an absent result would keep them.
   const MentionTarget target{
       .body = edit->text, .edited_message = edit->message, .mentions = &edit->mentions};
   resolve_mentions(call, {target},

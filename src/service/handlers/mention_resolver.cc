@@ -34,8 +34,9 @@ chat::Mentions parse_mentions(std::string_view body) {
   return mentions;
 }
 
-// Returns the accounts that @here mentions. If the caller may not write to the target, the result is empty,
-// because only the state machine may refuse the command: it could be the retry of a write that succeeded.
+// Returns the accounts that @here mentions. If the caller may not write to the conversation, returns an empty
+// list and no error. Only the state machine may refuse the command, because the command could be the retry of
+// a write that has already succeeded.
 base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node, chat::Reader& reader,
                                                           const chat::SessionHash& session,
                                                           const MentionTarget& target) {
@@ -62,7 +63,8 @@ base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& 
   return online;
 }
 
-// Resolves the targets of one call. Its steps never overlap, because each holds the session's permit.
+// Resolves the mentions in all messages of one call, in steps that run as jobs or as read callbacks. The
+// class needs no mutex, because each step holds the session's permit, so that no two steps overlap.
 class MentionResolution : public std::enable_shared_from_this<MentionResolution> {
  public:
   using PermitPtr = SessionJobQueue::PermitPtr;
@@ -79,8 +81,9 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // Mentions exist only in rooms, which need the format `teams`. The cached format may be too low after a
-    // restart, and require_format() then updates it by reading the state.
+    // The state format that this node has cached is below 5, but the cached value may be out of date after a
+    // restart. require_format() reads the state, which updates that value. Requiring `teams` rejects no valid
+    // call, because mentions exist only in rooms, and rooms need that format.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });

@@ -74,8 +74,8 @@ void propose_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageRespon
                         });
 }
 
-// Converts `start_at` to milliseconds. Rounding up keeps the result exact, because send times are whole
-// milliseconds.
+// Converts `start_at` to milliseconds, rounding up. Send times are whole milliseconds, so the rounded time
+// selects the same messages as the exact time.
 base::Result<std::optional<std::int64_t>> check_start_time(const v1::ListMessagesRequest& request) {
   if (!request.has_start_at()) {
     return std::nullopt;
@@ -127,7 +127,9 @@ void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>
   if (fail_if_error(*call, message)) {
     return;
   }
-  if (!may_mention(*message) && call->service().mention_jobs->is_idle()) {  // Fast path for most messages.
+  // Most messages have no mention, and can be proposed at once. This is allowed only while no job is pending,
+  // because the message could otherwise overtake an earlier message of the same session.
+  if (!may_mention(*message) && call->service().mention_jobs->is_idle()) {
     propose_message(call, *std::move(message));
     return;
   }
@@ -145,6 +147,8 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
   if (fail_if_error(*call, check_id("beyond_id", request.beyond_id()),
                     check_field(!is_inbox || !request.pinned_only(), "pinned_only",
                                 "false unless a conversation is specified"),
+                    check_field(!request.only_thread_replies() || !request.hide_thread_replies(),
+                                "only_thread_replies", "false when hide_thread_replies is set"),
                     check_page_size(request.page_size()),
                     check_id("conversation_id", request.conversation_id()),
                     check_id("thread_id", request.thread_id()), start_at_unix_ms)) {
@@ -160,7 +164,8 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
                            .hide_thread_replies = request.hide_thread_replies(),
                            .start_at_unix_ms = *start_at_unix_ms,
                            .include_joins = request.include_joins(),
-                           .preview = request.preview()};
+                           .preview = request.preview(),
+                           .only_thread_replies = request.only_thread_replies()};
   if (!request.peer().empty()) {
     auto peer = chat::check_name(request.peer(), "peer");
     if (fail_if_error(*call, peer)) {

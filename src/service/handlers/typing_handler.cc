@@ -10,9 +10,9 @@
 namespace parley::service {
 namespace {
 
-// Returns the members who get the notice, without the typist. In a very large room, only online members get
-// it. Other conversations skip that filter, because an account can still count as offline for up to 2 seconds
-// after its watch starts.
+// Returns the members who get the notice, without the typist. If there are more than kMaxTypingRecipients
+// members, only those who are online get the notice. In smaller conversations all members get it, because an
+// account can still count as offline for up to 2 seconds after its watch starts.
 std::vector<chat::AccountId> typing_recipients(const node::ChatNode& node, chat::AccountId typist,
                                                std::vector<chat::AccountId> members) {
   std::erase(members, typist);

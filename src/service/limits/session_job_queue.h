@@ -1,6 +1,7 @@
-// SessionJobQueue runs the preparation of writes on a thread of its own, so that the work never delays the
-// network thread, which also runs consensus. The jobs of one session run one after the other, in order of
-// arrival, and sessions take turns. The limit on calls in flight bounds the queue. Thread-safe.
+// SessionJobQueue runs the work that precedes proposing a write, such as parsing mentions, on a thread of its
+// own. That work therefore never delays the network thread, which also runs consensus. The jobs of one
+// session run one after the other, in order of arrival, and sessions take turns. The queue needs no limit of
+// its own, because the node limits the number of calls in progress. Thread-safe.
 #pragma once
 
 #include <atomic>

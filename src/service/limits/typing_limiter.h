@@ -14,8 +14,9 @@ namespace parley::service {
 
 class TypingLimiter {
  public:
-  // A client calls every 3 seconds. The window is shorter, so that the call after a delayed call is not
-  // dropped as a repetition.
+  // The period over which notices are counted. A client calls SendTyping every 3 seconds while its user
+  // types. The window is shorter than that, so that a call which follows a delayed call is not dropped as a
+  // repetition.
   static constexpr std::chrono::seconds kWindow{2};
   // The most notices that are admitted within one window. An account also gets only one notice per window for
   // the same conversation and thread.

@@ -20,8 +20,8 @@ bool is_ascii_alphanumeric(char c) {
 
 bool is_continuation_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
 
-// Returns 0 at the end of the text and in the middle of a character. Characters above U+FFFF have no meaning
-// in the rules of this file, so they also give 0.
+// Decodes the UTF-8 character that starts at `text[at]`. Returns 0 at the end of the text and in the middle
+// of a character. Also returns 0 for characters above U+FFFF, which no rule in this file refers to.
 char32_t code_point_at(std::string_view text, std::size_t at) {
   const auto byte = [&](std::size_t offset) -> char32_t {
     return at + offset < text.size() ? static_cast<unsigned char>(text[at + offset]) : 0U;
@@ -49,7 +49,8 @@ bool starts_with_link_scheme(std::string_view text) {
          starts_with_ignoring_case(text, "mailto:");
 }
 
-// A URL ends at spaces, quotation marks, directional controls, and the punctuation of other scripts.
+// Whether `c` ends a URL: a space, a quotation mark, a bidi control character, or punctuation of a non-Latin
+// script.
 bool ends_url(char32_t c) {
   static constexpr auto kRanges = std::to_array<std::pair<char32_t, char32_t>>({
       {0x01, 0x20},     {'"', '"'},       {'<', '<'},       {'>', '>'},       {'`', '`'},
@@ -169,8 +170,8 @@ void append_lines(std::string_view text, std::vector<std::string_view>& lines) {
   }
 }
 
-// Returns the end of the code span that the backticks at `line[start]` open. A backtick after a letter opens
-// none, because some people type it as an apostrophe.
+// Returns the end of the code span that the backticks at `line[start]` open. A backtick directly after a
+// letter does not open a code span, because some people type it as an apostrophe.
 std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t start) {
   const std::size_t length = marker_run_end(line, start) - start;
   if (length > kLongestCodeSpanMarker || follows_word(line, start)) {
@@ -223,7 +224,8 @@ std::string mask_literal_markup(std::string_view line) {
         masked[at] = kPlain;
       }
     } else if (const auto end = find_code_span_end(line, at)) {
-      // Brackets, quotation marks and spaces inside the code must not end a link that surrounds it.
+      // Mask the content of the code span. Otherwise the parser could take a bracket, quotation mark or space
+      // in the code for the end of a link that surrounds the code.
       const std::size_t marker = marker_run_end(line, at) - at;
       masked.replace(at + marker, *end - at - (2 * marker), *end - at - (2 * marker), kPlain);
       next = *end;
@@ -243,7 +245,7 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
     return 0;
   }
   std::size_t length = 0;
-  // A bar may end a table cell.
+  // The URL also ends at a "|", which may be the end of a table cell.
   while (length < rest.size() && !ends_url(code_point_at(rest, length)) && rest[length] != '|') {
     ++length;
   }

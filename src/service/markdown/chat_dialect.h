@@ -9,11 +9,13 @@
 
 namespace parley::service {
 
-// Returns the lines of `body` that are outside its code blocks. A code block also ends the line before it.
+// Returns the lines of `body` that are outside its code blocks. If a code block starts in the middle of a
+// line, the text before it is returned as a line of its own.
 [[nodiscard]] std::vector<std::string_view> lines_outside_code_blocks(std::string_view body);
 
-// Returns a text of the same length as `line`, in which a CommonMark parser finds the code spans and the
-// named links that Parley finds in `line`, and no other markup.
+// Prepares `line` for a CommonMark parser, by replacing the characters that CommonMark treats as markup but
+// Parley does not. In the result, the parser finds exactly Parley's code spans and named links, such as
+// [label](https://example.com). The result has the same length as `line`, so offsets apply to both.
 [[nodiscard]] std::string mask_literal_markup(std::string_view line);
 
 // Returns the length of the URL at `line[at]` together with any punctuation after it, or 0 if no URL starts

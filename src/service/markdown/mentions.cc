@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::size_t kMostMentionedNames = base::kMaxMentions + 2;  // Leaves space for @all and @here.
 
-// Starts the parser's input, so that the parser takes every line for a paragraph.
+// This text is put in front of each line, so that the parser treats the line as a paragraph, and never as a
+// heading, a list item or another kind of block.
 constexpr std::string_view kParagraphStart = "x ";
 
 // Collects the parts of one line that are neither code nor part of a named link.
@@ -29,7 +30,8 @@ struct ProseCollector {
 int collect_prose(MD_TEXTTYPE type, const MD_CHAR* text, MD_SIZE size, void* context) {
   auto& collector = *static_cast<ProseCollector*>(context);
   const std::string_view input = collector.input;
-  // The parser also reports text that it has made up, such as a space for a line break.
+  // The parser also reports text that is not in the input, such as a space for a line break. Ignore that
+  // text, because it has no offset in `input`.
   const bool is_in_input = !std::less()(text, input.data()) && std::less()(text, &input.back() + 1);
   if (type == MD_TEXT_NORMAL && collector.open_links == 0 && is_in_input) {
     std::fill_n(collector.is_prose.begin() + (text - input.data()), size, true);

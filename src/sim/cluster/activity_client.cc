@@ -83,7 +83,8 @@ bool ActivityClient::continue_setup() {
   } else if (thread_.is_none()) {
     write(new_message(), [this](const chat::CommandResult& result) {
       thread_ = result.message.id;
-      completed_.clear();  // Only the commands after the setup are repeated.
+      // Forget the setup's commands, so that repeat_earlier_write() picks only later ones.
+      completed_.clear();
     });
   } else {
     return false;

@@ -109,8 +109,8 @@ bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 // With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
-// The activity client runs for half of the seeds that send extra commands (seed % 4 == 1). Its commands need
-// the newest state format, so the other half is left to test the older formats.
+// The seeds with seed % 4 == 1 send extra commands, and half of those seeds also run the ActivityClient. Its
+// commands raise the state to the newest format, so the other half run without it to test the older formats.
 bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
 
 // Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
