@@ -25,8 +25,8 @@ interface RoutingInstallEvent extends ExtendableEvent {
 }
 
 self.addEventListener('install', (event: RoutingInstallEvent) => {
-  // API calls bypass the worker. Chromium would otherwise ask the worker first, and drop a read mark whose
-  // page has unloaded before the worker answers.
+  // Route API calls, which are POST requests, directly to the network. Chromium would otherwise pass each
+  // call to this worker first, and would drop a read mark if its page unloaded before the worker responded.
   event.addRoutes?.({ condition: { requestMethod: 'POST' }, source: 'network' }).catch(() => undefined);
   event.waitUntil(
     (async () => {
@@ -41,7 +41,8 @@ self.addEventListener('activate', (event) => {
   event.waitUntil(
     (async () => {
       const cache = await caches.open(kCacheName);
-      // Other tabs may still run the previous release, whose parts the nodes no longer serve.
+      // Delete the previous release's assets only if at most one tab is open. Other tabs may still run that
+      // release and load its code on demand, and the nodes no longer serve that code.
       const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
       for (const request of tabs.length > 1 ? [] : await cache.keys()) {
         const { pathname } = new URL(request.url);

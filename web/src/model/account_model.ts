@@ -168,8 +168,9 @@ export class AccountModel implements FeedHandler {
   #createTeam(): Team {
     const { caller, account } = this.context;
     const loadRooms = () => this.#loadList('rooms');
-    // Reloads the room list if the room is not in it, because a link can be opened before the list has
-    // loaded, or before the event for the user's join has arrived.
+    // Returns whether the user is a member of the room. If the room is not in the room list, reloads the list
+    // first, because a link can be opened before the list has loaded, or before the event for the user's join
+    // has arrived.
     const isMember = async (roomId: bigint): Promise<boolean> => {
       if (!this.rooms.membership(roomId)) await loadRooms();
       return this.rooms.membership(roomId) !== undefined;

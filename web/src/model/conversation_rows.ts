@@ -15,7 +15,8 @@ export interface RowsContext {
   readonly account: bigint;
   readonly rooms: RoomList;
   readonly conversations: Conversations;
-  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>; // The counts of direct conversations.
+  // The unread counts of direct conversations, by id.
+  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>;
   readonly activity: ActivityModel;
   readonly preferences: StoredPreferences;
   readonly drafts: Drafts;
@@ -29,7 +30,8 @@ export class ConversationRows {
       ),
     ({ key }) => key,
   );
-  // Direct conversations are summed from `unread` instead of the rows, to include those that are not loaded.
+  // The counts of direct conversations come from `context.unread` and not from the rows, because a
+  // conversation on a page that is not loaded has no row.
   readonly totalUnread = computed(() => {
     const { unread, preferences } = this.context;
     let total = 0;
@@ -61,8 +63,9 @@ export class ConversationRows {
     };
   }
 
-  // Returns the number of unread activity items in the room. The room list supplies it until the activity has
-  // loaded. While the cluster's upgrade is unfinished, returns the number of unread mentions instead.
+  // Returns the number of unread activity items in the room. Until the activity has loaded, the number comes
+  // from the room list. While the cluster's upgrade is unfinished, returns the number of unread mentions
+  // instead.
   #activityCount(room: Room): number {
     const { activity, rooms } = this.context;
     if (!activity.isAvailable.value) return room.mentions;

@@ -29,7 +29,8 @@ export interface NotifierContext {
   readonly feed: Pick<EventFeed, 'mayReplay'>;
   readonly account: bigint;
   readonly settings: App['settings'];
-  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>; // The counts of direct conversations.
+  // The unread counts of direct conversations, by id.
+  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>;
   readonly rows: ReadonlySignal<readonly ConversationRow[]>;
   readonly isLoaded: () => boolean; // Whether the counts in `unread` and `rows` are known. Reactive.
   readonly activity: Pick<ActivityModel, 'isAvailable' | 'settled' | 'unreadMessages' | 'unreadReplies'>;
@@ -38,7 +39,8 @@ export interface NotifierContext {
   readonly plainText: PlainText;
 }
 
-// A message that may deserve a notification. That is decided later, when the activity has been reloaded.
+// A message that may cause a notification. The notifier decides that only after the activity has been
+// reloaded, because the decision depends on the message's activity item.
 interface Candidate {
   message: Message;
   readonly editedAt?: bigint; // The position of the edit that may have added a mention.
@@ -182,7 +184,8 @@ export class Notifier {
     if (!this.#reasonFor(candidate) || isQuietAt(new Date(), preferences.quietHours.peek())) return;
     const playsSound = settings.sound.peek() && Date.now() - this.sounded_ms > kMinSoundInterval_ms;
     if (playsSound) this.sounded_ms = Date.now();
-    // If this tab may not play the sound, let the system play its notification sound.
+    // `playSound` returns false if the browser does not allow this tab to play the sound. The notification is
+    // then not silent, so that the system plays its own sound.
     const silent = !playsSound || notifications.playSound();
     const peer = peerOf(message, account).name;
     const displayName = people.profile(message.senderId)?.displayName;

@@ -59,7 +59,8 @@ function MainArea() {
   return view.screen.value === 'saved' ? <SavedScreen /> : <ActivityScreen />;
 }
 
-// A narrow window shows either the search results or a hit. This bar leads from the hit back to the results.
+// A narrow window cannot show the search results beside the conversation. While the user views a result in
+// its conversation, this bar leads back to the results.
 function SearchReturn() {
   const { searchPanel } = useView();
   const set = (state: typeof searchPanel.value) => (): void => {

@@ -30,7 +30,8 @@ function Title({ timeline, room }: HeaderProps) {
   const profile = useProfile(id);
   const gone = timeline.peerGone.value;
   const stateOfAccount = (): string => {
-    // Without a conversation id, the URL merely names an account that does not exist.
+    // `gone` is also true if the URL names an account that never existed. Only a conversation id shows that
+    // the account did exist.
     if (gone && timeline.conversationId.value !== undefined) return 'Account deleted';
     if (view.isSelf(name)) return 'Notes to yourself';
     return profile?.online ? 'Online' : '';

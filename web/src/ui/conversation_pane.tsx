@@ -49,7 +49,8 @@ function Conversation({ opened, room }: { readonly opened: OpenConversation; rea
   const view = useView();
   const timeline = useMemo(() => {
     const at = view.jumpTarget.peek();
-    // With a thread, the activity item belongs to the reply, and not to the thread's first message.
+    // If a thread is being opened too, the user chose the activity item of a reply. The conversation only
+    // jumps to the thread's first message, whose item must not be marked as read.
     const isActivity = view.jumpIsActivity.peek() && view.thread.peek() === null;
     return view.app.open(opened.peer, at === null ? {} : { at, isActivity });
   }, [view, opened.visit]);
@@ -91,7 +92,7 @@ function Conversation({ opened, room }: { readonly opened: OpenConversation; rea
 
 function OpenRoom({ opened }: { readonly opened: OpenConversation }) {
   const view = useView();
-  // Computed, so that a change in another conversation does not render this one.
+  // Use a computed signal, so that this component does not render again when another conversation changes.
   const room = useComputed(() => {
     const id = view.opened.value?.peer.conversationId;
     return id === undefined ? undefined : view.app.conversations.value.find((row) => row.id === id)?.room;

@@ -19,7 +19,8 @@ function focusComposer(): void {
 // composer.
 function escape(view: View): void {
   if (document.querySelector('dialog:modal') !== null) return;
-  // A dialog whose code is still being downloaded must not open later.
+  // No dialog is on screen, but one may have been requested while its code is still being downloaded. Cancel
+  // it, so that it does not open later.
   if ((view.dialog.peek() ?? view.profileCard.peek()) !== null) {
     view.dialog.value = null;
     view.profileCard.value = null;
@@ -74,7 +75,7 @@ export function handleKey(view: View, event: KeyboardEvent): void {
     event.preventDefault();
     view.dialog.value = 'help';
   } else if (!modal && !isTyping(event.target) && isTextInput(event)) {
-    // The browser then types the character into the composer.
+    // Move the focus to the composer, so that the browser inserts the typed character there.
     focusComposer();
   }
 }

@@ -20,7 +20,8 @@ const accounts = api.AccountService.method;
 export const keyOf = <K extends string, V>(table: Record<K, V>, value: V | undefined): K | undefined =>
   (Object.keys(table) as K[]).find((key) => table[key] === value);
 
-// Sends the id too, because another account may have taken the name since the list was loaded.
+// Identifies an account in a request. The id is sent along with the name, because another account may have
+// taken the name since the app loaded `person`.
 export const accountRef = (person: Person | undefined) =>
   person && { name: person.name, accountId: person.id };
 export const linkOf = (link = create(api.LinkSchema)): Link => ({

@@ -36,8 +36,8 @@ export const changesText = ({ change }: MessageChanged): boolean =>
   change === MessageChange.EDITED || change === MessageChange.RETRACTED;
 
 export class ActivityEvents {
-  // Whether the user follows a thread. No call lists the followed threads, so each is looked up at the first
-  // reply that this tab receives.
+  // Caches, by thread id, whether the user follows the thread. The API cannot list the followed threads, so
+  // each thread is looked up when this tab first receives one of its replies.
   private readonly follows = new Map<bigint, Promise<boolean>>();
 
   constructor(

@@ -1,5 +1,6 @@
-// Implements the `Activity` interface. It holds all of the user's unread items, from which the counts and
-// marks are derived, and keeps the lists that the views have opened current.
+// Implements the `Activity` interface. The model holds all of the user's unread activity items, and derives
+// the unread counts and the unread state of messages from them. It also keeps the activity lists that the
+// views have opened up to date.
 import { computed, effect } from '@preact/signals';
 
 import { pause, type FailoverCaller } from '../../api/failover_caller';
@@ -59,7 +60,7 @@ export class ActivityModel implements Activity {
   private readonly unreadPages: ActivityPages;
   private readonly allPages = new Set<ActivityPages>();
   private readonly events: ActivityEvents;
-  private changedAt = 0n; // The position of the last known change.
+  private changedAt = 0n; // The log position of the last event that changed the activity.
   private pending: Promise<void> = Promise.resolve();
 
   constructor(private readonly context: ActivityContext) {
@@ -75,7 +76,8 @@ export class ActivityModel implements Activity {
     lifetime.addEventListener('abort', stopPruning);
   }
 
-  // Loads everything again, at `position` or later. Called at the start and after missed events.
+  // Reloads all activity lists from a state that is at least as new as `position`. Called at the start and
+  // after missed events.
   restart(position: bigint): void {
     this.changedAt = position;
     this.events.reset();
@@ -92,7 +94,7 @@ export class ActivityModel implements Activity {
       void pause(kAllItemsDelay_ms, this.context.lifetime).then(() => this.#reload(event.position));
   }
 
-  // Resolves when the reloads for the events so far have succeeded or failed.
+  // Resolves when all reloads that earlier events have caused have succeeded or failed.
   settled(): Promise<void> {
     return this.pending;
   }
@@ -168,7 +170,8 @@ export class ActivityModel implements Activity {
     await Promise.all([...this.allPages].map((pages) => pages.refetcher.request(position)));
   }
 
-  // An item that was seen in this tab counts as read before the cluster confirms that.
+  // Whether to show the item as unread. An item that the user has seen in this tab counts as read at once,
+  // before the cluster has confirmed the read mark.
   #isUnread(item: Item): boolean {
     const { threads, seenItems } = this.context.readState;
     const { id, details } = item.message;

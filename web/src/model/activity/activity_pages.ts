@@ -64,7 +64,7 @@ export class ActivityPages {
     this.wanted = before.items.length + this.context.pageSize;
     try {
       const { data, position } = await this.#load(before);
-      // A reload that has finished meanwhile includes the new page.
+      // If a reload has finished meanwhile, discard this response. That reload has fetched the new page too.
       if (this.loaded.peek() !== before) return;
       this.loaded.value = data;
       if (!this.refetcher.isCurrent(position)) void this.refetcher.request();

@@ -104,7 +104,8 @@ export class StoredPreferences implements Preferences {
     };
   }
 
-  // Loads the preferences again, at `position` or later. Called at the start and after missed events.
+  // Reloads the preferences from a state that is at least as new as `position`. Called at the start and after
+  // missed events.
   restart(position: bigint): void {
     void this.refetcher.restart(position);
   }
@@ -119,7 +120,8 @@ export class StoredPreferences implements Preferences {
       void this.refetcher.request(position);
   }
 
-  // Returns the level that applies. `room` is absent for a direct conversation. Reactive: reads a signal.
+  // Returns the conversation's notification level: the user's choice, or else the default. `room` is absent
+  // for a direct conversation. Reactive: reads a signal.
   levelOf(conversationId: bigint, room?: { readonly group?: boolean; readonly muted: boolean }) {
     const stored = this.byConversation.value.get(conversationId)?.level;
     const chosen = (Object.keys(kLevels) as NotificationLevel[]).find((name) => kLevels[name] === stored);

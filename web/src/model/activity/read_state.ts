@@ -1,6 +1,7 @@
-// Collects what the user has read in this tab and sends it to the cluster: direct messages, activity items,
-// and the read positions in rooms and threads. It also marks messages as unread. It sends the waiting read
-// marks first, so that they cannot undo that change.
+// Collects what the user has read in this tab and sends it to the cluster as read marks: for direct messages,
+// for activity items, and for the read positions in rooms and threads. This module also marks messages as
+// unread. Before doing so it sends the waiting read marks, which could otherwise arrive later and make the
+// message read again.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
@@ -98,7 +99,8 @@ export class ReadState {
     this.items.add(ids);
   }
 
-  // Drops the seen items for which `isKept` is false, unless their marks have yet to reach the cluster.
+  // Removes from `seenItems` the ids for which `isKept` returns false. An id stays while the cluster has not
+  // confirmed its read mark.
   pruneItems(isKept: (id: bigint) => boolean): void {
     const kept = [...this.seenItems.peek()].filter((id) => isKept(id) || this.items.isWaiting(id));
     if (kept.length < this.seenItems.peek().size) this.seenItems.value = new Set(kept);
@@ -106,7 +108,8 @@ export class ReadState {
 
   async markUnread(messageId: bigint): Promise<Outcome> {
     const { caller } = this.context;
-    // The write must use this session, even if another account logs in during the flush.
+    // Take the token before the flush, so that the write uses the current session even if another account
+    // logs in during the flush.
     const { token } = caller;
     await this.flush();
     return toEmptyOutcome(
@@ -123,7 +126,9 @@ export class ReadState {
     this.items.forget([change.messageId]);
     this.pruneItems((id) => id !== change.messageId);
     this.rooms.forget(change.conversationId);
-    this.threads.forgetConfirmed(); // The event does not name the thread, so this covers all threads.
+    // The event does not say which thread the message is in, so drop the confirmed read positions of all
+    // threads.
+    this.threads.forgetConfirmed();
   }
 
   // Drops the local read marks that the cluster has confirmed. Called after missed events, which may have

@@ -31,7 +31,8 @@ function currentPermission(): Permission {
   return 'Notification' in window && 'serviceWorker' in navigator ? Notification.permission : 'unsupported';
 }
 
-// Returns a function that runs actions one after another, so that closing cannot overtake showing.
+// Returns a function that runs actions on the service worker one after another. Otherwise a notification
+// could be closed before it has been shown, and would then stay on screen.
 function workerQueue(): (act: (worker: ServiceWorkerRegistration) => Promise<void>) => void {
   let queue = Promise.resolve();
   return (act) => {

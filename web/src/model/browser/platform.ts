@@ -132,7 +132,8 @@ function openChannel(name: string): Channel {
   return channel;
 }
 
-// A read mark may be sent while the page unloads, so its request must outlive the page.
+// A read mark may be sent while the page unloads. Set `keepalive` on those requests, so that the browser
+// completes them after the page is gone.
 const fetchKeepingReadMarks: typeof fetch = (url, init) =>
   fetch(url, { ...init, keepalive: typeof url === 'string' && /\/Mark\w*Read$/u.test(url) });
 

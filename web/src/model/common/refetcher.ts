@@ -18,7 +18,7 @@ export interface RefetcherContext<T> {
 }
 
 export class Refetcher<T> {
-  private notBefore = 0n; // The position of the last known change.
+  private notBefore = 0n; // The log position of the last known change. Responses from before it are outdated.
   private asOf = 0n; // The position of the last response that was used.
   private waiting: (() => void)[] = [];
   private isRunning = false;
@@ -45,8 +45,8 @@ export class Refetcher<T> {
     });
   }
 
-  // Like `request`, but also accepts a lower position than before. Called after missed events, because the
-  // cluster may have been restored from a backup.
+  // Like `request`, but `position` may be lower than in earlier calls. Called after missed events, when the
+  // cluster may have been restored from a backup, which moves its log position back.
   restart(position: bigint): Promise<void> {
     this.notBefore = position;
     return this.request();
@@ -70,7 +70,8 @@ export class Refetcher<T> {
     this.isRunning = false;
   }
 
-  // Returns how long to wait before loading again, or undefined if that is not necessary.
+  // Loads the data once. Returns how long to wait before loading again, or undefined if no further load is
+  // needed.
   async #load(): Promise<number | undefined> {
     try {
       const { data, position } = await this.context.load();

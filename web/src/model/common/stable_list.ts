@@ -13,7 +13,8 @@ export function isSameData(one: unknown, other: unknown): boolean {
   );
 }
 
-// Like `computed`, but an element keeps its identity while its content is the same, and so does the list.
+// Like `computed` for a list. An element whose content is unchanged stays the same object, and if no element
+// has changed, the list stays the same array.
 export function stableList<T>(
   build: () => readonly T[],
   keyOf: (element: T) => unknown,

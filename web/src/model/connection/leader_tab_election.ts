@@ -171,8 +171,8 @@ export class TabGroup {
   }
 
   #openChannel(): void {
-    // Releases without threads use other channel names. Their tabs cannot send replies in threads, so they
-    // must not become this tab's leader.
+    // The channel's name contains "threads", so that tabs which run a release without threads use a different
+    // channel. Those tabs cannot send replies in threads, so they must not become this tab's leader tab.
     this.channel = this.platform.channel(`parley.tabs.threads.${this.account}`);
     this.channel.onMessage = (envelope) => {
       this.#receive(envelope as Envelope);

@@ -39,7 +39,8 @@ export interface Activity {
   readonly isAvailable: ReadonlySignal<boolean>;
   readonly unreadCount: ReadonlySignal<number>;
   list(unreadOnly: boolean): ActivityList;
-  // For a "Mark as read" button. A timeline marks an item by itself once its message has been on screen.
+  // Marks the item as read when the user presses its "Mark as read" button. No call is needed when the item's
+  // message has been on screen, because the timeline then marks the item.
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;
@@ -49,7 +50,9 @@ export interface Activity {
 }
 
 export interface SavedMessages {
-  readonly ids: ReadonlySignal<ReadonlySet<bigint>>; // Reload a shown list when this set changes.
+  // The ids of the saved messages. A view that shows the result of `list` should reload it when this set
+  // changes.
+  readonly ids: ReadonlySignal<ReadonlySet<bigint>>;
   set(messageId: bigint, isSaved: boolean): Promise<Outcome>;
   list(page: string): Promise<Outcome<ListPage<ListedMessage>>>; // Most recently saved first.
 }

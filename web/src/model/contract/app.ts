@@ -30,11 +30,12 @@ export interface ConversationRow {
   readonly lastSender?: string; // Only for rooms.
   readonly unread: number; // Zero for a room that is muted or has the level 'nothing'.
   // The number of unread things that are addressed to the user: the messages of a direct conversation, or the
-  // activity items of a room. A group with the level 'all' uses the larger of its two counts.
+  // activity items of a room. For a group with the level 'all', it is the number of unread messages or of
+  // unread activity items, whichever is larger.
   readonly forMe: number;
   readonly hasDraft: boolean;
   readonly favorite: boolean;
-  readonly level: NotificationLevel; // The level that applies, which may be the default.
+  readonly level: NotificationLevel; // The notification level: the user's choice, or else the default.
   // For a group, the ids of the other members. Show their names instead of `peer`, which is generated.
   readonly group?: readonly bigint[];
   readonly queued: number; // The number of messages in the outbox.

@@ -73,7 +73,8 @@ export interface ShownMessage {
   // For a reply in a thread, the id of the thread's first message. In the thread's own timeline, `replyTo` is
   // absent unless the reply quotes another message.
   readonly threadId?: bigint;
-  readonly threadOnly?: boolean; // The reply is not shown in the conversation, so a jump must open its thread.
+  // The reply is not shown in the conversation itself, so a jump to the reply must open its thread.
+  readonly threadOnly?: boolean;
   readonly thread?: ThreadSummary; // Present if the message starts a thread that has replies.
 }
 
@@ -103,8 +104,8 @@ export interface EditInProgress {
 }
 
 export interface JumpOptions {
-  // True if the user chose the message as an activity item or as the next mention. That item then becomes
-  // read once the message is on screen.
+  // True if the user chose the message in Activity or with the "Next mention" button. The message's activity
+  // item then becomes read once the message is on screen, although the jump pauses reading.
   readonly isActivity?: boolean;
 }
 
@@ -161,13 +162,15 @@ export interface Timeline {
   jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;
   // Like `jumpTo`, for the first message at or after `time`, or else the last message. Returns its id.
   jumpToDate(time: Date): Promise<Outcome<bigint>>;
-  // The conversation's unread mentions and replies, oldest first. A thread lists only its own.
+  // The conversation's unread mentions and replies, oldest first. A thread's timeline lists only those in the
+  // thread.
   readonly unreadMentions: ReadonlySignal<readonly UnreadMention[]>;
   // While reading is paused, `markSeen` marks nothing as read. A jump pauses it until `resumeReading`.
   // `markUnread` pauses it until the timeline closes or `markAllSeen` is called.
   readonly isReadingPaused: ReadonlySignal<boolean>;
-  // Ends the pause after a jump. Call it when the user scrolls, but not when the app does, and then call
-  // `markSeen` again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause too.
+  // Ends the pause in reading that a jump began. Call it when the user scrolls, but not when the app scrolls
+  // the list, and then call `markSeen` again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause
+  // too.
   resumeReading(): void;
   markUnread(id: bigint): Promise<Outcome>; // Also moves the "New messages" divider to that message.
   // Sends `body`, untrimmed, with the tray's files, and clears the draft, the reply target and the tray. Does
@@ -176,8 +179,9 @@ export interface Timeline {
   retry(key: string): void; // Queues a failed message again, with the same request id.
   discard(key: string): void; // Removes a failed or queued message from the outbox.
   remove(keys: readonly string[]): Promise<Outcome>; // Deletes messages for this account only.
-  // Reports messages that are visible in a focused window. Report those with `unread` or `unreadActivity`.
-  // They are marked as read in batches, unless that setting is off or reading is paused.
+  // Reports messages that are visible in a focused window. Pass only the messages that have `unread` or
+  // `unreadActivity` set. They are marked as read in batches, unless the setting "Mark messages as read" is
+  // off or reading is paused.
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation. It survives reloads and is shared between tabs.
@@ -185,7 +189,7 @@ export interface Timeline {
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
   // Stores the scroll position, at which the conversation opens next time in this tab. Pass undefined while
-  // the list is at its end. It is cheap, and may be called after `close`.
+  // the list is at its end. This method is cheap, and may be called after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.
@@ -199,14 +203,15 @@ export interface Timeline {
 // once `hasOlder` is false.
 export interface ThreadTimeline extends Timeline {
   readonly threadId: bigint;
-  // Undefined while it loads, and if the user cannot see it. `error` then has the reason.
+  // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message,
+  // in which case `error` has the reason.
   readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
   // False in a direct conversation, whose threads cannot be followed and whose replies always appear in the
   // conversation too.
   readonly isInRoom: boolean;
   readonly isFollowing: ReadonlySignal<boolean>;
   setFollowing(isFollowing: boolean): Promise<Outcome>;
-  readonly alsoToRoom: Signal<boolean>; // Applies to the next `send`, which resets it.
+  readonly alsoToRoom: Signal<boolean>; // Whether the next reply is also sent to the room. `send` resets it.
 }
 
 export const kMaxBodyBytes = 16_384;

@@ -59,9 +59,10 @@ export interface Rooms {
   // Reloads the user's rooms. No event reports that the user has inherited a room's ownership.
   refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
-  // Finds a room by id if there is one, and otherwise by its current or a former name.
+  // Finds a room by `id` if that is given, and otherwise by its current or a former name.
   find(name: string, id?: bigint): Promise<Outcome<Room>>;
-  // Returns the group of the user and 2 to 8 other accounts, which is then in App.conversations.
+  // Finds or creates the group of the user and 2 to 8 other accounts. When the call returns,
+  // App.conversations contains the group.
   openGroup(people: readonly bigint[]): Promise<Outcome<Room>>;
   members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
   create(room: RoomSettings & { readonly hidesPast: boolean }): Promise<Outcome<bigint>>;

@@ -53,7 +53,7 @@ function attachmentOf(
   { file, location, withoutLocation = file, scaled, isAnimated }: Item,
   keepsLocation: boolean,
 ): Attachment {
-  // An animation gets no preview, which would be a still picture. The views then show the file itself.
+  // An animation gets no preview, because a JPEG preview would not move. The views then show the file itself.
   const preview = isAnimated ? undefined : scaled?.jpeg;
   return {
     facts: {

@@ -19,8 +19,8 @@ export function backgroundFor(pixels: ArrayLike<number>): string {
   return dark <= total * kNegligible ? '#2b303a' : '#9ea3ac';
 }
 
-// Recognizes animated WebP, PNG and AVIF files. A GIF is not included, because its media type already lets
-// the views label its preview.
+// Recognizes animated WebP, PNG and AVIF files. GIF files are not examined: they keep their still preview,
+// which the views label as a GIF based on the media type.
 export function isAnimation(bytes: Uint8Array): boolean {
   const header = new TextDecoder('latin1').decode(bytes.subarray(0, kHeader_bytes));
   if (header.startsWith('WEBPVP8X', 8)) return ((bytes[20] ?? 0) & 2) !== 0;

@@ -21,8 +21,8 @@ export function forgetDrafts(keyValue: KeyValueStore, account: string, including
   if (includingTexts) keyValue.set(storageKeyOf('drafts', account), null);
 }
 
-// Returns the name under which a conversation's draft is saved. For a room that is its id, because a room
-// can be renamed.
+// Returns the name under which the draft of a conversation or thread is saved. A room's draft name uses the
+// room's id, because a room can be renamed.
 export const draftNameOf = (peer: string, roomId: bigint | undefined, threadId?: bigint): string =>
   (roomId === undefined ? peer : `#${roomId.toString()}`) + (threadId ? `/${threadId.toString()}` : '');
 

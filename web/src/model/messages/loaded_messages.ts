@@ -68,7 +68,8 @@ export class LoadedMessages {
       case 'accountGone':
         if (event.value.accountId !== this.peer.id.peek()) return;
         this.peer.isGone.value = true;
-        // Messages sent to a deleted account are hidden from the sender too.
+        // Drop the user's own messages, because the cluster hides messages to a deleted account from their
+        // sender too.
         this.drop(this.all.filter(({ senderId }) => senderId === this.account).map(({ id }) => id));
         return;
       default:

@@ -1,6 +1,7 @@
 // Loads the messages of an open conversation or thread: the first page, older and newer pages, the messages
-// around the target of a jump, and everything again after missed events. Each response is brought up to date
-// with the events that overtook it, and a response from a lagging node never rolls the messages back.
+// around the target of a jump, and everything again after missed events. Events that are newer than a
+// response may arrive before it, so they are applied to the response. A response from a lagging node never
+// replaces messages with older versions.
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { batch, effect, signal } from '@preact/signals';
 
@@ -43,7 +44,8 @@ export interface LoaderOptions {
   readonly isPreview: boolean;
   readonly startId: bigint | undefined; // The first load also fetches the messages around this one.
   readonly prepare: () => Promise<void>; // Awaited before each reload.
-  // How many more messages a reload should fetch after `newestFirst`, to reach the first unread one.
+  // Returns how many more messages a reload must fetch to reach the first unread one. `newestFirst` holds the
+  // messages that the reload has fetched so far.
   readonly missingUnread: (newestFirst: readonly Message[]) => number;
   readonly onReloaded: () => void;
   readonly onOlderPage: (older: readonly Message[]) => void;
@@ -132,7 +134,8 @@ export class MessageLoader {
   async reload(): Promise<boolean> {
     const load = ++this.loads;
     const isSuperseded = (): boolean => load !== this.loads || this.lifetime.signal.aborted;
-    // The first load ignores cached messages, which may be far from the end by now.
+    // A reload fetches back to the oldest message that `loaded` returns. Cached messages do not count in the
+    // first load, because many newer messages may have been sent since they were cached.
     const loaded = (): readonly Message[] => (this.asOf === undefined ? [] : this.messages.end.peek().all);
     try {
       await this.peer.resolve();
@@ -174,8 +177,8 @@ export class MessageLoader {
 
   apply(event: WatchResponse): void {
     this.messages.apply(event);
-    // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
-    // from rolling them back.
+    // If no event was missed, the messages are now current up to this event. Advance `asOf`, so that an older
+    // response cannot replace them.
     if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
       this.asOf = event.position;
   }
@@ -229,8 +232,8 @@ export class MessageLoader {
     if (!this.context.feed.hasAllSince(asOf)) void this.#catchUp();
   }
 
-  // Keeps reloading, with growing pauses, while the messages come from a lagging node. They stay on screen
-  // meanwhile.
+  // Keeps reloading, with growing pauses, until a node returns a response that is up to date. The outdated
+  // messages stay on screen meanwhile.
   async #catchUp(): Promise<void> {
     this.isBehind = true;
     if (this.isCatchingUp) return;
@@ -249,7 +252,8 @@ export class MessageLoader {
     return true;
   }
 
-  // Whether a response from position `asOf` has missed events and is no newer than the loaded messages.
+  // Whether using a response from position `asOf` would undo changes. That is the case if the response is no
+  // newer than the loaded messages, and the events since `asOf` are not all available to bring it up to date.
   #isRollback(asOf: bigint): boolean {
     return this.asOf !== undefined && asOf <= this.asOf && !this.context.feed.hasAllSince(asOf);
   }
@@ -273,7 +277,8 @@ export class MessageLoader {
   #replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
     const { end } = this.messages;
     const all = [...response, ...this.#newerThan(response, asOf)];
-    // The first load discards the window of cached messages, so that its range does not decide what is shown.
+    // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
+    // which of the new messages are shown.
     const before = this.asOf === undefined ? MessageWindow.empty : end.peek();
     this.asOf = asOf;
     end.value = before.replacedBy(all, olderToken !== '');
@@ -294,7 +299,8 @@ export class MessageLoader {
     return this.messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
-  // The cache lets a conversation open while no node is reachable. Threads and previews have none.
+  // The cached newest page, which lets the conversation open while no node is reachable. Threads and previews
+  // are not cached.
   get #cache(): CachedList<typeof ListMessagesResponseSchema> | undefined {
     const id = this.peer.conversationId.peek();
     if (id === undefined || this.options.threadId !== undefined || this.options.isPreview) return undefined;

@@ -41,7 +41,7 @@ export class MessageWindow {
     return this.last < this.all.length;
   }
 
-  // Whether moving the range up needs messages that are not loaded.
+  // Whether an older page must be loaded before the shown range can move up.
   get needsOlderPage(): boolean {
     return this.hasOlderPages && this.first === 0;
   }

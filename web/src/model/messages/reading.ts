@@ -43,7 +43,9 @@ export class Reading {
   // The messages that the user has seen since opening the conversation. They may still be unread, because
   // marking them takes a moment or is switched off.
   private readonly seenHere = signal<ReadonlySet<bigint>>(new Set());
-  private openedItem: bigint | undefined; // The activity item that may be marked despite a pause.
+  // The message that the user opened from Activity. Its activity item may be marked as read even while
+  // reading is paused.
+  private openedItem: bigint | undefined;
   private openedAt: bigint | undefined; // The id of the newest message at the first load.
 
   constructor(
@@ -78,7 +80,8 @@ export class Reading {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
     const missing = this.options.unreadCount() - this.#unreadIn(newestFirst).length;
     if (missing > 0) return missing + kShownBeforeTarget;
-    // The count may not have loaded yet, so check the oldest received message too.
+    // The unread count may not have loaded yet. If the oldest fetched message from another account is unread,
+    // older ones may be unread too, so ask for another page.
     const oldestReceived = newestFirst.findLast(({ senderId }) => senderId !== this.context.account);
     return oldestReceived && this.shown.isUnread(oldestReceived) ? kMaxPageSize : 0;
   }
@@ -187,8 +190,8 @@ export class Reading {
     };
   }
 
-  // Whether there may be unread messages before `messages`. `left` is the number of unread messages that are
-  // not yet accounted for.
+  // Whether there may be unread messages older than `messages`. `left` is the conversation's unread count
+  // minus the unread messages that have been found so far.
   #mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
     const oldestReceived = messages.find(({ senderId }) => senderId !== this.context.account);
     return this.#isEnabled && (left > 0 || !oldestReceived || this.shown.isUnread(oldestReceived));

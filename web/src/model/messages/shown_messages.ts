@@ -13,7 +13,7 @@ import type { OutboxEntry } from '../storage/store';
 
 // The timeline in which the messages are shown.
 export interface ShownIn {
-  // Has the keys and files of the messages that were sent from this browser.
+  // Supplies the keys and files of the messages that were sent from this browser.
   readonly outbox: Pick<Outbox, 'keys' | 'files'>;
   readonly threadId: bigint | undefined;
   readonly readUpTo: () => bigint; // The read position in the room or the thread.

@@ -159,7 +159,8 @@ export class ConversationTimeline implements Timeline {
         if (!this.start.peek()) this.start.value = this.#moveToStart();
         if (this.unreadRange === 'wanted') this.unreadRange = 'loaded';
       },
-      // The first load may have stopped before the first unread message, so move the divider up.
+      // The first load may have stopped before the first unread message. If the older page has unread
+      // messages, move the "New messages" divider up to the first of them.
       onOlderPage: (older) => {
         if (this.firstUnreadKey.peek() !== null) this.reading.moveDivider(older);
       },
@@ -174,7 +175,7 @@ export class ConversationTimeline implements Timeline {
     this.context.onClose(this);
   }
 
-  // ---- What a thread does differently ----
+  // ---- Methods that a thread's timeline overrides ----
 
   protected prepareReload(): Promise<void> {
     return Promise.resolve();
@@ -193,7 +194,7 @@ export class ConversationTimeline implements Timeline {
     return this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0;
   }
 
-  // Returns the thread's fields for a message that is being sent.
+  // Returns the fields that place a message which is being sent in a thread. Outside a thread there are none.
   protected takeThreadFields(): EntryExtras {
     return {};
   }
@@ -291,8 +292,8 @@ export class ConversationTimeline implements Timeline {
   }
 
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void {
-    // If reading is paused and messages are unread, drop the anchor. Reopening at the anchor would mark the
-    // unread messages above it as read.
+    // If reading is paused and messages are unread, do not save the scroll position. Reopening the
+    // conversation there would mark the unread messages above that position as read.
     const skipsUnread = this.isReadingPaused.peek() && this.unreadCount() > 0;
     if (anchor && !skipsUnread) this.context.drafts.anchors.set(this.draftName, anchor);
     else this.context.drafts.anchors.delete(this.draftName);

@@ -36,8 +36,8 @@ export class TimelinePeer {
     this.name = signal(peer.name);
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     this.#update(peer);
-    // Follow the conversation's row in the list, which has the current name, and the id once a first message
-    // exists.
+    // Keep the identity in step with the conversation's row in the list. The row has the current name, and
+    // gets the conversation's id once the first message exists.
     this.close = effect(() => {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;

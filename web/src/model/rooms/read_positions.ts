@@ -40,7 +40,8 @@ export class ReadPositions {
     await Promise.all([...this.inFlight.values()].map(({ done }) => done));
   }
 
-  // Drops the local position, because the cluster's position has moved back.
+  // Drops this tab's read position for the room or thread. Called when marking a message as unread has moved
+  // the cluster's position back.
   forget(id: bigint): void {
     this.unconfirmed.delete(id);
     if (this.seen.peek().has(id)) this.#keepOnly((other) => other !== id);

@@ -92,7 +92,7 @@ export function LoginForm({ mode, intro, typed, change, onSubmit, children }: Lo
       {intro !== undefined && <p>{intro}</p>}
       <ErrorNotice text={problems.form} />
       {mode === 'reset' ? (
-        // The hidden name is for password managers.
+        // This hidden field tells password managers which account the password belongs to.
         <input hidden readOnly name="username" autocomplete="username" value={name} />
       ) : (
         <Field

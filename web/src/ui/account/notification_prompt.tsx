@@ -11,7 +11,7 @@ export async function setNotifications({ notifications, settings }: App, on: boo
   if (notifications.permission.peek() === 'default') settings.notify.value = false;
 }
 
-// Appears once the user has a conversation.
+// The prompt appears only once the user has a conversation.
 export function NotificationPrompt() {
   const { app } = useView();
   if (

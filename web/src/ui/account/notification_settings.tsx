@@ -51,7 +51,7 @@ function QuietHoursSetting() {
         setPending(next !== undefined);
         return preferences.setQuietHours(next).finally(() => setPending(undefined));
       },
-      // Keep a time that the user has typed meanwhile.
+      // After saving, clear the edited value, unless the user has typed another time meanwhile.
       () => setEdited((now) => (next && now !== next ? now : undefined)),
     );
   };

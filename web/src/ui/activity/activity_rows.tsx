@@ -54,7 +54,7 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
   );
 }
 
-// A conversation opens at its first unread message.
+// The entry for a conversation with unread messages. A click opens it at the first unread message.
 export function UnreadConversationRow({ row }: { readonly row: ConversationRow }) {
   const view = useView();
   const named = { name: row.peer, id: row.peerId, room: row.room };

@@ -57,7 +57,8 @@ function ItemList({ title, items }: { readonly title: string; readonly items: re
   );
 }
 
-// Unread items have their own list and come first, so that newer items which are read cannot bury them.
+// Unread items are loaded as a separate list and shown first, so that newer items that are already read
+// cannot push them out of view.
 function Entries({ filter }: { readonly filter: ActivityFilter }) {
   const { app } = useView();
   const hasItems = useTeam().activity.isAvailable.value;

@@ -52,7 +52,8 @@ function ChatName({ admin }: { readonly admin: Admin }) {
 function DefaultRooms({ admin }: { readonly admin: Admin }) {
   const { rooms } = useTeam();
   const all = useQuery(() => rooms.browse(), []);
-  // The admin's choices since the list was loaded. A choice that fails is taken back.
+  // The checkboxes that the admin has changed since the list was loaded. A change is undone if its write
+  // fails.
   const [changed, setChanged] = useState<ReadonlyMap<bigint, boolean>>(new Map());
   const [problem, setProblem] = useState<string>();
   const change = async ({ id }: Room, isDefault: boolean): Promise<void> => {

@@ -33,7 +33,8 @@ export function useAutocomplete(
   };
   return {
     close,
-    // The text without a mention that is still being chosen.
+    // The text without the word for which suggestions are open, so that a half-typed mention causes no
+    // warning.
     settledText:
       word && suggestions.length > 0 ? text.slice(0, cursor - word.typed.length) + text.slice(cursor) : text,
     typedAt: (position: number): void => {

@@ -202,7 +202,8 @@ export function Composer(props: ComposerProps) {
   const refocus = (): void => {
     if (!isTouch()) input.current?.focus();
   };
-  // The textarea can take the focus only after the picker has closed.
+  // Insert the emoji after a timeout, because the textarea can take the focus only once the picker has
+  // closed.
   const insert = (emoji: string): void => {
     setTimeout(() => input.current && replaceSelection(input.current, emoji));
   };

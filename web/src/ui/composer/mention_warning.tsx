@@ -1,5 +1,5 @@
-// Warns that a mention will notify nobody. The warning stays after sending, because a quick writer sends
-// before it appears.
+// Warns that a mention will notify nobody. The warning is also shown after the message has been sent, because
+// a fast typist sends the message before the warning appears.
 import { useEffect, useState } from 'preact/hooks';
 import type { Person } from '../../model/contract/common';
 import type { Room } from '../../model/contract/team';

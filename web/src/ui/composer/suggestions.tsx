@@ -14,7 +14,7 @@ import { mayMentionAll } from './unreached_mentions';
 const kMaxSuggestions = 6;
 
 export interface Suggestion {
-  readonly text: string; // Replaces the typed word and its sign.
+  readonly text: string; // Replaces the typed word, including its leading @, # or colon.
   readonly label: ComponentChild;
 }
 
@@ -32,7 +32,8 @@ function option(text: string, icon: ComponentChild, name: ComponentChild, note?:
 function suggestPeople(typed: string, room: Room, others: readonly RoomMember[]): Suggestion[] {
   const matches = patternTest(typed);
   const lower = typed.toLowerCase();
-  // Trailing punctuation, as in "Ask @ann.", ends the mention unless a name continues with that character.
+  // Trailing punctuation, as in "Ask @ann.", usually means that the mention is complete. In that case,
+  // suggest only the account names that start with exactly the typed text.
   const isEnded = /[._-]$/u.test(typed);
   const rank = (name: string): number => Number(name !== lower) + Number(!name.startsWith(lower));
   const people = others

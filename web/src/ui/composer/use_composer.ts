@@ -31,7 +31,8 @@ const beforeCursor = (box: HTMLTextAreaElement): string => box.value.slice(0, bo
 function typedText(box: HTMLTextAreaElement): string {
   const text = withLineBreaks(box.value);
   if (text !== box.value) {
-    // Replacing a line break does not change the text's length, so the cursor can stay in place.
+    // Setting `value` moves the cursor, so restore the selection. Its offsets are still valid, because
+    // replacing line breaks does not change the text's length.
     const { selectionStart, selectionEnd } = box;
     box.value = text;
     box.setSelectionRange(selectionStart, selectionEnd);
@@ -72,8 +73,9 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
   return input;
 }
 
-// Delays a send until the shortcodes in its text can be replaced, or the wait is too long. `flush` ends the
-// wait at once, so that further typing cannot become part of the message.
+// Delays a send until the emoji catalog has been downloaded, so that the shortcodes in the text can be
+// replaced, but for at most kLongestWaitForEmojis_ms. `flush` sends at once, so that further typing cannot
+// become part of the message.
 function useWaitForEmojis() {
   const waiting = useRef<() => void>();
   const flush = (): void => {
@@ -105,7 +107,7 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   const input = useTextarea(text, editing?.messageId ?? replyTarget, inThread);
   const autocomplete = useAutocomplete(room, text, input);
   const saving = useAction();
-  const savedId = useRef<bigint>(); // The edit that `saving.problem` refers to.
+  const savedId = useRef<bigint>(); // The id of the edited message that `saving.problem` refers to.
   const [lastSent, setLastSent] = useState('');
   const { sendSoon, flush } = useWaitForEmojis();
   const isTooLong = bodySize(text).kind === 'over';
@@ -128,8 +130,9 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   };
   const sendDraft = (): void => {
     const draft = timeline.draft.peek();
-    // Shortcodes are replaced as they are typed, and here only in a single line. Several lines may be pasted
-    // output, which must arrive unchanged.
+    // Shortcodes are normally replaced as they are typed. Replace any remaining ones now, but only if the
+    // draft is a single line. A draft of several lines may be pasted program output, which must be sent
+    // unchanged.
     const body = draft.includes('\n') ? draft : withEmojis(draft);
     timeline.send(isBlank(body) ? '' : withLineBreaks(body), replyTarget ?? undefined);
     setLastSent(draft);

@@ -12,7 +12,7 @@ export interface Emoji {
   readonly tones: readonly string[]; // The five variants by skin tone, or none.
 }
 
-// One emoji of each recent Unicode version, newest first.
+// One emoji of each recent Unicode version, newest first. newestDrawableVersion() tests the font with them.
 const kSamples = [
   [17, '\u{1faea}'],
   [16, '\u{1fae9}'],

@@ -67,7 +67,8 @@ function moveFocus(event: KeyboardEvent, grid: HTMLElement | null, search: HTMLE
   if (event.target === search && event.key === 'ArrowDown' && !isComposingInput(event)) buttons[0]?.focus();
   else if (at >= 0 && step !== undefined) (at + step < 0 ? search : buttons[at + step])?.focus();
   else {
-    // Typing among the emoji continues the search.
+    // If the user types while an emoji has the focus, move the focus to the search field, which receives the
+    // key.
     if (at >= 0 && /^(?:\S|Backspace)$/u.test(event.key)) search?.focus();
     return;
   }

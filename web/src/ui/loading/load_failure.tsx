@@ -23,7 +23,8 @@ function Notice() {
   );
 }
 
-// Renders nothing in its own place. The page shows one notice for as long as any of these is mounted.
+// This component renders nothing where it is placed. While at least one instance is mounted, the page shows a
+// single shared notice.
 export function LoadFailure() {
   useEffect(() => {
     if (reporters === 0) {

@@ -58,9 +58,10 @@ export function onDemand<T>(download: () => Promise<T>): OnDemand<T> {
   return part;
 }
 
-// The content security policy allows scripts only from the node that served the page, and that node may fail.
-// The service worker caches all parts for that case. Where there is none, as on plain HTTP, this function
-// loads them shortly after the first view. It returns a function that cancels the wait.
+// The content security policy allows scripts only from the node that served the page, so no part can be
+// downloaded once that node has failed. The service worker normally caches all parts in advance. If there is
+// no service worker, as on plain HTTP, this function loads all parts shortly after the first view. It returns
+// a function that cancels the wait.
 export function preloadWithoutServiceWorker(): () => void {
   const loadAll = async (): Promise<void> => {
     // A part may add further parts to the list as it loads.

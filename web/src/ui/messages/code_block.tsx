@@ -1,4 +1,5 @@
-// Shows a block of code. Its colors arrive with the highlighter, and do not change its size.
+// Shows a block of code. The block is plain text until the highlighter has loaded, and highlighting does not
+// change its size.
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { onDemand } from '../loading/loader';
@@ -8,8 +9,8 @@ import type { CodeBlock as Block } from '../text/markdown_tree';
 
 const highlighter = onDemand(() => import('../text/code_highlighter'));
 
-// Some grammars take quadratic time, so only the beginning of a long block is highlighted, up to any very
-// long line.
+// Some of the highlighter's grammars take quadratic time. Highlighting therefore stops after
+// kMostHighlightedChars characters, or earlier at the first very long line.
 const kMostHighlightedChars = 3_000;
 const kVeryLongLine = /^.{300}/mu;
 const kLineThatMayScroll = /^(?:.{24}|.*\t)/mu;
@@ -23,7 +24,8 @@ export function highlightedLength(code: string): number {
   return code.length <= kMostHighlightedChars ? code.length : code.lastIndexOf('\n', kMostHighlightedChars);
 }
 
-// Highlights one block in each task, so that a page of code does not block scrolling.
+// Returns the block's highlighted pieces once they are ready. Each block is highlighted in a separate task of
+// the event loop, so that a page full of code does not block scrolling.
 function useHighlighting(block: Block): readonly CodePiece[] | undefined {
   const [, setDone] = useState<Block>();
   useEffect(() => {
@@ -49,7 +51,8 @@ function useHighlighting(block: Block): readonly CodePiece[] | undefined {
 const renderPiece = (piece: CodePiece): ComponentChild =>
   typeof piece === 'string' ? piece : <span class={piece.class}>{piece.pieces.map(renderPiece)}</span>;
 
-// A word after the fence that is no known language is shown above the code, because it may be a command.
+// If the word after the opening fence is not a known language, it is shown above the code, because the author
+// may have meant it as part of the code, such as a command.
 export function CodeBlock({ block }: { readonly block: Block }) {
   const pieces = useHighlighting(block);
   const hasCaption = block.info !== '' && !languageOf(block.info) && !/^(?:te?xt|plain)/u.test(block.info);

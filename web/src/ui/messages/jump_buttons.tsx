@@ -13,7 +13,8 @@ interface JumpProps {
   readonly viewport: ListViewport;
 }
 
-// A pressed jump button disappears, so the focus moves to the list.
+// A jump button disappears once it has been pressed. Move the focus to the message list, so that it is not
+// lost.
 function keepFocus({ currentTarget: button }: { readonly currentTarget: HTMLElement }): void {
   if (document.activeElement === button)
     button.closest('.log-frame')?.querySelector<HTMLElement>('.log')?.focus({ preventScroll: true });

@@ -9,10 +9,11 @@ const kLoadAhead = 1.5; // More messages are loaded within this many viewport he
 // Replaces kLoadAhead until the user scrolls, so that opening a conversation loads only what it shows.
 const kLoadAheadAtRest = 0.1;
 const kLowRow_px = 38;
-// A conversation that is loaded completely is rendered completely after this time, even without scrolling, so
-// that the browser's search finds all of it.
+// If all of a conversation's messages are loaded, they are all rendered after this time, even without
+// scrolling, so that the browser's "Find in page" can search them.
 const kGrowAtRest_ms = 1_000;
-const kPrefetchBelow = 50; // The next page is requested once fewer loaded messages than this are not rendered.
+// The next page is requested once fewer than this many loaded messages remain to be rendered.
+const kPrefetchBelow = 50;
 const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 
 export type ScrollTarget =
@@ -71,8 +72,8 @@ export class ListViewport {
     const last = messages.at(-1);
     const isUnsentAdded = last?.mine && last.id === undefined && last.key !== this.messages_.at(-1)?.key;
     if (isUnsentAdded && !hasNewer && this.messages_.length > 0) this.target_ = { kind: 'newest' };
-    // Cached messages may be shown before the first load. If the user has scrolled in them, only a jump moves
-    // the list.
+    // Scroll to the start position when the first load ends. If the user has already scrolled in the cached
+    // messages that were shown until then, do so only if the timeline was opened at a specific message.
     if (start && !this.start_ && (start.kind === 'message' || !this.wasScrolled_))
       this.target_ = start.kind === 'default' ? { kind: 'first_unread' } : start;
     this.start_ = start;

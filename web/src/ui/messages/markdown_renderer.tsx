@@ -50,7 +50,8 @@ function renderElement({ tag: Tag, detail }: MarkdownElement, children: Componen
   switch (Tag) {
     case 'hr':
       return <hr />;
-    // The page's own headings have the levels 1 and 2.
+    // Every heading in a message gets the ARIA level 3, because the page's own headings have the levels 1 and
+    // 2.
     case 'heading':
       return (
         <div class={`heading heading-${detail ?? ''}`} role="heading" aria-level={3} dir="auto">
@@ -63,7 +64,7 @@ function renderElement({ tag: Tag, detail }: MarkdownElement, children: Componen
           <table>{children}</table>
         </div>
       );
-    // An empty corner cell is not a header for screen readers.
+    // Render an empty header cell as <td>, so that screen readers do not treat it as a header.
     case 'th':
     case 'td':
       return Array.isArray(children) && children.length === 0 ? (
@@ -71,7 +72,7 @@ function renderElement({ tag: Tag, detail }: MarkdownElement, children: Componen
       ) : (
         <Tag class={detail && `align-${detail}`}>{children}</Tag>
       );
-    // Shows the numbers as they were typed.
+    // Show each list item's number as it was typed, instead of letting the browser count the items.
     case 'li':
       return (
         <li style={detail && { listStyleType: `"${detail} "`, marginInlineStart: `${detail.length - 2}ch` }}>

@@ -29,8 +29,8 @@ export function Menu({ title, near, close, children }: MenuProps) {
   );
 }
 
-// `act` runs after the menu has closed. Copying and the composer need the focus, which a modal dialog does
-// not give up.
+// `act` runs only after the menu has closed. Copying text and focusing the composer need the focus, which
+// cannot leave the menu while it is open as a modal dialog.
 export function menuItem(icon: ComponentChild, label: string, close: () => void, act: () => void) {
   return (
     <button

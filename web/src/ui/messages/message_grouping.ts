@@ -61,7 +61,8 @@ function mergedJoin(earlier: JoinNotice, later: JoinNotice): JoinNotice {
 
 export interface RowExtras {
   readonly joins?: readonly JoinNotice[];
-  readonly threadId?: bigint | undefined; // In a thread, the number of replies follows the first message.
+  // Set if the list shows a thread. A row with the number of replies then follows the thread's first message.
+  readonly threadId?: bigint | undefined;
 }
 
 // A message in the outbox has no timestamp yet, and is treated as sent now. Consecutive joins of one day

@@ -183,7 +183,7 @@ function useJumps(timeline: Timeline, viewport: ListViewport): void {
     if (!start) return;
     const problem = start.kind === 'default' ? start.problem : undefined;
     if (problem !== undefined) view.showToast(problem);
-    // The timeline was opened at the target, so that jump is done.
+    // Clear the jump target if the timeline has already opened at that message, or has failed to find it.
     if (problem !== undefined || (start.kind === 'message' && start.messageId === jumpTarget.peek()))
       jumpTarget.value = null;
   }, [start]);
@@ -197,18 +197,20 @@ function useJumps(timeline: Timeline, viewport: ListViewport): void {
   }, [id]);
 }
 
-// Creates the list's viewport, and runs it around each render.
+// Creates the list's ListViewport, and calls it before and after each render.
 function useViewport(timeline: Timeline) {
   const view = useView();
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
-  // An open thread keeps the focus when its conversation jumps to the thread's first message.
+  // A jump in the conversation may move the focus only while no thread is open. An open thread thus keeps the
+  // focus when the conversation jumps to the thread's first message.
   const viewport = useMemo(
     () => new ListViewport(timeline, () => timeline.threadId !== undefined || view.thread.peek() === null),
     [timeline],
   );
   const messages = timeline.messages.value;
-  // The first rows wait for the Markdown parser, or their heights would change when it has loaded.
+  // Render the first rows only once the Markdown parser has loaded, because their heights would otherwise
+  // change then.
   const isReady = useMarkdownReady(messages) || viewport.range.rendered.length > 0;
   const renders = viewport.renders.value;
   const rendered = viewport.beforeRender(isReady ? messages : kNoMessages, timeline.start.value);

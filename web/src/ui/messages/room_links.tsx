@@ -9,7 +9,8 @@ import { useView } from '../state/view_state';
 
 const kRoomSign = /(?<![\w&/#])#(?=[^\s#])/gu;
 const kMostWordsInFormerName = 5;
-// Chinese, Japanese and Korean text may follow a name without a space.
+// Matches text that continues a word, so that "#dev" is not found in "#devops". Chinese, Japanese and Korean
+// characters do not match, because those languages may follow a name without a space.
 const kContinuesName = /^-?(?![\p{sc=Han}\p{sc=Hiragana}\p{sc=Hangul}])[\p{L}\p{M}\p{N}_]/u;
 const kLongestName = 80;
 const kMostLinksInText = 50;

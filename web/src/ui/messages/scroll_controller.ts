@@ -64,8 +64,8 @@ export class ScrollController {
   attach(scroller: HTMLElement, content: HTMLElement, onResize: () => void): () => void {
     this.scroller_ = scroller;
     const resized = new ResizeObserver(() => {
-      // Skip the correction if a render has already made it for this size. Repeating it would undo any
-      // scrolling since then.
+      // Restore the scroll position, unless a render has already restored it for this size. Restoring it
+      // again would undo any scrolling since that render.
       if (sizeOf(scroller) !== this.restoredSize_) this.restore();
       onResize();
     });
@@ -77,7 +77,8 @@ export class ScrollController {
     };
   }
 
-  // An empty list has nothing to measure, and a hidden list keeps its last measurement.
+  // Records which messages are visible and where, so that `restore` can keep them in place. Does nothing if
+  // the list is empty or hidden, so a hidden list keeps its last measurement.
   measure(): void {
     const scroller = this.scroller_;
     if (!scroller?.querySelector('[data-key]') || scroller.clientHeight === 0) return;

@@ -1,5 +1,5 @@
-// The touch gestures on a message: a long press opens its menu, and a sideways swipe starts a reply. The swipe
-// works in both directions, so that it suits readers of any script.
+// The touch gestures on a message: a long press opens its menu, and a sideways swipe starts a reply. The
+// swipe works in both directions, so that it suits both left-to-right and right-to-left languages.
 import { useEffect } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import { preloadMessageDialogs } from './list_dialogs';
@@ -7,7 +7,7 @@ import type { MessageActions } from './message_actions';
 import { allowedActions, type ConversationRules } from './message_permissions';
 
 const kLongPress_ms = 450;
-const kSlop_px = 10; // A finger that moves less than this is still pressing.
+const kSlop_px = 10; // A touch that moves less than this distance still counts as a press.
 const kReply_px = 56;
 const kMaxShift_px = 72;
 

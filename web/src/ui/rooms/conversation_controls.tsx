@@ -25,7 +25,8 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
   // Shows the user's choice while the cluster stores it.
   const [pending, setPending] = useState<NotificationLevel>();
   const levels: NotificationLevel[] = row.room ? ['all', 'mentions', 'nothing'] : ['all', 'nothing'];
-  // The arrow keys make several choices in quick succession. They are stored in order, so the last one wins.
+  // Moving through the levels with the arrow keys chooses several in quick succession. This promise chains
+  // the writes, so that the last choice is stored last.
   const stored = useRef(Promise.resolve());
   const choose = (level: NotificationLevel): void => {
     setPending(level);

@@ -7,7 +7,8 @@ import { Field } from '../controls/text_field';
 import { useUserSearch } from '../search/quick_switcher';
 import { useView } from '../state/view_state';
 
-// After "Select all", further selected people are counted but not listed.
+// The most selected people that are listed in addition to the search results. After "Select all" there can be
+// more, and the rest are only counted.
 const kMaxExtraRows = 200;
 
 function without(people: readonly Person[], removed: readonly Person[]): Person[] {

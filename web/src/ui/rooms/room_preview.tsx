@@ -11,8 +11,8 @@ import { useTeam } from '../state/team_context';
 import { peerOfRoom, useView, type Peer } from '../state/view_state';
 import { roomSummary } from '../text/labels';
 
-// Takes the focus, so that the Join button does not. A user who is removed while typing would otherwise press
-// Join by accident.
+// This heading takes the focus, so that the Join button does not get it. A user who is removed from the room
+// while typing would otherwise press Join by accident.
 function NotMemberHeading() {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), [useView().composerFocus.value]);

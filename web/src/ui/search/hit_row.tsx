@@ -16,7 +16,8 @@ export const placeOf = ({ peer, message }: ListedMessage): MessagePlace => ({
   threadId: message.threadOnly ? message.threadId : undefined,
 });
 
-// Uses the conversation list, which has a room's current name and a group's members.
+// Shows the conversation's name. Looks the room up in the conversation list, which has a room's current name
+// and a group's members.
 export function ConversationName({ peer }: { readonly peer: ConversationRef }) {
   const room = useView().app.conversations.value.find(({ id }) => id === peer.conversationId)?.room;
   const title = useRoomTitle(room) || (isRoom(peer.name) ? peer.name : `With ${peer.name}`);

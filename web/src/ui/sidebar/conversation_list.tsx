@@ -12,7 +12,7 @@ import { Row } from './conversation_row';
 import { arrange, isUnread, keepPlaces, type PlacedRow, type SectionName } from './sections';
 import { UnreadOutOfSight } from './unread_out_of_sight';
 
-// A pointer that has rested for this long is not about to click.
+// Once the pointer has not moved for this long, the user no longer counts as aiming at a row.
 const kPointerRest_ms = 3_000;
 
 // Reports whether the user is aiming at a row, by pointer or by keyboard. Rows do not move during that time.
@@ -30,11 +30,13 @@ function useAiming() {
     onPointerMove: point,
     onPointerDown: point,
     onWheel: point,
-    // Ignore this event for a touch, where it arrives before the click. The timer resets `isPointing` then.
+    // On a touch screen this event arrives before the click, when the rows must not move yet. Ignore it
+    // there, and let the timer reset `isPointing`.
     onPointerLeave: ({ pointerType }: PointerEvent) => {
       if (pointerType !== 'touch') isPointing.value = false;
     },
-    // Keep the rows in place while one has the keyboard focus, which it would lose in another section.
+    // Keep the rows in place while one has the keyboard focus, because a row that moves to another section
+    // loses the focus.
     onFocusIn: ({ target }: FocusEvent) => {
       isTabbing.value = target instanceof Element && target.matches('.conversation-row:focus-visible');
     },

@@ -19,7 +19,7 @@ export const isDirect = (row: ConversationRow): boolean => !row.room || row.grou
 const homeOf = (row: ConversationRow): SectionName =>
   row.favorite ? 'favorites' : isDirect(row) ? 'direct' : 'rooms';
 
-// A conversation without a committed message has no time, and is the newest.
+// A conversation without a committed message has no time, and is sorted as the newest.
 const time_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? Number.MAX_SAFE_INTEGER;
 
 // Rooms that compare as equal keep the model's order, which is by name.
@@ -32,7 +32,8 @@ function compare({ row: a, section }: PlacedRow, { row: b }: PlacedRow): number 
   );
 }
 
-// The open conversation neither enters nor leaves the Unread section, so that reading does not move its row.
+// Assigns each row to a section, and sorts the rows. `before` is the previous result. The open conversation
+// neither enters nor leaves the Unread section, so that reading it does not move its row.
 export function arrange(
   rows: readonly ConversationRow[],
   openKey: string | undefined,

@@ -84,8 +84,8 @@ export class Router {
     const route = parseRoute(location.hash);
     const accountLink = parseAccountLink(location.hash);
     batch(() => {
-      // An invitation or reset link does not change the open place, so that a link to a room that was opened
-      // earlier still applies after the registration.
+      // An invitation or reset link leaves the main pane as it is. If the visitor followed a link to a room
+      // earlier, that room therefore still opens after the registration.
       if (!accountLink) this.show({ ...route, peer: peerOf(route) });
       this.clusterShown.value = route.cluster;
       this.accountLink.value = accountLink;

@@ -62,10 +62,12 @@ interface Transient {
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
   readonly threadJumpTarget: Signal<bigint | null>; // The reply that the open thread should jump to.
-  readonly jumpIsActivity: Signal<boolean>; // Whether those targets were chosen in Activity.
+  // Whether the user chose `jumpTarget` or `threadJumpTarget` in Activity.
+  readonly jumpIsActivity: Signal<boolean>;
   readonly activityFilter: Signal<ActivityFilter>;
   readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.
-  // 'behind' means that the user is visiting a hit. A narrow window then shows the conversation instead.
+  // 'behind' means that the search is open, but the user is viewing one of its results. A narrow window then
+  // shows the conversation instead of the search.
   readonly searchPanel: Signal<'closed' | 'front' | 'behind'>;
   readonly searchFocus: Signal<number>; // Increases whenever the search field should take the focus.
 }

@@ -22,7 +22,8 @@ const contentOf = (state: StateBlock, line: number): string =>
 
 const indentOf = (state: StateBlock, line: number): number => (state.sCount[line] ?? 0) - state.blkIndent;
 
-// An indented marker outside a list is more likely part of pasted code.
+// Whether a quote or a list may start on this line. Outside a list, an indented ">" or "-" starts neither,
+// because it is more likely part of pasted code.
 const mayOpenContainer = (state: StateBlock, line: number): boolean =>
   state.level < kDeepestContainer && (state.blkIndent > 0 || indentOf(state, line) === 0);
 
@@ -68,11 +69,11 @@ const cellsOf = (row: string): string[] =>
     .replace(/^\||(?<!\\)\|$/gu, '')
     .split(/(?<!\\)\|/u);
 
-// Whether a cell holds the end of a link whose label contains a bar.
+// Whether a cell holds the end of a link whose label contains a "|".
 const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
 
-// A table ends at a line without a bar. It also ends at a row with extra cells, which would be dropped, and at
-// a row that would cut a link in two.
+// A table ends at a line without a "|". It also ends at a row with more cells than the header, because
+// markdown-it would drop the extra cells, and at a row in which a "|" would cut a link in two.
 const completeTable: RuleBlock = (state, start, limit, silent) => {
   if (start + 2 > limit || !table(state, start, limit, true)) return false;
   const columns = cellsOf(contentOf(state, start)).length;
@@ -89,7 +90,8 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
   return table(state, start, end, silent);
 };
 
-// One # also starts a comment or a root prompt, so such a heading must look like a title above prose.
+// Two or more # always start a heading. A single # also starts a comment in a script or a root shell prompt,
+// so it starts a heading only if the line looks like a title, and the next line does not look like code.
 const title: RuleBlock = (state, start, limit, silent) => {
   const line = contentOf(state, start);
   if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;

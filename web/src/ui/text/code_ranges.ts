@@ -51,8 +51,8 @@ function findFenceRuns(text: string): FenceRun[] {
   return runs;
 }
 
-// Whether the run may open code that was pasted between backticks. A run in the middle of a line that is
-// followed by a space does not, as in "type ``` first".
+// Whether the run of backticks may open a code block whose code was pasted directly between the backticks. A
+// run that is in the middle of a line and is followed by a space opens no block, as in "type ``` first".
 const opensPastedCode = (text: string, { marker, startsLine, endsLine, end }: FenceRun): boolean =>
   marker === '`' && (startsLine || endsLine || text[end] !== ' ');
 
@@ -92,8 +92,8 @@ export function findCodeBlocks(text: string): { blocks: CodeBlockRange[]; isOpen
   return { blocks, isOpen };
 }
 
-// Returns a line in pieces, with its code spans and their backticks at the odd indexes. A backtick after a
-// letter opens no span.
+// Splits a line into pieces. The code spans, with their backticks, are at the odd indexes. A backtick
+// directly after a letter does not open a code span.
 export function splitAtCodeSpans(line: string): string[] {
   const pieces: string[] = [];
   const runs = [...line.matchAll(/`+/gu)];

@@ -23,7 +23,8 @@ export { splitAtLinks } from './links';
 const kBlockMark = '\ufdd0'; // Stands for a whole code block.
 const kLiteralBacktick = '\ufdd1';
 const kDeepestInline = 4;
-const kLongestLabel = 200; // A longer label could push the link's host out of view.
+// The longest label of a named link. A longer label could push the link's host out of view.
+const kLongestLabel = 200;
 const kDirectionalControls = /[\u202a-\u202e\u2066-\u2069]/u;
 
 const kOptions = { html: false, maxNesting: 20 };
@@ -34,7 +35,9 @@ function codeBlockOf(text: string, { opener, closer }: CodeBlockRange): CodeBloc
   const lines = text.slice(opener.end, closer.start).split('\n');
   const hasClosingLine = lines.length > 1 && /^[ >]*$/u.test(lines.at(-1) ?? '');
   if (hasClosingLine) lines.pop();
-  // Before a closing fence on the last line of code, the first word is code unless it names a language.
+  // Decide whether the word after the opening fence names the language or is part of the code. If the closing
+  // fence is not on a line of its own, the code was probably pasted between the fences, so the word counts as
+  // code unless it is a known language.
   const firstLine = lines[0]?.trim() ?? '';
   const hasInfoLine =
     opener.hasOnlyInfo &&
@@ -55,7 +58,7 @@ interface HiddenCode {
   readonly spans: string[];
 }
 
-// Replaces the content of each code span by its index, so that a bar in code does not split a table cell.
+// Replaces the content of each code span by its index, so that a "|" in code does not split a table cell.
 function hideCodeSpans(prose: string, { spans }: HiddenCode): string {
   if (!prose.includes('`')) return prose;
   const hide = (piece: string, index: number): string =>
@@ -123,7 +126,8 @@ function appendInlines(line: MarkdownNode[], tokens: readonly Token[], code: Hid
     const closed = token.nesting < 0 ? open.pop() : undefined;
     const siblings = open.at(-1)?.children ?? line;
     if (token.nesting > 0) {
-      // Markup beyond the depth limit adds its content directly to its parent.
+      // Markup that is nested more than kDeepestInline levels deep gets no element. Its content is added
+      // directly to its parent.
       const isTooDeep = open.length >= kDeepestInline && token.type !== 'link_open';
       open.push({ token, children: isTooDeep ? siblings : [] });
     } else if (closed?.token.type === 'link_open') {
@@ -139,7 +143,8 @@ function appendInlines(line: MarkdownNode[], tokens: readonly Token[], code: Hid
   }
 }
 
-// Keeps the line breaks and the blank lines between lines of text. Next to a block, its margin replaces them.
+// Parses `source` into a tree. Line breaks and blank lines between lines of text are kept. Next to a block
+// such as a list or a table they are dropped, because the block's margin provides the space.
 function treeOf(source: string, code: HiddenCode): MarkdownNode[] {
   const lines = source.split('\n');
   const root: MarkdownNode[] = [];

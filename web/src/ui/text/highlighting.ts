@@ -9,8 +9,9 @@ const kEndings = 'e s es ed ing ings y ie ies ied ying'.split(' ');
 const kLeadChars = 80;
 const kExcerptChars = 400;
 
-// Returns a word and what remains of it without each English ending. The node finds the plural and verb forms
-// of a word (tests/chat/search_forms.tsv), and any two such forms share one of these roots.
+// Returns `word` and its possible roots, which result from removing an English ending. A search also matches
+// the plural and verb forms of a word (tests/chat/search_forms.tsv). Any two forms of one word share a root,
+// so comparing roots finds the words to highlight.
 function rootsOf(word: string): string[] {
   const roots = kEndings.flatMap((ending) => (word.endsWith(ending) ? word.slice(0, -ending.length) : []));
   const undoubled = /^(.*(.))\2(?:ed|ings?)$/u.exec(word)?.[1];

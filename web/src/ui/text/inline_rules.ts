@@ -9,7 +9,8 @@ import { matchesAt } from './code_ranges';
 import { linksIn, type FoundLink } from './links';
 import { findReferences, type Reference } from './references';
 
-// A letter or punctuation mark of a script that is written without spaces, or whose particles follow a word.
+// Matches a letter or punctuation mark of a script in which no space need surround an emphasized word:
+// Chinese, Japanese and Thai have no spaces, and Korean attaches particles to the word.
 const kUnspaced = String.raw`[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\uff01-\uff60]`;
 const kBeforeWord = String.raw`(?<=^|[\s\p{Ps}\p{Pi}"'—*_~]|\p{Extended_Pictographic}\ufe0f?|@[\w.-]{1,32}/)`;
 const kWordStart = String.raw`[\p{L}\p{N}\p{Sc}\p{So}\p{Ps}\p{Pi}"'\x60#@¿¡]`;
@@ -24,12 +25,12 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
     String.raw`(?<=${kUnspaced})(?!\*[^*]\*)\*{1,3}${kWordStart}`,
     String.raw`\*{2,3}${kUnspaced}`,
   ),
-  // Double underscores and a single letter between underscores are identifiers.
+  // `__init__` and `_x_` are not emphasized, because they are usually identifiers.
   _: sticky(String.raw`${kBeforeWord}_(?!._)(?:\*{1,2}|~~)?\p{L}`),
   '~': sticky(
     String.raw`${kBeforeWord}~~[*_]{0,3}${kWordStart}`,
-    // Text must follow the closing tildes, because in these scripts tildes at the end of a phrase only soften
-    // its tone.
+    // In the scripts of kUnspaced, more text must follow the closing tildes. Writers of those languages put
+    // tildes at the end of a phrase to soften its tone, and do not mean strikethrough.
     String.raw`(?<=${kUnspaced})~~[^~]+~~${kUnspaced}`,
   ),
 };
@@ -79,7 +80,8 @@ const textOrReference: RuleInline = (state, silent) => {
   return isText;
 };
 
-// A backslash is an ordinary character, except around a word, as in \*this\*.
+// A backslash is an ordinary character, except where it escapes the emphasis markers around a word, as in
+// \*this\*.
 const escapedEmphasis: RuleInline = (state, silent) => {
   if (state.src[state.pos] !== '\\' || !matchesAt(kEscapedEmphasis, state.src, state.pos)) return false;
   const end = kEscapedEmphasis.lastIndex;

@@ -39,7 +39,8 @@ function linkAtStart(text: string, start: number): FoundLink | undefined {
     .replace(/^mailto:/iu, 'http://')
     .replace(kUnusualHost, (host) => 'x'.repeat(host.length));
   const detected = text.slice(0, Math.max(0, (detector.matchAtStart(probe)?.lastIndex ?? 0) - scheme.length));
-  // Two asterisks end bold text, which in Chinese may continue without a space.
+  // End the URL at "**", which closes bold text. In Chinese, more text may follow the asterisks without a
+  // space.
   let end = detected.includes('**') ? detected.indexOf('**') : detected.length;
   while (end > 0 && kSentencePunctuation.includes(detected.charAt(end - 1))) end -= 1;
   const url = detected.slice(0, end);
@@ -47,7 +48,8 @@ function linkAtStart(text: string, start: number): FoundLink | undefined {
   return link && { kind: 'link', start, text: url, link };
 }
 
-// One reference may hold several links, as in "(https://a.test)(https://b.test)".
+// Returns the links in a reference, which is a possible URL that findReferences() has found. One reference
+// may hold several links, as in "(https://a.test)(https://b.test)".
 export function linksIn({ start, text }: Reference): FoundLink[] {
   const links: FoundLink[] = [];
   for (let at = 0; links.length < kMostLinksInWord; ) {

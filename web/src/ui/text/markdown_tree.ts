@@ -82,7 +82,7 @@ export function mentionsIn(nodes: readonly MarkdownNode[]): string[] {
 export function renderCostOf(nodes: readonly MarkdownNode[]): number {
   let cost = 0;
   for (const node of nodes) {
-    // A text with a # is searched for up to 50 room names.
+    // Each # in a text may become a link to a room, up to 50 of them, so each adds to the cost.
     if (typeof node === 'string') cost += 4 * (node.split('#', 51).length - 1);
     else if (node.kind !== 'element') cost += 8;
     else

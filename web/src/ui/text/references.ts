@@ -12,7 +12,8 @@ export const kUrlStart = /(?<![a-zA-Z\d])(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][i
 const kUrlChar =
   /[^\p{Cc} "<>`|\u00a0«»\u060c\u061b\u2000-\u200b\u200e\u200f\u201c-\u201e\u2026-\u202f\u2066-\u2069\u3000-\u3004\u3008-\u303f\uff01-\uff0f\uff1a-\uff1f\ufdd0\ufdd1]/u
     .source;
-// A bar may end a table cell, so the URL continues after it only if that cannot hide a mention.
+// A "|" may be part of the URL or the end of a table cell. The URL continues after a "|" only if no "@"
+// follows, because the next cell could hold a mention.
 const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*)*`;
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 const kAccentedLetter = /[\u00c0-\u024f]/u;

@@ -10,7 +10,8 @@ const kLongestWord = 100;
 const kPatterns = [
   ['@', /(?:(?<![\w./-])|(?<=\.\.|@[\w.-]+\/))@([\p{L}\p{M}\d._-]*)$/u],
   ['#', /(?<![^\s(])#([^\s#]*)$/u],
-  [':', /(?<![\w:/=]):([a-zA-Z][\w-]+|[+-]1|100)$/u], // One letter is an emoticon, such as :D.
+  // A shortcode needs at least two characters, because a colon with one letter is an emoticon, such as :D.
+  [':', /(?<![\w:/=]):([a-zA-Z][\w-]+|[+-]1|100)$/u],
 ] as const;
 
 export function typedWord(beforeCursor: string): TypedWord | undefined {

@@ -69,7 +69,7 @@ interface ThreadPanelProps {
   readonly threadId: bigint;
   readonly conversation: Timeline;
   readonly room: Room | undefined;
-  readonly rules: ConversationRules; // Those of the conversation.
+  readonly rules: ConversationRules; // The rules of the conversation that contains the thread.
 }
 
 export function ThreadPanel({ threadId, conversation, room, rules: conversationRules }: ThreadPanelProps) {
