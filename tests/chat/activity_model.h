@@ -18,7 +18,7 @@
 
 namespace parley::chat::testing {
 
-// The accounts that a text asks to mention, whether or not they are members.
+// The accounts that a text mentions, whether or not they are members of the room.
 struct ModelText {
   std::set<AccountId> named;
   std::optional<std::set<AccountId>> online;  // Present if the text contains @here.
@@ -69,7 +69,8 @@ struct ModelConversation {
   AccountId owner;
   bool hides_past = false;
   bool is_default = false;
-  std::set<AccountId> created_for;  // For a group or a direct conversation.
+  // For a group or a direct conversation, the accounts that it was created for.
+  std::set<AccountId> created_for;
   std::map<AccountId, ModelMember> members;
 };
 

@@ -159,7 +159,8 @@ class ActivityModelCheck {
   CommandResult apply_as(const User& user, bool must_succeed, auto... fields) {
     return apply(Kind{harness_.new_request_key(), user.principal(), std::move(fields)...}, must_succeed);
   }
-  // The model ignores a retry, so the next comparison fails if the retry has any effect.
+  // Applies the command at `position` again. The model is not updated, so the next comparison with the model
+  // fails if the retry has any effect.
   void retry(Position position) {
     const CommandResult first = harness_.results()[position.value() - 1];
     const CommandResult again = harness_.apply_again(position.value());
@@ -233,7 +234,8 @@ class ActivityModelCheck {
     apply_as<ChangeMessage>(user, model_.retract(user.id, id), id, MessageChange::retract);
   }
 
-  // Owners never leave, because rooms_model_test.cc covers the change of owners.
+  // Makes the user join or leave a random conversation. Owners never leave here, because rooms_model_test.cc
+  // already tests how a room gets a new owner.
   void join_or_leave(const User& user) {
     const ConversationId id = pick_conversation();
     ModelConversation& room = model_.conversations.at(id);

@@ -635,10 +635,10 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   }
 }
 
-// Returns the number of SQLite instructions for the first pages of an account with three rooms. Each room
-// also holds three kinds of rows that those pages must skip, `noise` of each kind: read mentions of that
-// account, unread mentions of another account, and unread replies in a thread that the account does not
-// follow.
+// Returns the number of SQLite instructions that it takes to read the first page of each list for an account
+// with three rooms. Each room also holds `noise` rows of each of three kinds, which must not add to the cost:
+// read mentions of that account, unread mentions of another account, and unread replies in a thread that the
+// account does not follow.
 Cost measure_attention_costs(std::size_t noise) {
   StatementTracer tracer;
   ChatHarness harness;

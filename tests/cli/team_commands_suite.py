@@ -226,7 +226,8 @@ class TeamCommands(unittest.TestCase):
             return screen.decode()
 
         def notifications():
-            # The watch handles events in order, so it has notified of all others when it prints this message.
+            # Send a marker message and wait for it. The watch handles events in order, so it has shown the
+            # notifications for all earlier messages by the time that it prints the marker.
             user.send(user.name, "marker")
             screen = read_until(": marker")
             self.assertNotIn("unknown event", screen)

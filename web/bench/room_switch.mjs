@@ -91,7 +91,7 @@ async function longestScrollTask_ms(browser, { page }) {
   return tasks.reduce((longest, { tdur }) => Math.max(longest, tdur), 0) / 1_000;
 }
 
-// The apps take turns, so that a change in the machine's load affects both.
+// The two builds are measured in alternation, so that a change in the machine's load affects both alike.
 async function measure(browser, origins) {
   const apps = [];
   for (const origin of origins) apps.push({ ...(await logIn(browser, origin)), switches: [] });

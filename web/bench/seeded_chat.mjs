@@ -9,7 +9,8 @@ const kPeople = 200;
 const kRooms = 60;
 const kAuthors = 12;
 const kBigRoomMessages = 20_000;
-const kMixedMessages = 600; // The big room's newest messages change their author often, as a real talk does.
+// In this many of the big room's newest messages, the author changes often, as in a real conversation.
+const kMixedMessages = 600;
 const kSmallRoomMessages = 80;
 
 export const kPassword = 'correct horse battery';

@@ -81,7 +81,8 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
 
   await test.step('a typing notice moves nothing', async () => {
     const before = await composer.boundingBox();
-    // The notice expires, and a report may be lost.
+    // Repeat the typing report until the indicator is seen, because a report may be lost and the indicator
+    // expires.
     await expect(async () => {
       await ann.sendTyping(roomId);
       await expect(page.getByText(`${ann.name} is typing…`)).toBeVisible({ timeout: 3_500 });

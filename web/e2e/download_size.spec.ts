@@ -6,7 +6,7 @@ const kMost_bytes = 130_000;
 test('the first view is smaller than 130 KB when compressed', async ({ open, person, cluster, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.post(await ben.makeRoom(ann.name, [ann]), `Good morning, @${ann.name}`);
-  // The service worker would download the other parts too, after the first view.
+  // Block the service worker, which would download all other parts of the app after the first view.
   const chat = await open({ serviceWorkers: 'block' });
   await expect(chat.loginScreen).toBeVisible();
   const requested = await chat.page.evaluate(() =>
@@ -14,7 +14,7 @@ test('the first view is smaller than 130 KB when compressed', async ({ open, per
   );
   const assets = requested.filter((path) => path.startsWith('/assets/'));
   expect(assets.map((path) => path.split('.').at(-1))).toEqual(expect.arrayContaining(['css', 'js']));
-  // The start screen must need no further files.
+  // Block all further downloads, to check that the start screen needs no more files.
   consoles.wasOffline = true;
   await chat.page.route('**/assets/*', (route) => route.abort());
   await chat.logIn(ann.name);

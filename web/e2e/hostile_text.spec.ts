@@ -69,7 +69,8 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
     await expectOnlyText(message.locator(part));
   await expectOnlyText(chat.message('A quote'));
   await expectOnlyText(page.locator('.bar-sub'));
-  // The typing notice expires, and a report may be lost.
+  // Repeat the typing report until the indicator is seen, because a report may be lost and the indicator
+  // expires.
   await expect(async () => {
     await eve.sendTyping(roomId);
     await expect(page.locator('.composer-typing')).toContainText(kTag, { timeout: 3_500 });

@@ -125,7 +125,8 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
   await keyboard.press('Enter');
   await expect(chat.composer).toBeFocused();
   await expect(chat.messages).toHaveCount(2);
-  // The response to the join focuses the composer once more, and may arrive after the room is shown.
+  // Retry these steps, because the response to the join may arrive after the room is shown, and then moves
+  // the focus back to the composer.
   await expect(async () => {
     await chat.composer.focus();
     await keyboard.press('Shift+Tab');

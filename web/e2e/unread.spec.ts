@@ -97,7 +97,8 @@ test('a link marks nothing as read, and messages that were read just before leav
   await chat.send('seen');
   await expect.poll(stored).toEqual([0, 0]);
 
-  // The next read position is held back for a few seconds. The title shows when the tab has seen the message.
+  // The app waits a few seconds before it sends the next read position, so use the tab's title to find out
+  // when the app has marked the message as seen.
   await chat.page.evaluate(() => (document.hasFocus = () => false));
   await ben.post(roomId, `@${ann.name} two`);
   await expect(chat.page).toHaveTitle(/^\(1\)/);

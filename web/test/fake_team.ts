@@ -168,7 +168,8 @@ export class FakeTeam {
     return { items, nextPageToken: end < all.length ? String(end) : '' };
   }
 
-  // Marks two items per call with `upTo`, so that a test needs few items to see the call repeated.
+  // With `upTo`, marks at most two items per call, so that a test needs only a few items to make the app
+  // repeat the call.
   markActivityRead(me: Account, { messageIds, upTo }: api.MarkActivityReadRequest) {
     const unread = this.of(me).items.filter((item) => item.unread);
     const older = unread.filter(({ orderId }) => orderId <= upTo);

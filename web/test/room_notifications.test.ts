@@ -1,5 +1,5 @@
-// Tests of notifications for messages in rooms. To avoid sleeping, messages that must not notify are followed
-// by a direct message, which must.
+// Tests of notifications for messages in rooms. To check without sleeping that a message causes no
+// notification, a test sends a direct message after it, and waits for that message's notification.
 import { expect, test } from 'vitest';
 
 import { until } from './fake_browser';

@@ -155,7 +155,8 @@ void look_into_renamed_room(SmallTeam& team) {
   calls.expect(bob, "SetDefaultRoom", "room_id: $room", "NOT_ADMIN");
 }
 
-// Returns a function that makes steps, all of which work on one new SmallTeam.
+// Returns a function that builds a Step from a name and a function. All steps that it builds share one new
+// SmallTeam.
 auto step_maker(const CaseContext& context, const std::string& prefix) {
   return [team = std::make_shared<SmallTeam>(context, prefix)](std::string name, void (*run)(SmallTeam&)) {
     return Step{std::move(name), [team, run] { run(*team); }};
