@@ -11,10 +11,11 @@ parley_library(parley_cli
     bench/outage_detector.cc bench/run_bench.cc
     chat/chat_transcript.cc chat/chat_worker.cc chat/missed_mentions.cc chat/notification_rules.cc
     chat/notifier.cc
-    cluster/backup_target.cc cluster/cluster_status.cc cluster/diagnosis.cc cluster/verify_report.cc
+    cluster/backup_target.cc cluster/cluster_status.cc cluster/verify_report.cc
     commands/account_commands.cc commands/activity_commands.cc commands/admin_commands.cc commands/backup_command.cc
     commands/bench_command.cc commands/chat_command.cc commands/cluster_commands.cc commands/demo_command.cc
-    commands/doctor_command.cc commands/edit_and_search_commands.cc commands/export_command.cc
+    commands/doctor_command.cc commands/may_restart_command.cc
+    commands/edit_and_search_commands.cc commands/export_command.cc
     commands/file_commands.cc commands/help_groups.cc commands/message_commands.cc commands/open_command.cc
     commands/people_commands.cc commands/preference_commands.cc commands/program.cc commands/room_commands.cc
     commands/tls_commands.cc commands/watch_command.cc
@@ -29,5 +30,5 @@ parley_library(parley_cli
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
     terminal/progress.cc
-  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
+  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

@@ -14,6 +14,7 @@
 #include "gateway/web/download_headers.h"
 #include "node/api/readiness.h"
 #include "service/common_errors.h"
+#include "service/operations_api.h"
 
 namespace parley::gateway {
 namespace {
@@ -470,7 +471,8 @@ void Router::send_metrics(const std::shared_ptr<Exchange>& exchange) {
 Response Router::render_metrics(const GatewayStats& stats) {
   Response response =
       text_response(200, "text/plain; version=0.0.4; charset=utf-8",
-                    targets_->metrics.render(targets_->node.status(), targets_->service.load(), stats));
+                    targets_->metrics.render(targets_->node.status(), targets_->service.load(), stats,
+                                             targets_->service.operations_metrics()));
   if (auto charge = targets_->service.response_budget()->try_charge_read(response.body.size())) {
     response.charge = *std::move(charge);
   } else {

@@ -30,7 +30,7 @@ ALLOWED = {
     "http_client": {"base", "tls"},
     "outbound": {"base"},
     "acme": {"base", "tls", "outbound"},
-    "health": {"base"},
+    "health": {"base", "http_client"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},

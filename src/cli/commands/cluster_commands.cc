@@ -333,6 +333,7 @@ void add_cluster_commands(Command& program) {
   handing_over.options = {data};
   set_handler(handing_over, bind_args(transfer_leadership, args));
   add_doctor_command(cluster);
+  add_may_restart_command(cluster);
   add_backup_command(cluster);
   add_tls_commands(cluster);
 }

@@ -53,7 +53,11 @@ void add_global_options(Command& program, Settings& settings) {
       {.name = "--timeout",
        .value_name = "SECONDS",
        .help = "Give up after this many seconds (default 10)",
-       .parse = number_into(settings.timeout_s, 0.001, 86'400)},
+       .parse =
+           [&settings](const std::string& seconds) {
+             settings.is_timeout_given = true;
+             return number_into(settings.timeout_s, 0.001, 86'400)(seconds);
+           }},
       {.name = "--json",
        .value_name = {},
        .help = "Print results and errors as JSON, one object per line",

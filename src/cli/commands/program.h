@@ -30,6 +30,7 @@ void add_bench_command(Command& program);
 void add_demo_command(Command& program);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
+void add_may_restart_command(Command& cluster);
 void add_backup_command(Command& cluster);
 void add_tls_commands(Command& cluster);
 

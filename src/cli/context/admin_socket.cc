@@ -46,9 +46,11 @@ Option data_option(std::string& into) {
           .parse = text_into(into)};
 }
 
+std::string local_data_folder(const std::string& data) { return data.empty() ? "parley-data" : data; }
+
 std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,
                                                                    const std::string& data) {
-  const std::string folder = data.empty() ? "parley-data" : data;
+  const std::string folder = local_data_folder(data);
   auto admin = client::AdminClient::connect(folder);
   if (!admin) {
     return std::unexpected(report_connect_error(context, folder, admin.error()));

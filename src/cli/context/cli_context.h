@@ -29,6 +29,7 @@ struct Settings {
   std::vector<std::string> servers;  // Already validated as HOST:PORT.
   std::string profile = "default";
   double timeout_s = 10;
+  bool is_timeout_given = false;
   bool json = false;
   bool password_stdin = false;
   std::optional<bool> tls;  // If empty, the profile's setting applies.
@@ -49,6 +50,7 @@ class CliContext {
 
   [[nodiscard]] bool json() const { return settings_.json; }
   [[nodiscard]] std::chrono::milliseconds timeout() const;
+  [[nodiscard]] bool is_timeout_given() const { return settings_.is_timeout_given; }
   [[nodiscard]] PasswordSource password_source() const;
   [[nodiscard]] const Profile& profile() const { return profile_; }
   // Returns the servers from the command line, or else from the profile, or else the default server.

@@ -18,6 +18,7 @@
 
 #include "base/hex.h"
 #include "gateway/rpc/connect_protocol.h"
+#include "service/operations_api.h"
 
 namespace parley::gateway {
 namespace {
@@ -180,6 +181,36 @@ void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, cons
   }
 }
 
+// A node exports these metrics even if the feature is off, so that an absent metric always means a fault.
+void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& tasks) {
+  const auto backups = tasks.backups.value_or(service::OperationsMetrics::Backups());
+  out.gauge("parley_backup_interval_seconds",
+            "Time between two scheduled backups, or 0 if none are scheduled.",
+            static_cast<double>(backups.interval_s));
+  out.gauge("parley_backup_last_success_timestamp_seconds",
+            "Unix time at which the cluster's last verified backup began, or 0 if there is none.",
+            static_cast<double>(backups.last_good_unix_s));
+  out.gauge("parley_backup_last_attempt_failed", "1 if the cluster's last attempt to make a backup failed.",
+            backups.has_last_attempt_failed ? 1 : 0);
+  const auto certificate = tasks.public_certificate.value_or(service::OperationsMetrics::PublicCertificate());
+  out.gauge("parley_acme_enabled", "1 if this node obtains its public certificate through ACME.",
+            tasks.public_certificate ? 1 : 0);
+  out.gauge("parley_acme_certificate_issue_timestamp_seconds",
+            "Unix time from which the certificate from ACME is valid, or 0 if there is none.",
+            static_cast<double>(certificate.issued_unix_s));
+  out.gauge("parley_acme_certificate_expiry_timestamp_seconds",
+            "Unix time at which the certificate from ACME expires, or 0 if there is none.",
+            static_cast<double>(certificate.expires_unix_s));
+  out.gauge("parley_acme_last_attempt_failed",
+            "1 if the cluster's last attempt to obtain a certificate failed.",
+            certificate.has_last_attempt_failed ? 1 : 0);
+  out.gauge("parley_restore_unconfirmed",
+            "1 if this cluster was restored from a backup, and the operator has not confirmed that yet.",
+            tasks.is_restore_unconfirmed ? 1 : 0);
+  out.gauge("parley_ca_rotation_in_progress", "1 while the cluster's CA is being rotated.",
+            tasks.is_ca_rotating ? 1 : 0);
+}
+
 std::size_t count_open_descriptors() {
   std::size_t count = 0;
   if (DIR* folder = opendir("/proc/self/fd"); folder != nullptr) {
@@ -265,14 +296,17 @@ void Metrics::record_call(const service::MethodInfo& method, base::Code code,
 }
 
 std::string Metrics::render(const node::NodeStatus& status, const service::ServiceLoad& load,
-                            const GatewayStats& http) {
+                            const GatewayStats& http, const service::OperationsMetrics& tasks) {
   MetricSamples samples;
   samples.gauge("parley_build_info", "Always 1. The label holds the version.", 1, "version", version_);
   samples.gauge("parley_clock_seconds", "Unix time according to this machine's clock.",
                 seconds(std::chrono::system_clock::now().time_since_epoch()));
+  samples.gauge("parley_uptime_seconds", "Seconds since this node's process started.",
+                seconds(std::chrono::steady_clock::now() - started_at_));
   add_node_metrics(samples, status);
   add_peer_and_leader_metrics(samples, status);
   add_load_metrics(samples, load, http);
+  add_task_metrics(samples, tasks);
   add_process_metrics(samples);
   auto families = families_->registry.Collect();
   families.insert(families.begin(), std::make_move_iterator(samples.families().begin()),

@@ -44,11 +44,12 @@ class Metrics {
   void record_call(const service::MethodInfo& method, base::Code code, std::chrono::nanoseconds duration);
 
   [[nodiscard]] std::string render(const node::NodeStatus& status, const service::ServiceLoad& load,
-                                   const GatewayStats& http);
+                                   const GatewayStats& http, const service::OperationsMetrics& tasks);
 
  private:
   struct Families;
   const std::string version_;
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   std::unique_ptr<Families> families_;
 };
 

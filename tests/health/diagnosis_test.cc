@@ -1,11 +1,11 @@
 // Tests the findings and remedies that `parley cluster doctor` derives from the nodes' reports.
-#include "cli/cluster/diagnosis.h"
+#include "health/diagnosis.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-namespace parley::cli {
+namespace parley::health {
 namespace {
 
 // Diagnoses two healthy nodes and `third`, and returns the findings that are not OK. A "!" after the subject
@@ -82,4 +82,4 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
 }
 
 }  // namespace
-}  // namespace parley::cli
+}  // namespace parley::health

@@ -1,5 +1,4 @@
-// The checks of `parley cluster doctor`. Pure functions turn observations of the nodes into findings, each
-// with a suggested remedy.
+// The observations from which the health checks draw their conclusions.
 #pragma once
 
 #include <cstdint>
@@ -7,17 +6,21 @@
 #include <string>
 #include <vector>
 
-namespace parley::cli {
+namespace parley::health {
 
-// What a node reports about itself at /metrics and /readyz. An optional field is empty if the node does not
-// export the corresponding metric, for example because it runs an older release.
+// What a node reports about itself. An optional field is empty if the node does not report it, for example
+// because it runs an older release.
 struct NodeReport {
   std::string version;
   std::vector<std::string> problems;  // The reasons that /readyz lists.
+  bool is_ready = true;               // /readyz returns 200. A ready node may still list a problem.
   bool is_writable = true;
   bool is_in_other_cluster = false;  // The node belongs to another cluster than the local node.
+  std::uint64_t applied_index = 0;
+  std::optional<double> uptime_s;
   bool is_disk_full = false;
   std::optional<double> free_bytes;
+  std::optional<double> total_bytes;
   double missing_chunks = 0;
   bool is_file_disk_full = false;
   std::optional<double> mean_sync_s;  // The mean duration of a log write, including its sync.
@@ -28,10 +31,11 @@ struct NodeReport {
   bool is_certificate_refused = false;       // The node cannot use the certificate that is now in its files.
   std::string uncovered_host_name;           // The web app's host name, if the certificate does not cover it.
   std::string certificate_problem;           // The label of the metric parley_certificate_problem.
-  bool accepts_plaintext = false;            // The node accepts connections without TLS from other machines.
+  bool uses_acme = false;
+  bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
 };
 
-// What the doctor found out about one node.
+// What is known about one member of the cluster.
 struct NodeObservation {
   std::uint32_t id = 0;
   bool is_voter = true;
@@ -40,23 +44,4 @@ struct NodeObservation {
   std::optional<NodeReport> report;       // Empty if the node did not respond.
 };
 
-enum class Health : std::uint8_t { ok, warning, wrong };
-
-struct Finding {
-  // One of majority, ports, nodes, disk, files, clock, certificates, versions and admins.
-  std::string subject;
-  Health health = Health::ok;
-  std::string description;
-  std::string remedy;
-};
-
-// Returns at least one finding for each subject that could be checked. `is_writable` says whether the local
-// node accepts writes.
-[[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable);
-// Returns the finding for a node that is not a member of any cluster yet. `trouble` is the reason that its
-// status gives.
-[[nodiscard]] Finding diagnose_non_member(const std::string& trouble);
-// Call only for a cluster that has at least one account.
-[[nodiscard]] Finding diagnose_admins(bool has_admin);
-
-}  // namespace parley::cli
+}  // namespace parley::health

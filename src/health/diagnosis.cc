@@ -1,13 +1,14 @@
-#include "cli/cluster/diagnosis.h"
+#include "health/diagnosis.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <functional>
 #include <map>
 
-namespace parley::cli {
+namespace parley::health {
 namespace {
 
 constexpr double kMiB = 1024 * 1024;
@@ -16,13 +17,15 @@ constexpr double kSlowSync_s = 0.05;
 constexpr double kMaxClockSkew_s = 5;
 constexpr double kOneDay_s = 86'400;
 constexpr double kRenewWithin_s = 14 * kOneDay_s;
+constexpr const char* kShowLog = "journalctl -u parleyd -e";
 
 // The result of one check of one node, or nullopt if the check passed. diagnose() fills in the subject and
 // puts "node N" before the description.
 using CheckResult = std::optional<Finding>;
 
-CheckResult make_finding(Health health, std::string description, std::string remedy) {
-  return Finding{{}, health, std::move(description), std::move(remedy)};
+CheckResult make_finding(Health health, std::string description, std::string remedy,
+                         std::string command = {}) {
+  return Finding{{}, health, std::move(description), std::move(remedy), std::move(command)};
 }
 
 // Recovery from one survivor would split a cluster that is still running, so it is suggested only if no
@@ -44,7 +47,8 @@ std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
                "manual";
 }
 
-Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable) {
+Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable,
+                       const Observer& observer) {
   const auto voters = std::ranges::count_if(nodes, &NodeObservation::is_voter);
   const auto working = std::ranges::count_if(nodes, [](const NodeObservation& node) {
     return node.is_voter &&
@@ -52,14 +56,16 @@ Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writab
   });
   const auto spare = working - (voters / 2 + 1);
   if (!is_writable) {
-    return {"majority", Health::wrong, "the node on this machine does not accept writes",
+    return {"majority", Health::wrong, observer.node + " does not accept writes",
             remedy_for_no_writes(nodes)};
   }
   if (spare <= 0) {
     return {"majority", Health::warning,
             fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
-            working < voters ? "start the missing nodes"
-                             : "add nodes with parleyd --join; three nodes tolerate one failure"};
+            working < voters
+                ? "start the missing nodes"
+                : "add nodes with parley cluster invite or parleyd --join; three nodes tolerate one failure",
+            working < voters ? "systemctl start parleyd" : "parley cluster invite"};
   }
   return {"majority",
           Health::ok,
@@ -78,7 +84,7 @@ CheckResult check_readiness(const NodeReport& node) {
   return node.problems.empty()
              ? CheckResult()
              : make_finding(Health::wrong, fmt::format("reports: {}", fmt::join(node.problems, "; ")),
-                            "see that node's log for details");
+                            "see that node's log for details", kShowLog);
 }
 
 CheckResult check_disk(const NodeReport& node) {
@@ -106,31 +112,33 @@ CheckResult check_files(const NodeReport& node) {
              : make_finding(Health::wrong,
                             fmt::format("is missing about {:.0f} file chunks", node.missing_chunks),
                             "do not wipe or remove any node now; run parley cluster verify to copy the "
-                            "chunks or list the lost files");
+                            "chunks or list the lost files",
+                            "parley cluster verify");
 }
 
-CheckResult check_clock(const NodeReport& node) {
+CheckResult check_clock(const NodeReport& node, const Observer& observer) {
   const double ahead_s = node.clock_ahead_s.value_or(0);
   if (std::abs(ahead_s) <= kMaxClockSkew_s) {
     return {};
   }
-  return make_finding(
-      Health::warning,
-      fmt::format("is {:.0f} s {} this machine", std::abs(ahead_s), ahead_s > 0 ? "ahead of" : "behind"),
-      "run timedatectl set-ntp true on both machines");
+  return make_finding(Health::warning,
+                      fmt::format("is {:.0f} s {} {}", std::abs(ahead_s), ahead_s > 0 ? "ahead of" : "behind",
+                                  observer.machine),
+                      "run timedatectl set-ntp true on both machines", "timedatectl set-ntp true");
 }
 
 CheckResult check_certificate(const NodeReport& node) {
   constexpr const char* kRenew =
       "replace the --certificate files with a new certificate; no restart is needed";
-  const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
+  // diagnose_tasks() judges the expiry of a certificate from ACME, whose whole lifetime may be a few days.
+  const double left_s = node.uses_acme ? kRenewWithin_s : node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
     return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
                         "correct its clock, or replace the CA as docs/operate/certificates.md describes");
   }
   if (node.is_certificate_refused) {
     return make_finding(Health::wrong, "cannot use the current --certificate files, and may fail to restart",
-                        "see its log for the reason, and fix the files before you restart it");
+                        "see its log for the reason, and fix the files before you restart it", kShowLog);
   }
   if (left_s < 0) {
     return make_finding(Health::wrong, "has an expired certificate", kRenew);
@@ -179,7 +187,8 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
   }
   const bool differ = lines.size() > 1;
   return {"versions", differ ? Health::warning : Health::ok, fmt::to_string(fmt::join(lines, "; ")),
-          differ ? "upgrade the other nodes to " + by_version.rbegin()->first + ", one at a time" : ""};
+          differ ? "upgrade the other nodes to " + by_version.rbegin()->first + ", one at a time" : "",
+          differ ? "parley cluster may-restart --wait" : ""};
 }
 
 // If the local node cannot write, it may itself be cut off. In that case the remedy does not suggest
@@ -200,23 +209,26 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
 
 struct NodeCheck {
   const char* subject;
-  CheckResult (*run)(const NodeReport&);
-  const char* ok_text;
+  std::function<CheckResult(const NodeReport&)> run;
+  std::string ok_text;
 };
 
-constexpr NodeCheck kNodeChecks[] = {
-    {"nodes", check_readiness, "no node reports a problem"},
-    {"disk", check_disk, "free space and speed are sufficient"},
-    {"files", check_files, "no node is missing any"},
-    {"clock", check_clock, "within 5 s of this machine's"},
-    {"certificates", check_certificate,
-     "none expires within 14 days; no unencrypted traffic leaves a machine"}};
+std::vector<NodeCheck> node_checks(const Observer& observer) {
+  return {{"nodes", check_readiness, "no node reports a problem"},
+          {"disk", check_disk, "free space and speed are sufficient"},
+          {"files", check_files, "no node is missing any"},
+          {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
+           "within 5 s of " + observer.machine + "'s"},
+          {"certificates", check_certificate,
+           "none expires within 14 days; no unencrypted traffic leaves a machine"}};
+}
 
 }  // namespace
 
-std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable) {
-  std::vector<Finding> findings = {check_majority(nodes, is_writable)};
-  const auto add_ok_if_none = [&findings](const char* subject, const char* description) {
+std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
+                              const Observer& observer) {
+  std::vector<Finding> findings = {check_majority(nodes, is_writable, observer)};
+  const auto add_ok_if_none = [&findings](const char* subject, const std::string& description) {
     if (findings.back().subject != subject) {
       findings.push_back({subject, Health::ok, description, {}});
     }
@@ -229,15 +241,16 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
            remedy_for_closed_ports(node, is_writable)});
     }
   }
-  add_ok_if_none("ports", "all are reachable from this machine");
+  add_ok_if_none("ports", "all are reachable from " + observer.machine);
   if (std::ranges::none_of(nodes, [](const NodeObservation& node) { return node.report.has_value(); })) {
     return findings;
   }
-  for (const NodeCheck& check : kNodeChecks) {
+  for (const NodeCheck& check : node_checks(observer)) {
     for (const NodeObservation& node : nodes) {
       if (const CheckResult found = node.report ? check.run(*node.report) : CheckResult()) {
         findings.push_back({check.subject, found->health,
-                            fmt::format("node {} {}", node.id, found->description), found->remedy});
+                            fmt::format("node {} {}", node.id, found->description), found->remedy,
+                            found->command});
       }
     }
     add_ok_if_none(check.subject, check.ok_text);
@@ -265,4 +278,4 @@ Finding diagnose_admins(bool has_admin) {
           "run parley admin make-admin NAME with the same --data as this command"};
 }
 
-}  // namespace parley::cli
+}  // namespace parley::health

@@ -1,0 +1,30 @@
+// The health checks of the nodes. Pure functions turn observations of the nodes into findings, each with a
+// suggested remedy.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "health/finding.h"
+#include "health/node_report.h"
+
+namespace parley::health {
+
+// The words by which findings refer to the place where the observations were made. The defaults suit a
+// command that runs on a node's machine.
+struct Observer {
+  std::string node = "the node on this machine";
+  std::string machine = "this machine";
+};
+
+// Returns at least one finding for each subject that could be checked. `is_writable` says whether the local
+// node accepts writes.
+[[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
+                                            const Observer& observer = {});
+// Returns the finding for a node that is not a member of any cluster yet. `trouble` is the reason that its
+// status gives.
+[[nodiscard]] Finding diagnose_non_member(const std::string& trouble);
+// Call only for a cluster that has at least one account.
+[[nodiscard]] Finding diagnose_admins(bool has_admin);
+
+}  // namespace parley::health

@@ -1,0 +1,88 @@
+#include "health/node_probe.h"
+
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+
+#include "base/net/address.h"
+#include "base/net/web_address.h"
+#include "base/text/prometheus_text.h"
+#include "http_client/get.h"
+
+namespace parley::health {
+namespace {
+
+base::Address address_or_none(const std::string& text) {
+  return base::parse_address(text).value_or(base::Address());
+}
+
+// Copies the body of /readyz into `report`. A node counts as ready only if the body says so.
+void parse_readiness(const std::string& body, NodeReport& report) {
+  report.is_ready = false;
+  if (google::protobuf::Struct json; google::protobuf::util::JsonStringToMessage(body, &json).ok()) {
+    auto& fields = *json.mutable_fields();
+    report.is_ready = fields["ready"].bool_value();
+    for (const auto& reason : fields["reasons"].list_value().values()) {
+      report.problems.push_back(reason.string_value());
+    }
+  }
+}
+
+}  // namespace
+
+bool NodeAddresses::are_all_loopback() const {
+  return address_or_none(client).is_loopback() && address_or_none(peer).is_loopback() &&
+         base::parse_web_address(web_app).value_or(base::WebAddress()).host_port.is_loopback();
+}
+
+bool NodeAddresses::hides_client_port() const {
+  return address_or_none(client).is_loopback() && !address_or_none(peer).is_loopback();
+}
+
+std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::string& cluster_id,
+                                     std::chrono::steady_clock::time_point deadline) {
+  const base::Address address = address_or_none(addresses.client);
+  if (address.port == 0) {
+    return std::nullopt;
+  }
+  const double requested_s = wall_clock_s();
+  const std::string metrics = http_client::get(address, "/metrics", deadline).value_or("");
+  const double responded_s = std::max(requested_s, wall_clock_s());
+  const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
+  NodeReport report{.version = base::find_metric_label(metrics, "parley_build_info"),
+                    .is_writable = metric("parley_writable") == 1,
+                    .applied_index = static_cast<std::uint64_t>(metric("parley_applied_index").value_or(0)),
+                    .uptime_s = metric("parley_uptime_seconds"),
+                    .is_disk_full = metric("parley_disk_full") == 1,
+                    .free_bytes = metric("parley_disk_free_bytes"),
+                    .missing_chunks = metric("parley_lacking_chunks").value_or(0),
+                    .is_file_disk_full = metric("parley_file_disk_full") == 1,
+                    .is_certificate_refused = metric("parley_certificate_refused") == 1,
+                    .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
+                    .uses_acme = metric("parley_acme_enabled") == 1,
+                    .accepts_plaintext = metric("parley_tls_only") != 1 && !addresses.are_all_loopback()};
+  if (report.version.empty()) {
+    return std::nullopt;
+  }
+  parse_readiness(http_client::get(address, "/readyz", deadline).value_or(""), report);
+  const std::string node_cluster_id = base::find_metric_label(metrics, "parley_cluster_info");
+  report.is_in_other_cluster =
+      !node_cluster_id.empty() && !cluster_id.empty() && node_cluster_id != cluster_id;
+  if (const auto writes = metric("parley_log_writes_total"); writes > 0) {
+    report.mean_sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;
+  }
+  if (const auto clock_s = metric("parley_clock_seconds")) {
+    report.clock_ahead_s = *clock_s - std::clamp(*clock_s, requested_s, responded_s);
+  }
+  if (const auto expiry_s = metric("parley_certificate_expiry_timestamp_seconds")) {
+    report.certificate_left_s = *expiry_s - responded_s;
+  }
+  return report;
+}
+
+double wall_clock_s() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+}  // namespace parley::health

@@ -1,0 +1,35 @@
+// Builds a node's report from its /metrics and /readyz, which every release serves without a login.
+// Thread-safe. The functions block.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "health/node_report.h"
+
+namespace parley::health {
+
+// The addresses that a node has announced. They are empty if the node has never run.
+struct NodeAddresses {
+  std::string client;
+  std::string peer;
+  std::string web_app;
+
+  // Returns true if no other machine can reach the node, so that its traffic needs no encryption.
+  [[nodiscard]] bool are_all_loopback() const;
+  // Returns true if the node runs on the network but serves clients only on loopback. From another machine,
+  // its client address would lead to a different node.
+  [[nodiscard]] bool hides_client_port() const;
+};
+
+// Returns nullopt if the node does not respond with its metrics before the deadline. `cluster_id` is the
+// local node's.
+[[nodiscard]] std::optional<NodeReport> probe_node(const NodeAddresses& addresses,
+                                                   const std::string& cluster_id,
+                                                   std::chrono::steady_clock::time_point deadline);
+
+// Returns this machine's Unix time, with fractions of a second.
+[[nodiscard]] double wall_clock_s();
+
+}  // namespace parley::health

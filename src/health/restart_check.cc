@@ -1,0 +1,158 @@
+#include "health/restart_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+namespace parley::health {
+namespace {
+
+// A peer applies this many entries in a fraction of a second, so a smaller lag delays no write noticeably.
+constexpr std::uint64_t kMaxLag_entries = 1'000;
+// A node that crashes soon after every start can be ready for a moment.
+constexpr double kMinUptime_s = 3;
+
+using Obstacles = std::vector<std::string>;
+
+bool responds(const NodeObservation& node) { return node.report && !node.report->is_in_other_cluster; }
+
+// Returns how many entries the node has yet to apply, or 0 if it keeps up or does not respond.
+std::uint64_t lag_of(const NodeObservation& node, const RestartSituation& situation) {
+  const bool lags = responds(node) && node.report->applied_index + kMaxLag_entries < situation.commit_index;
+  return lags ? situation.commit_index - node.report->applied_index : 0;
+}
+
+// Returns why the cluster cannot rely on `peer` during the restart, or nullopt if it can.
+std::optional<std::string> find_weakness(const NodeObservation& peer, const RestartSituation& situation) {
+  if (!peer.report) {
+    return peer.closed_ports.empty()
+               ? "does not respond"
+               : fmt::format("does not respond at {}", fmt::join(peer.closed_ports, ", "));
+  }
+  const NodeReport& report = *peer.report;
+  if (report.is_in_other_cluster) {
+    return "belongs to another cluster";
+  }
+  if (!report.is_ready) {
+    return report.problems.empty() ? "is not ready"
+                                   : fmt::format("is not ready ({})", fmt::join(report.problems, "; "));
+  }
+  if (!report.is_writable || report.is_disk_full) {
+    return "does not accept writes";
+  }
+  if (const std::uint64_t lag = lag_of(peer, situation); lag > 0) {
+    return fmt::format("is {} log entries behind", lag);
+  }
+  if (report.uptime_s.value_or(kMinUptime_s) < kMinUptime_s) {
+    return "has only just started";
+  }
+  return std::nullopt;
+}
+
+void check_majority_without_self(const RestartSituation& situation, std::size_t voters,
+                                 Obstacles& obstacles) {
+  std::size_t reliable = 0;
+  std::vector<std::string> weaknesses;
+  for (const NodeObservation& peer : situation.nodes) {
+    if (!peer.is_voter || peer.id == situation.self) {
+      continue;
+    }
+    if (const auto weakness = find_weakness(peer, situation)) {
+      weaknesses.push_back(fmt::format("node {} {}", peer.id, *weakness));
+    } else {
+      ++reliable;
+    }
+  }
+  // Of two voters, the other one is no majority. It should still be well, so that the pause is brief.
+  const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
+  if (reliable < needed) {
+    obstacles.push_back(fmt::format("{}, so the other voters would have no majority without this node",
+                                    fmt::join(weaknesses, ", and ")));
+  }
+}
+
+// A voter that joins or leaves changes the size of the majority, possibly while this node is down.
+void check_membership(const RestartSituation& situation, std::size_t voters, Obstacles& obstacles) {
+  const auto is_running_learner = [](const NodeObservation& node) {
+    return !node.is_voter && responds(node);
+  };
+  // A second node stays a learner until a third joins, so waiting for its promotion would never end.
+  const bool can_promote = voters > 1 || std::ranges::count_if(situation.nodes, is_running_learner) > 1;
+  for (const NodeObservation& peer : situation.nodes) {
+    if (can_promote && is_running_learner(peer)) {
+      obstacles.push_back(fmt::format("node {} is joining and is not a voter yet", peer.id));
+    }
+  }
+  if (situation.is_changing_membership) {
+    obstacles.emplace_back("a change of membership is in progress");
+  }
+}
+
+// A restart of the leader would abort the transfer of entries to a lagging peer.
+void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
+  for (const NodeObservation& peer : situation.nodes) {
+    if (peer.id != situation.self && lag_of(peer, situation) > 0) {
+      obstacles.push_back(fmt::format(
+          "node {} is catching up from this node, the leader; wait, or run parley cluster transfer",
+          peer.id));
+    }
+  }
+}
+
+// Chunks that are lost are missing from every node, and are no reason to wait. So a peer suffices if it is
+// missing no more chunks than this node, and has the space to fetch those that it can get.
+void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
+  const double own_missing = self.report ? self.report->missing_chunks : 0;
+  bool has_ready_peer = false;
+  for (const NodeObservation& peer : situation.nodes) {
+    if (peer.id == self.id || !responds(peer) || !peer.report->is_ready) {
+      continue;
+    }
+    has_ready_peer = true;
+    const double missing = peer.report->missing_chunks;
+    if (missing == 0 || (missing <= own_missing && !peer.report->is_file_disk_full)) {
+      return;
+    }
+  }
+  if (has_ready_peer) {
+    obstacles.emplace_back(
+        "every other node is missing file chunks, so some files may exist only on this node; run parley "
+        "cluster verify to copy them");
+  }
+}
+
+}  // namespace
+
+RestartVerdict check_restart(const RestartSituation& situation) {
+  RestartVerdict verdict;
+  const auto self = std::ranges::find(situation.nodes, situation.self, &NodeObservation::id);
+  if (self == situation.nodes.end()) {
+    return verdict;
+  }
+  const auto voters =
+      static_cast<std::size_t>(std::ranges::count_if(situation.nodes, &NodeObservation::is_voter));
+  verdict.interrupts_chat = self->is_voter && voters <= 2;
+  if (self->is_voter) {
+    check_majority_without_self(situation, voters, verdict.obstacles);
+    check_membership(situation, voters, verdict.obstacles);
+  }
+  if (situation.is_leader && !verdict.interrupts_chat && verdict.obstacles.empty()) {
+    check_catch_up(situation, verdict.obstacles);
+  }
+  if (!verdict.interrupts_chat) {
+    check_file_copies(situation, *self, verdict.obstacles);
+  }
+  if (situation.is_sending_snapshot) {
+    verdict.obstacles.emplace_back("this node is sending a snapshot to another node");
+  }
+  if (situation.is_making_backup) {
+    verdict.obstacles.emplace_back("this node is making a backup");
+  }
+  if (situation.is_ca_rotating) {
+    verdict.obstacles.emplace_back("a rotation of the cluster's CA is in progress");
+  }
+  return verdict;
+}
+
+}  // namespace parley::health

@@ -1,0 +1,57 @@
+// The health checks of the background tasks: the public certificate, backups, a restore and a CA rotation.
+// The functions are pure. All times are Unix times in seconds, and 0 means "never".
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "health/finding.h"
+
+namespace parley::health {
+
+struct PublicCertificateState {
+  std::string domain;
+  std::int64_t issued_unix_s = 0;
+  std::int64_t expires_unix_s = 0;
+  std::int64_t next_attempt_unix_s = 0;
+  std::string last_error;  // The cause and the remedy of the last failure. Empty if nothing is wrong.
+};
+
+struct BackupState {
+  std::string location;  // Empty if no backups are scheduled.
+  std::int64_t interval_s = 0;
+  std::int64_t scheduled_since_unix_s = 0;
+  std::int64_t last_good_unix_s = 0;
+  std::uint32_t last_good_node = 0;
+  std::uint32_t running_node = 0;  // 0 if no backup is running.
+  std::string last_error;          // Empty if the last attempt succeeded.
+  std::string warning;             // A problem that did not make the last good backup fail, with its remedy.
+  bool is_on_local_disk = false;   // The location is a folder on a disk of the node's own machine.
+};
+
+// A rotation of the cluster's CA that has not finished.
+struct RotationState {
+  std::int64_t phase_started_unix_s = 0;
+  std::vector<std::uint32_t> waiting_for_nodes;
+};
+
+struct TaskStates {
+  std::optional<PublicCertificateState> public_certificate;  // Empty if ACME is not used.
+  std::optional<BackupState> backups;                        // Empty if the state could not be read.
+  std::optional<RotationState> rotation;
+  bool is_restore_unconfirmed = false;
+};
+
+// Returns the findings about the tasks. A feature that the operator has not turned on causes no warning.
+[[nodiscard]] std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_unix_s);
+
+// Returns true for the subjects of the findings that diagnose_tasks() returns.
+[[nodiscard]] bool is_task_subject(std::string_view subject);
+
+// Returns true if the current phase has taken far longer than it takes among running nodes.
+[[nodiscard]] bool is_stuck(const RotationState& rotation, std::int64_t now_unix_s);
+
+}  // namespace parley::health

@@ -1,0 +1,48 @@
+// CallWorkers runs API calls that block on a fixed number of threads, behind a queue of fixed size. However
+// many calls clients make, they therefore never delay consensus, and use a bounded amount of memory.
+// Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/error.h"
+#include "base/threads/bounded_queue.h"
+#include "node/api/chat_node.h"
+
+namespace parley::operations {
+
+class CallWorkers {
+ public:
+  // Is called exactly once. Without a refusal, it does the call's work. With one, it only reports that error.
+  using Job = std::move_only_function<void(std::optional<base::Error> refusal)>;
+
+  CallWorkers(const std::string& name, std::size_t threads, std::size_t max_waiting);
+  ~CallWorkers() { stop(); }
+  CallWorkers(const CallWorkers&) = delete;
+  CallWorkers& operator=(const CallWorkers&) = delete;
+
+  // Never blocks. The job is refused if the queue is full, if the deadline passes while the job is queued, or
+  // if the workers stop.
+  void submit(node::Deadline deadline, Job job);
+  // Refuses the queued jobs, and waits for the running ones. Call it from one thread only.
+  void stop();
+
+ private:
+  struct QueuedJob {
+    node::Deadline deadline;
+    Job job;
+  };
+  void run();
+
+  base::BoundedQueue<QueuedJob, base::Consumers::multiple> queue_;
+  std::atomic<bool> is_stopping_ = false;
+  std::vector<std::jthread> threads_;
+};
+
+}  // namespace parley::operations

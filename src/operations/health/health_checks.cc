@@ -1,0 +1,135 @@
+#include "operations/health/health_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "health/diagnosis.h"
+#include "health/restart_check.h"
+#include "operations/health/api_messages.h"
+#include "operations/health/local_disk.h"
+
+namespace parley::operations {
+namespace {
+
+// Returns " --data FOLDER", quoted for a shell, or an empty string for the folder that `parley` finds by
+// itself.
+std::string data_option_for(const std::string& data_folder) {
+  std::error_code error;
+  const std::string folder = std::filesystem::absolute(data_folder, error).lexically_normal().string();
+  if (error || folder == "/var/lib/parley") {
+    return {};
+  }
+  std::string quoted;
+  for (const char c : folder) {
+    quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  }
+  return " --data '" + quoted + "'";
+}
+
+health::TaskStates to_task_states(const TaskSample& sample) {
+  health::TaskStates states{.rotation = sample.rotation,
+                            .is_restore_unconfirmed = sample.is_restore_unconfirmed};
+  if (const auto& certificate = sample.public_certificate) {
+    states.public_certificate = {.domain = certificate->domain,
+                                 .issued_unix_s = certificate->issued_unix_s.value_or(0),
+                                 .expires_unix_s = certificate->expires_unix_s.value_or(0),
+                                 .next_attempt_unix_s = certificate->next_attempt_unix_s.value_or(0),
+                                 .last_error = certificate->last_error};
+  }
+  if (const auto& backups = sample.backups) {
+    states.backups = {
+        .location = backups->location,
+        .interval_s = static_cast<std::int64_t>(backups->interval_s),
+        .scheduled_since_unix_s = backups->scheduled_since_unix_s,
+        .last_good_unix_s = backups->last_good_unix_s,
+        .last_good_node = backups->last_good_node.value(),
+        .running_node = backups->running_node.value(),
+        .last_error = backups->last_error,
+        .warning = backups->warning,
+        .is_on_local_disk = backups->location.starts_with('/') && is_on_local_disk(backups->location)};
+  }
+  return states;
+}
+
+}  // namespace
+
+HealthChecks::HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local)
+    : cluster_(cluster),
+      tasks_(tasks),
+      data_option_(data_option_for(local.data_folder)),
+      reports_(cluster, std::move(local)) {}
+
+std::vector<health::NodeObservation> HealthChecks::recent_reports(const node::NodeStatus& status) {
+  const std::scoped_lock lock(cache_mutex_);
+  if (std::chrono::steady_clock::now() >= cache_expires_at_) {
+    cached_reports_ = reports_.collect(status);
+    cache_expires_at_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  }
+  return cached_reports_;
+}
+
+v1::GetHealthResponse HealthChecks::get_health() {
+  const node::NodeStatus status = cluster_.status();
+  v1::GetHealthResponse response;
+  if (status.cluster_id.is_none()) {
+    *response.add_findings() = to_message(health::diagnose_non_member(status.trouble));
+    response.mutable_checked_at()->set_seconds(cluster_.now_unix_s());
+    return response;
+  }
+  const std::vector<health::NodeObservation> nodes = recent_reports(status);
+  const TaskSample sample = tasks_.sample();
+  const std::int64_t now_unix_s = cluster_.now_unix_s();
+  const std::string self = fmt::format("node {}", status.self.value());
+  std::vector<health::Finding> findings =
+      health::diagnose(nodes, status.writable, {.node = self, .machine = self});
+  std::ranges::move(health::diagnose_tasks(to_task_states(sample), now_unix_s), std::back_inserter(findings));
+  for (health::Finding& finding : findings) {
+    if (finding.command.starts_with("parley ")) {
+      finding.command += data_option_;
+    }
+    *response.add_findings() = to_message(finding);
+  }
+  for (const health::NodeObservation& node : nodes) {
+    *response.add_nodes() = to_message(node, now_unix_s);
+  }
+  if (sample.backups) {
+    *response.mutable_backups() = to_message(*sample.backups);
+  }
+  if (sample.public_certificate) {
+    *response.mutable_public_certificate() = to_message(*sample.public_certificate);
+  }
+  response.set_restore_unconfirmed(sample.is_restore_unconfirmed);
+  response.mutable_checked_at()->set_seconds(now_unix_s);
+  return response;
+}
+
+// A report from a second ago could describe a peer that has stopped since, so the cache is not used here.
+v1::CheckRestartResponse HealthChecks::check_restart() {
+  const node::NodeStatus status = cluster_.status();
+  health::RestartVerdict verdict;
+  if (!status.cluster_id.is_none()) {
+    const TaskSample sample = tasks_.sample();
+    // A restart may be what a stuck rotation needs, and the rotation continues afterwards.
+    const bool is_ca_rotating = sample.rotation && !health::is_stuck(*sample.rotation, cluster_.now_unix_s());
+    verdict = health::check_restart(
+        {.self = status.self.value(),
+         .is_leader = status.is_leader,
+         .commit_index = status.commit_index,
+         .nodes = reports_.collect(status),
+         .is_changing_membership = status.is_changing_membership,
+         .is_sending_snapshot = status.is_sending_snapshot,
+         .is_making_backup = sample.backups && sample.backups->running_node == status.self,
+         .is_ca_rotating = is_ca_rotating});
+  }
+  v1::CheckRestartResponse response;
+  response.set_may_restart(verdict.obstacles.empty());
+  for (const std::string& obstacle : verdict.obstacles) {
+    response.add_obstacles(to_valid_utf8(obstacle));
+  }
+  response.set_interrupts_chat(verdict.interrupts_chat);
+  return response;
+}
+
+}  // namespace parley::operations

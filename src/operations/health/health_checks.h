@@ -1,0 +1,37 @@
+// HealthChecks computes the responses of GetHealth and CheckRestart. Thread-safe. The methods block for up to
+// about 2 seconds.
+#pragma once
+
+#include <chrono>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "operations/health/node_reports.h"
+#include "operations/health/task_monitor.h"
+
+namespace parley::operations {
+
+class HealthChecks {
+ public:
+  // Sets a request handler on `cluster`, so construct it before the tasks start.
+  HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local);
+
+  [[nodiscard]] v1::GetHealthResponse get_health();
+  [[nodiscard]] v1::CheckRestartResponse check_restart();
+
+ private:
+  // Returns reports that are at most a second old. However many admins ask, the peers therefore get at most
+  // one request a second from this node.
+  [[nodiscard]] std::vector<health::NodeObservation> recent_reports(const node::NodeStatus& status);
+
+  ClusterAccess& cluster_;
+  TaskMonitor& tasks_;
+  const std::string data_option_;  // What a `parley` command needs in order to find this node. May be empty.
+  NodeReports reports_;
+  std::mutex cache_mutex_;
+  std::vector<health::NodeObservation> cached_reports_;
+  std::chrono::steady_clock::time_point cache_expires_at_;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,15 @@
+// Tells whether a folder is on one of this machine's own disks. It reads only the table of mounts, because
+// touching a folder on an unreachable file server can block for minutes.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace parley::operations {
+
+// Returns false for a network file system, for one that may be (FUSE, autofs), and if `mount_table` cannot be
+// read. `folder` must be an absolute path. Symbolic links are not followed. Thread-safe.
+[[nodiscard]] bool is_on_local_disk(std::string_view folder,
+                                    const std::string& mount_table = "/proc/self/mounts");
+
+}  // namespace parley::operations

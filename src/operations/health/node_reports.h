@@ -1,0 +1,49 @@
+// NodeReports answers the peers' requests for this node's health report, and collects the reports of all
+// members. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "health/node_report.h"
+#include "operations/cluster/cluster_access.h"
+
+namespace parley::tls {
+class Keyring;
+}
+
+namespace parley::operations {
+
+// What a node knows about itself apart from its NodeStatus.
+struct LocalNode {
+  std::string version;
+  std::string data_folder;
+  std::shared_ptr<const tls::Keyring> keyring;  // Null if the node runs without TLS.
+  bool accepts_plaintext = false;
+  bool uses_acme = false;
+};
+
+class NodeReports {
+ public:
+  // Sets a request handler on `cluster`, so construct it before the tasks start.
+  NodeReports(ClusterAccess& cluster, LocalNode local);
+  NodeReports(const NodeReports&) = delete;
+  NodeReports& operator=(const NodeReports&) = delete;
+
+  // Asks all members in `status` at once, and returns their reports in order of id. Blocks for up to about 2
+  // seconds. A member of an older release cannot be asked, so its /metrics and /readyz are read instead.
+  [[nodiscard]] std::vector<health::NodeObservation> collect(const node::NodeStatus& status) const;
+
+ private:
+  [[nodiscard]] std::string encode_own_report() const;
+  [[nodiscard]] health::NodeObservation observe(const node::MemberStatus& member,
+                                                const node::NodeStatus& status) const;
+
+  ClusterAccess& cluster_;
+  const LocalNode local_;
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,60 @@
+// Operations owns a node's background tasks, and serves the methods of OperationsService from them.
+//
+// Create it after the replica and before the Service, and destroy it after the Service. Only the thread that
+// created it may call start() and stop().
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "operations/backups/backup_settings.h"
+#include "operations/public_certificate/settings.h"
+#include "outbound/client.h"
+
+namespace parley::node {
+class Replica;
+}
+namespace parley::service {
+class OperationsApi;
+}
+namespace parley::tls {
+class Keyring;
+}
+
+namespace parley::operations {
+
+struct OperationsSettings {
+  std::string version;
+  std::string data_folder;
+  bool accepts_plaintext = false;  // True if the node accepts connections without TLS.
+  outbound::ClientOptions outgoing;
+  std::optional<PublicCertificateSettings> acme;  // Empty if ACME is off. Needs a keyring.
+  std::optional<BackupSettings> backups;          // Empty if this node makes no backups.
+  // Calls gateway::PeerTransport::renew_connections(), which a CA rotation needs.
+  std::function<bool()> renew_peer_connections;
+};
+
+class Operations {
+ public:
+  // `keyring` is null if the node runs without TLS.
+  Operations(node::Replica& replica, const std::shared_ptr<tls::Keyring>& keyring,
+             OperationsSettings settings);
+  ~Operations();
+  Operations(const Operations&) = delete;
+  Operations& operator=(const Operations&) = delete;
+
+  // Starts the tasks' threads.
+  void start();
+  // Stops the tasks and refuses further calls. Call it before the replica and the peer transport stop.
+  void stop();
+
+  [[nodiscard]] service::OperationsApi& api();
+
+ private:
+  class Parts;
+  const std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace parley::operations
