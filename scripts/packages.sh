@@ -19,7 +19,7 @@ packages_test=(
   libclang-rt-19-dev llvm-19=llvm-symbolizer-19
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
-  libnss3-tools=certutil zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
+  libnss3-tools=certutil zbar-tools=zbarimg zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
   "${packages_package[@]}"
 )
 packages_lint=(
@@ -30,7 +30,7 @@ packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
 packages_testssl=(testssl.sh=testssl)
-packages_manual=(debootstrap=debootstrap systemd-container=systemd-nspawn)
+packages_manual=(debootstrap=debootstrap systemd-container=systemd-nspawn lintian=lintian)
 packages_containers=(
   podman=podman podman-compose=podman-compose runc=runc golang-github-containernetworking-plugin-dnsname dnsmasq-base
 )

@@ -11,7 +11,7 @@ parley_library(parley_cli
     bench/outage_detector.cc bench/run_bench.cc
     chat/chat_transcript.cc chat/chat_worker.cc chat/missed_mentions.cc chat/notification_rules.cc
     chat/notifier.cc
-    cluster/backup_target.cc cluster/cluster_status.cc cluster/verify_report.cc
+    cluster/backup_target.cc cluster/ca_rotation_flow.cc cluster/cluster_status.cc cluster/verify_report.cc
     commands/account_commands.cc commands/activity_commands.cc commands/admin_commands.cc commands/backup_command.cc
     commands/bench_command.cc commands/chat_command.cc commands/cluster_commands.cc commands/demo_command.cc
     commands/doctor_command.cc commands/may_restart_command.cc
@@ -19,7 +19,8 @@ parley_library(parley_cli
     commands/file_commands.cc commands/help_groups.cc commands/message_commands.cc commands/open_command.cc
     commands/people_commands.cc commands/preference_commands.cc commands/program.cc commands/room_commands.cc
     commands/tls_commands.cc commands/watch_command.cc
-    context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/conversation_lookup.cc
+    commands/invite_command.cc commands/setup_command.cc commands/setup_options.cc
+    context/node_settings.cc context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/conversation_lookup.cc
     context/password_prompt.cc context/profile.cc context/rpc_helper.cc context/web_app_probe.cc
     demo/ack_times.cc demo/action_runner.cc demo/auto_script.cc demo/dashboard.cc
     demo/data_folder.cc demo/demo.cc demo/local_cluster.cc demo/namespace_network.cc demo/peer_proxies.cc
@@ -29,6 +30,9 @@ parley_library(parley_cli
     process/exit_code.cc process/interrupt_handler.cc process/library_logs.cc process/mailbox.cc
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
-    terminal/progress.cc
-  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
+    terminal/progress.cc terminal/qr_code.cc
+    setup/chat_address.cc setup/completion.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
+    setup/invitation.cc setup/join_line.cc setup/local_node.cc setup/network_probes.cc setup/node_service.cc
+    setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc setup/undo_log.cc
+  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

@@ -9,6 +9,7 @@
 
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
+#include "cli/cluster/ca_rotation_flow.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/verify_report.h"
 #include "cli/commands/program.h"
@@ -27,6 +28,8 @@ struct ClusterArgs {
   std::uint64_t id = 0;
   std::string address;
   bool force = false;
+  bool rotates_ca = false;
+  bool keeps_ca = false;
 };
 using ClusterArgsPtr = std::shared_ptr<ClusterArgs>;
 
@@ -64,7 +67,7 @@ std::string describe_remaining_voters(const v1::RemoveNodeResponse& response) {
                                   : fmt::format("{}, of which {} can fail", voters, response.may_fail());
 }
 
-ExitCode remove_node(CliContext& context, const ClusterArgs& args) {
+ExitCode send_removal(CliContext& context, const ClusterArgs& args) {
   v1::RemoveNodeRequest request;
   request.set_node_id(static_cast<std::uint32_t>(args.id));
   request.set_force(args.force);
@@ -73,6 +76,16 @@ ExitCode remove_node(CliContext& context, const ClusterArgs& args) {
       [&args](const v1::RemoveNodeResponse& response) {
         return fmt::format("removed node {}; {}", args.id, describe_remaining_voters(response));
       });
+}
+
+ExitCode remove_node(CliContext& context, const ClusterArgs& args) {
+  if (args.rotates_ca && args.keeps_ca) {
+    return context.fail_usage("--rotate-ca and --keep-ca cannot be used together");
+  }
+  const CaChoice without_rotation = args.keeps_ca ? CaChoice::keep : CaChoice::undecided;
+  return remove_and_offer_rotation(context, args.data, static_cast<std::uint32_t>(args.id),
+                                   args.rotates_ca ? CaChoice::rotate : without_rotation,
+                                   [&context, &args] { return send_removal(context, args); });
 }
 
 ExitCode replace_node(CliContext& context, const ClusterArgs& args) {
@@ -266,6 +279,29 @@ std::function<ExitCode(CliContext&)> bind_args(ExitCode (*command)(CliContext&, 
   return [command, args](CliContext& context) { return command(context, *args); };
 }
 
+void add_remove_command(Command& cluster, const ClusterArgsPtr& args) {
+  Command& removing =
+      add_command(cluster, "remove",
+                  "Permanently remove a node, and show how many failures the cluster can still tolerate",
+                  "parley cluster remove 3");
+  removing.arguments = {node_id_argument(args, Arity::one, "The id of the node to remove")};
+  removing.options = {
+      {.name = "--force",
+       .value_name = {},
+       .help = "Remove the node even if one more failure would then stop the cluster, or files could be lost",
+       .parse = flag_into(args->force)},
+      {.name = "--rotate-ca",
+       .value_name = {},
+       .help = "Afterwards replace the cluster's CA, so that the removed machine cannot join again",
+       .parse = flag_into(args->rotates_ca)},
+      {.name = "--keep-ca",
+       .value_name = {},
+       .help = "Do not offer to replace the cluster's CA",
+       .parse = flag_into(args->keeps_ca)},
+      data_option(args->data)};
+  set_handler(removing, bind_args(remove_node, args));
+}
+
 }  // namespace
 
 void add_cluster_commands(Command& program) {
@@ -304,18 +340,7 @@ void add_cluster_commands(Command& program) {
                        }}};
   adding.options = {data};
   set_handler(adding, bind_args(add_node, args));
-  Command& removing =
-      add_command(cluster, "remove",
-                  "Permanently remove a node, and show how many failures the cluster can still tolerate",
-                  "parley cluster remove 3");
-  removing.arguments = {node_id_argument(args, Arity::one, "The id of the node to remove")};
-  removing.options = {
-      {.name = "--force",
-       .value_name = {},
-       .help = "Remove the node even if one more failure would then stop the cluster, or files could be lost",
-       .parse = flag_into(args->force)},
-      data};
-  set_handler(removing, bind_args(remove_node, args));
+  add_remove_command(cluster, args);
   Command& replacing =
       add_command(cluster, "replace", "Let a new node take over the id of a node whose data is lost",
                   "parley cluster replace 3");
@@ -332,6 +357,7 @@ void add_cluster_commands(Command& program) {
       node_id_argument(args, Arity::optional, "The id of the new leader (default: the most suitable node)")};
   handing_over.options = {data};
   set_handler(handing_over, bind_args(transfer_leadership, args));
+  add_invite_command(cluster);
   add_doctor_command(cluster);
   add_may_restart_command(cluster);
   add_backup_command(cluster);

@@ -21,7 +21,7 @@ void group_commands(Command& program) {
       {"Keeping up", {"activity", "save", "saved", "favorite", "favorites", "notifications", "quiet-hours"}},
       {"Rooms and users", {"rooms", "join", "leave", "room", "group", "people", "users"}},
       {"Files", {"files", "get", "delete-file"}},
-      {"Administration", {"admin", "cluster"}},
+      {"Administration", {"setup", "admin", "cluster"}},
       {"Demo and benchmarks", {"demo", "bench"}}};
   std::list<Command> ungrouped;
   ungrouped.swap(program.subcommands);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include "base/version.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/help_groups.h"
+#include "cli/context/node_settings.h"
 #include "cli/process/library_logs.h"
 #include "cli/terminal/output.h"
 
@@ -106,7 +108,27 @@ ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
     // With a login, `cluster status --data` also queries the other nodes.
     return has_data ? ProfileUse::optional : ProfileUse::required;
   }
-  return has_data || command.starts_with("parley cluster ") ? ProfileUse::none : ProfileUse::required;
+  const bool is_local = has_data || command.starts_with("parley cluster ") || command == "parley setup";
+  return is_local ? ProfileUse::none : ProfileUse::required;
+}
+
+// `admin` and `cluster status` work either with a login or with --data. If the user has neither, and has
+// named no server, this supplies the data folder of the node that is installed on this machine.
+void default_to_installed_node(const args::ParsedCommandLine& parsed, const Settings& settings,
+                               const Profile& profile) {
+  const std::string name = args::full_command_name(parsed.path);
+  const bool has_two_ways = name.starts_with("parley admin ") || name == "parley cluster status";
+  if (!has_two_ways || parsed.has("--data") || parsed.has("--profile") || !settings.servers.empty() ||
+      !profile.servers.empty() || !profile.token.empty()) {
+    return;
+  }
+  const std::string folder = find_installed_data_folder();
+  for (const Command* command : parsed.path) {
+    const auto data = std::ranges::find(command->options, "--data", &Option::name);
+    if (data != command->options.end() && !folder.empty()) {
+      (void)data->parse(folder);
+    }
+  }
 }
 
 // Determines how the process exits after the command has returned `code`. If a signal interrupted a command
@@ -181,6 +203,7 @@ ExitCode run(int argc, char** argv) {
   add_watch_command(program);
   add_chat_command(program);
   add_export_command(program);
+  add_setup_command(program);
   add_admin_commands(program);
   add_cluster_commands(program);
   add_open_command(program);
@@ -206,6 +229,7 @@ ExitCode run(int argc, char** argv) {
     print_error(context.error(), settings.json);
     return exit_code_of(context.error());
   }
+  default_to_installed_node(parsed, settings, context->profile());
   return final_exit_code(*context, handler_of(*parsed.path.back())(*context));
 }
 

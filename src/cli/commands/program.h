@@ -22,6 +22,7 @@ void add_room_commands(Command& program);
 void add_people_commands(Command& program);
 void add_watch_command(Command& program);
 void add_chat_command(Command& program);
+void add_setup_command(Command& program);
 void add_admin_commands(Command& program);
 void add_cluster_commands(Command& program);
 void add_export_command(Command& program);
@@ -31,6 +32,7 @@ void add_demo_command(Command& program);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
 void add_may_restart_command(Command& cluster);
+void add_invite_command(Command& cluster);
 void add_backup_command(Command& cluster);
 void add_tls_commands(Command& cluster);
 

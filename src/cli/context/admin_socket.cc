@@ -1,12 +1,14 @@
 #include "cli/context/admin_socket.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <system_error>
 
 #include "base/net/unix_socket.h"
 #include "cli/args/value_parsers.h"
+#include "cli/context/node_settings.h"
 
 namespace parley::cli {
 namespace {
@@ -40,13 +42,21 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
 }  // namespace
 
 Option data_option(std::string& into) {
-  return {.name = "--data",
-          .value_name = "DIR",
-          .help = "The data folder of the node on this machine (default ./parley-data)",
-          .parse = text_into(into)};
+  return {
+      .name = "--data",
+      .value_name = "DIR",
+      .help = "The data folder of the node on this machine (default ./parley-data, or else the service's)",
+      .parse = text_into(into)};
 }
 
-std::string local_data_folder(const std::string& data) { return data.empty() ? "parley-data" : data; }
+std::string local_data_folder(const std::string& data) {
+  constexpr const char* kDefaultFolder = "parley-data";
+  if (!data.empty()) {
+    return data;
+  }
+  const std::string installed = ::access(kDefaultFolder, F_OK) == 0 ? "" : find_installed_data_folder();
+  return installed.empty() ? kDefaultFolder : installed;
+}
 
 std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,
                                                                    const std::string& data) {

@@ -12,10 +12,10 @@ namespace parley::cli {
 
 // Returns the --data option, which names the node's data folder.
 [[nodiscard]] Option data_option(std::string& into);
-// Returns the local node's data folder. `data` is the value of --data, which may be empty.
+// Returns the local node's data folder. `data` is the value of --data, which may be empty. The default is
+// ./parley-data if that exists, and otherwise the folder of the installed node, if there is one.
 [[nodiscard]] std::string local_data_folder(const std::string& data);
-// `data` is the node's data folder; empty means parleyd's default. On failure, prints the error and returns
-// the exit code.
+// Connects to the node in local_data_folder(). On failure, prints the error and returns the exit code.
 [[nodiscard]] std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,
                                                                                  const std::string& data);
 

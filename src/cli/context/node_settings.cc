@@ -1,0 +1,126 @@
+#include "cli/context/node_settings.h"
+
+#include <fmt/format.h>
+#include <toml++/toml.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+#include "base/os/read_file.h"
+
+namespace parley::cli {
+namespace {
+
+// Splits `text` into lines that keep their line endings.
+std::vector<std::string> split_settings_lines(std::string_view text) {
+  std::vector<std::string> lines;
+  while (!text.empty()) {
+    const std::size_t length = std::min(text.find('\n'), text.size() - 1) + 1;
+    lines.emplace_back(text.substr(0, length));
+    text.remove_prefix(length);
+  }
+  return lines;
+}
+
+std::string format_setting(const std::string& key, const std::string& value) {
+  if (key == "id") {
+    return "id = " + value;
+  }
+  std::string escaped;
+  for (const char c : value) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < ' ' || byte == 0x7f) {
+      escaped += fmt::format("\\u{:04x}", byte);
+    } else {
+      escaped.append(c == '"' || c == '\\' ? "\\" : "").push_back(c);
+    }
+  }
+  return fmt::format("{} = \"{}\"", key, escaped);
+}
+
+// Returns the comment at the end of a line that sets a key, with a leading space. A # inside the value does
+// not begin a comment, so the comment is the first tail of the line without which the line is still valid.
+std::string trailing_comment(const std::string& line) {
+  for (std::size_t at = line.find('#'); at != std::string::npos; at = line.find('#', at + 1)) {
+    if (parse_node_settings(line.substr(0, at))) {
+      return " " + line.substr(at, line.find_first_of("\r\n", at) - at);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+std::expected<SettingValues, std::string> parse_node_settings(std::string_view text) {
+  try {
+    SettingValues values;
+    const toml::table table = toml::parse(text);
+    for (const auto& [key, value] : table) {
+      std::string& as_text = values[std::string(key.str())];
+      if (value.is_integer()) {
+        as_text = std::to_string(value.as_integer()->get());
+      } else if (value.is_boolean()) {
+        as_text = value.as_boolean()->get() ? "true" : "false";
+      } else {
+        as_text = value.value_or(std::string());
+      }
+    }
+    return values;
+  } catch (const toml::parse_error& error) {
+    return std::unexpected(fmt::format("line {}: {}", error.source().begin.line, error.description()));
+  }
+}
+
+std::string edit_node_settings(std::string_view text, const SettingChanges& changes) {
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  const std::string prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark : "");
+  text.remove_prefix(prefix.size());
+  const std::string newline = text.contains("\r\n") ? "\r\n" : "\n";
+  const toml::table table = toml::parse(text);
+  // Edits change the elements of `lines` but never move them, so the parser's line numbers stay valid.
+  std::vector<std::string> lines = split_settings_lines(text);
+  if (!lines.empty() && !lines.back().ends_with('\n')) {
+    lines.back() += newline;
+  }
+  std::string appended;
+  for (const auto& [key, value] : changes) {
+    if (const toml::node* const present = table.get(key)) {
+      const std::size_t first = present->source().begin.line - 1;
+      const std::size_t last = std::min<std::size_t>(present->source().end.line, lines.size()) - 1;
+      const std::string comment = trailing_comment(lines[first]);
+      for (std::size_t line = first; line <= last; ++line) {
+        lines[line] = value ? "" : "#" + lines[line];
+      }
+      lines[first] += value ? format_setting(key, *value) + comment + newline : "";
+    } else if (value) {
+      const auto example = std::ranges::find_if(
+          lines, [start = "#" + key + " = "](const std::string& line) { return line.starts_with(start); });
+      (example == lines.end() ? appended : *example) += format_setting(key, *value) + newline;
+    }
+  }
+  return fmt::format("{}{}{}", prefix, fmt::join(lines, ""), appended);
+}
+
+std::string value_of(const SettingValues& settings, const std::string& key) {
+  const auto found = settings.find(key);
+  return found == settings.end() ? std::string() : found->second;
+}
+
+std::string default_settings_file() {
+  const char* const named = std::getenv("PARLEYD_CONFIG");
+  return named != nullptr && *named != '\0' ? named : kPackagedSettingsFile;
+}
+
+std::string find_installed_data_folder() {
+  const std::string file = default_settings_file();
+  if (file == kPackagedSettingsFile && ::geteuid() != 0) {
+    return {};
+  }
+  const auto settings = parse_node_settings(base::read_text_file(file).value_or(""));
+  const std::string folder = settings ? value_of(*settings, "data") : "";
+  return !folder.empty() && ::access((folder + "/log").c_str(), F_OK) == 0 ? folder : "";
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,206 @@
+#include "cli/setup/completion.h"
+
+#include <fmt/format.h>
+
+#include "cli/setup/node_service.h"
+#include "http_client/get.h"
+#include "tls/certificate_files.h"
+
+namespace parley::cli::setup {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::chrono::seconds kFindLeaderLimit = 60s;
+constexpr std::chrono::seconds kFirewallHintDelay = 15s;
+constexpr std::chrono::seconds kCatchUpLimit = 1h;
+constexpr std::chrono::seconds kCertificateLimit = 30s;
+
+class Completion {
+ public:
+  Completion(const Request& request, const Machine& machine, const Plan& plan, const Reporter& reporter)
+      : request_(request),
+        machine_(machine),
+        plan_(plan),
+        reporter_(reporter),
+        node_(machine.paths.data, reporter.stop) {}
+
+  base::Result<Summary> run() {
+    summary_.url = base::url_of(chat_address_of(plan_.settings).value_or(base::WebAddress()));
+    for (const auto step : {&Completion::wait_for_leader, &Completion::wait_until_ready,
+                            &Completion::settle_restore, &Completion::check_registration}) {
+      if (const auto done = (this->*step)(); !done) {
+        return std::unexpected(explain(done.error()));
+      }
+    }
+    describe_certificate();
+    summary_.node = state_;
+    summary_.has_changed = !plan_.changes_nothing();
+    summary_.backup_location =
+        value_of(plan_.settings, "backup-to") == "off" ? "" : value_of(plan_.settings, "backup-to");
+    summary_.backup_key_file = value_of(plan_.settings, "backup-key-file");
+    summary_.has_new_backup_key = plan_.creates_backup_key;
+    summary_.starts_at_boot = machine_.uses_systemd;
+    return summary_;
+  }
+
+ private:
+  [[nodiscard]] base::Error explain(const base::Error& error) const {
+    const bool is_interrupted = reporter_.stop.stop_requested();
+    return base::outcome_unknown(
+        is_interrupted ? base::Code::cancelled : base::Code::unavailable,
+        is_interrupted ? "INTERRUPTED" : error.reason,
+        fmt::format("{}\nThe node is installed, and {}. Run the same command again to finish. The node's log "
+                    "is in {}.",
+                    is_interrupted ? "interrupted" : error.message,
+                    is_node_running(machine_.paths.data) ? "keeps running" : "has stopped",
+                    NodeService(machine_).log_location()));
+  }
+
+  // Updates state_. Returns false if the node has exited.
+  bool refresh_state() {
+    state_ = node_.status().value_or(state_);
+    // A node restarts by itself in some situations, so a short absence does not count.
+    return poll_until([this] { return is_node_running(machine_.paths.data); }, 5s, reporter_.stop);
+  }
+
+  [[nodiscard]] std::string firewall_advice() const {
+    const std::string key = plan_.settings.contains("advertise-peer") ? "advertise-peer" : "peer";
+    return fmt::format(
+        "The other members must be able to connect to {}. Open that port in the firewall, or name "
+        "a better address with --address. The cluster must also have a majority",
+        value_of(plan_.settings, key));
+  }
+
+  base::Result<void> wait_for_leader() {
+    const auto has_leader = [this] { return state_.knows_leader && state_.find(state_.id) != nullptr; };
+    const auto has_ended = [&] { return !refresh_state() || has_leader(); };
+    if (plan_.data_step == DataStep::join) {
+      reporter_.begin_step(
+          fmt::format("Asking the cluster to add this machine as node {}", request_.join->node.value()));
+    }
+    const std::chrono::seconds limit =
+        request_.join ? request_.wait.value_or(kFindLeaderLimit) : kFindLeaderLimit;
+    if (!poll_until(has_ended, std::min(limit, kFirewallHintDelay), reporter_.stop) &&
+        limit > kFirewallHintDelay && !reporter_.stop.stop_requested()) {
+      reporter_.warn({"NO_LEADER", "still waiting for the cluster's leader. " + firewall_advice()});
+      (void)poll_until(has_ended, limit - kFirewallHintDelay, reporter_.stop);
+    }
+    if (!has_leader()) {
+      return refusal("NO_LEADER", fmt::format("the node has not found the cluster's leader{}. {}.",
+                                              state_.trouble.empty() ? "" : " (" + state_.trouble + ")",
+                                              firewall_advice()));
+    }
+    if (request_.join && !state_.cluster_id.empty() &&
+        cluster_tag_of(state_.cluster_id) != request_.join->cluster_tag) {
+      return refusal("OTHER_CLUSTER",
+                     "this machine's node belongs to another cluster than the join line; add "
+                     "--start-over to set its data aside.");
+    }
+    return {};
+  }
+
+  // Asks /readyz, which also covers whether the node votes and has copied all files.
+  [[nodiscard]] bool is_ready() const {
+    base::Address client = listen_address_of(plan_.settings, "client");
+    client = {client.host.empty() || client.host == "*" ? "127.0.0.1" : client.host,
+              client.port == 0 ? std::uint16_t{7700} : client.port};
+    return http_client::get(client, "/readyz", std::chrono::steady_clock::now() + 5s)
+        .value_or("")
+        .contains(R"("ready":true)");
+  }
+
+  base::Result<void> wait_until_ready() {
+    const bool is_joining = plan_.data_step == DataStep::join;
+    if (is_joining) {
+      reporter_.begin_step("Copying the chat from the other nodes");
+    }
+    bool is_running = true;
+    bool has_reported_vote = !is_joining;
+    const auto has_ended = [&] {
+      const bool was_ready = is_ready();
+      is_running = refresh_state();
+      const MemberState* const self = state_.find(state_.id);
+      if (!was_ready && self != nullptr && self->is_voter && !std::exchange(has_reported_vote, true)) {
+        reporter_.begin_step("This node votes now; copying the uploaded files");
+      }
+      return was_ready || !is_running;
+    };
+    const std::chrono::seconds limit =
+        request_.join ? request_.wait.value_or(kCatchUpLimit) : kFindLeaderLimit;
+    if (!poll_until(has_ended, limit, reporter_.stop) || !is_running) {
+      return refusal("NOT_READY",
+                     fmt::format("the node is not ready yet{}; `parley cluster doctor` says why.",
+                                 state_.trouble.empty() ? "" : " (" + state_.trouble + ")"));
+    }
+    return {};
+  }
+
+  base::Result<void> settle_restore() {
+    if (request_.restore && request_.restore->is_real) {
+      return node_.confirm_restore();
+    }
+    summary_.is_rehearsal = node_.is_rehearsal().value_or(request_.restore.has_value());
+    return {};
+  }
+
+  base::Result<void> check_registration() {
+    if (request_.join) {
+      return {};
+    }
+    if (node_.is_registration_open().value_or(false)) {
+      reporter_.warn({"OPEN_REGISTRATION",
+                      "anyone who reaches this chat can register; `parley admin registration "
+                      "invitation` changes that"});
+    }
+    const auto has_accounts = node_.has_accounts();
+    if (!has_accounts || *has_accounts) {
+      return has_accounts ? base::Result<void>() : std::unexpected(has_accounts.error());
+    }
+    const auto code = node_.create_invitation();
+    if (!code) {
+      return std::unexpected(code.error());
+    }
+    summary_.admin_link = summary_.url + "#/invite/" + *code;
+    return {};
+  }
+
+  // Ctrl-C only shortens this wait, because the chat works without the public certificate.
+  void describe_certificate() {
+    summary_.ca_file = tls::ca_certificate_file(machine_.paths.tls);
+    summary_.why_private_ca = plan_.why_private_ca;
+    summary_.certificate_source = !plan_.settings.contains("tls")          ? CertificateSource::none
+                                  : plan_.settings.contains("certificate") ? CertificateSource::file
+                                  : plan_.settings.contains("acme")        ? CertificateSource::acme
+                                                                           : CertificateSource::private_ca;
+    if (summary_.certificate_source != CertificateSource::acme) {
+      return;
+    }
+    PublicCertificateState& certificate = summary_.public_certificate;
+    const auto has_result = [&] {
+      certificate = node_.public_certificate().value_or(certificate);
+      return certificate.is_issued || !certificate.last_error.empty();
+    };
+    if (!has_result() && !summary_.is_rehearsal && !request_.join) {
+      reporter_.begin_step("Waiting for the certificate");
+      (void)poll_until(has_result, request_.wait.value_or(kCertificateLimit), reporter_.stop);
+    }
+  }
+
+  const Request& request_;
+  const Machine& machine_;
+  const Plan& plan_;
+  const Reporter& reporter_;
+  const LocalNode node_;
+  NodeState state_;
+  Summary summary_;
+};
+
+}  // namespace
+
+base::Result<Summary> complete_setup(const Request& request, const Machine& machine, const Plan& plan,
+                                     const Reporter& reporter) {
+  return Completion(request, machine, plan, reporter).run();
+}
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,15 @@
+// What `parley setup` does once the node runs: it waits until the node is a working member and has its
+// certificate, confirms a restore, and creates the admin's invitation. Each of these steps can be repeated,
+// so a failure here reverses nothing. Used only on the main thread.
+#pragma once
+
+#include "cli/setup/reporter.h"
+#include "cli/setup/summary.h"
+
+namespace parley::cli::setup {
+
+// An error has an unknown outcome, because the node keeps running and may still succeed.
+[[nodiscard]] base::Result<Summary> complete_setup(const Request& request, const Machine& machine,
+                                                   const Plan& plan, const Reporter& reporter);
+
+}  // namespace parley::cli::setup

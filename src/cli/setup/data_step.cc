@@ -1,0 +1,118 @@
+#include "cli/setup/data_step.h"
+
+#include <fmt/format.h>
+
+namespace parley::cli::setup {
+namespace {
+
+std::unexpected<base::Error> conflict(const std::string& problem) {
+  return refusal("ALREADY_SET_UP",
+                 problem +
+                     ". To go on, add --start-over, which stops this machine's node and sets its data aside "
+                     "without deleting it");
+}
+
+bool has_ca_of(const JoinLine& line, const Machine& machine) {
+  return machine.ca_fingerprint.starts_with(line.token.fingerprint);
+}
+
+base::Result<DataStep> step_for_join(const Request& request, const Machine& machine) {
+  const JoinLine& line = *request.join;
+  const std::string id = machine.settings.contains("id") ? machine.settings.at("id") : "1";
+  const bool is_in_that_cluster =
+      !machine.cluster_id.empty() && cluster_tag_of(machine.cluster_id) == line.cluster_tag;
+  // A node that is stopped or still joining reports no cluster, so only its CA shows where it belongs.
+  const bool seems_in_that_cluster =
+      machine.cluster_id.empty() && has_ca_of(line, machine) && !machine.was_removed && !request.starts_over;
+  if (machine.has_data && id == std::to_string(line.node.value()) &&
+      (is_in_that_cluster || seems_in_that_cluster)) {
+    return DataStep::keep;
+  }
+  if (is_in_that_cluster) {
+    return refusal("ALREADY_MEMBER", fmt::format("this machine is node {} of that cluster already; paste the "
+                                                 "line on the machine that you want to add",
+                                                 id));
+  }
+  if (request.starts_over) {
+    return DataStep::join;
+  }
+  if (machine.has_data) {
+    return conflict(machine.paths.data + " holds the data of another node, but a joining node must be empty");
+  }
+  if (!machine.ca_fingerprint.empty() && !has_ca_of(line, machine)) {
+    return conflict(machine.paths.tls + " holds a different CA than the cluster's");
+  }
+  return DataStep::join;
+}
+
+base::Result<DataStep> step_for_restore(const Request& request, const Machine& machine) {
+  if (!machine.has_data || request.starts_over) {
+    return DataStep::restore;
+  }
+  if (machine.restored_from == request.restore->source()) {
+    return chat_address_of(machine.settings) ? DataStep::keep : DataStep::adopt;
+  }
+  return conflict(machine.paths.data + " holds a chat already, but a restore needs an empty data folder");
+}
+
+base::Result<DataStep> step_for_new_chat(const Request& request, const Machine& machine) {
+  if (request.starts_over) {
+    return DataStep::create;
+  }
+  if (machine.has_data && chat_address_of(machine.settings)) {
+    return DataStep::keep;
+  }
+  if (machine.settings.contains("join") || machine.settings.contains("cluster") ||
+      machine.recorded_members > 1) {
+    return conflict(
+        "this machine is configured as a member of a cluster. To let it join, run `parley cluster invite` on "
+        "another member");
+  }
+  if (!machine.has_data && machine.recorded_members > 0) {
+    return conflict(
+        fmt::format("this machine has run a chat before, but {} is empty. Check that its disk is mounted, or "
+                    "use --restore",
+                    machine.paths.data));
+  }
+  return machine.has_data ? DataStep::adopt : DataStep::create;
+}
+
+}  // namespace
+
+base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine) {
+  if (machine.was_removed && !request.starts_over) {
+    return conflict(machine.paths.data + " holds the data of a node that was removed from its cluster");
+  }
+  const auto step = request.join      ? step_for_join(request, machine)
+                    : request.restore ? step_for_restore(request, machine)
+                                      : step_for_new_chat(request, machine);
+  if (!step) {
+    return std::unexpected(step.error());
+  }
+  Plan plan{.data_step = *step};
+  if (*step == DataStep::keep) {
+    const auto present = chat_address_of(machine.settings);
+    if (request.chat && present && present->host_port != request.chat->host_port) {
+      return conflict(
+          fmt::format("this machine serves the chat at {} already. To move that chat to another "
+                      "address, change `advertise-http` in {}",
+                      base::url_of(*present), machine.paths.settings_file));
+    }
+    return plan;
+  }
+  // A restored chat keeps the machine's CA, because users' devices may trust it. A new chat shares no key
+  // with the chat that it replaces.
+  const bool has_ca = !machine.ca_fingerprint.empty();
+  const bool can_keep_ca = request.join
+                               ? has_ca_of(*request.join, machine)
+                               : machine.ca_covers_domain && (request.restore || !request.starts_over);
+  if (has_ca && !can_keep_ca && !request.starts_over) {
+    return conflict(fmt::format("the CA in {} is limited to another domain", machine.paths.tls));
+  }
+  plan.sets_data_aside = machine.has_data && request.starts_over;
+  plan.sets_ca_aside = has_ca && !can_keep_ca;
+  plan.needs_ca = !has_ca || !can_keep_ca;
+  return plan;
+}
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,405 @@
+#include "cli/setup/installation.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <csignal>
+#include <ctime>
+#include <filesystem>
+
+#include "base/os/read_file.h"
+#include "base/os/temporary_folder.h"
+#include "cli/launcher/child_process.h"
+#include "cli/setup/chat_address.h"
+#include "cli/setup/local_node.h"
+#include "cli/setup/network_probes.h"
+#include "cli/setup/node_service.h"
+#include "cli/setup/programs.h"
+#include "cli/setup/undo_log.h"
+#include "tls/certificate_files.h"
+
+namespace parley::cli::setup {
+namespace {
+
+constexpr const char* kUnitOverrideFolder = "/etc/systemd/system/parleyd.service.d";
+
+ServiceUser current_user() { return {::geteuid(), ::getegid()}; }
+
+// Returns `prefix` followed by the time, and by a number if such a path exists already.
+std::string unused_dated_path(const std::string& prefix) {
+  const std::string dated = fmt::format("{}{:%Y%m%d-%H%M%S}", prefix, fmt::gmtime(std::time(nullptr)));
+  std::string path = dated;
+  for (int number = 2; ::access(path.c_str(), F_OK) == 0; ++number) {
+    path = fmt::format("{}-{}", dated, number);
+  }
+  return path;
+}
+
+std::vector<std::string> list_set_aside_folders(const std::string& data) {
+  std::vector<std::string> folders;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(data, ignored)) {
+    if (entry.path().filename().string().starts_with("set-aside-")) {
+      folders.push_back(entry.path());
+    }
+  }
+  return folders;
+}
+
+class Installation {
+ public:
+  Installation(const Request& request, const Machine& machine, const Plan& plan,
+               const std::optional<tls::CertificateAuthority>& cluster_ca, const Reporter& reporter)
+      : request_(request),
+        machine_(machine),
+        paths_(machine.paths),
+        plan_(plan),
+        cluster_ca_(cluster_ca),
+        reporter_(reporter),
+        service_(machine) {}
+
+  // The settings file is replaced last. Until then it does not expose the node, so even a power failure
+  // cannot leave a chat that is open to everyone, and the next run continues with what it finds.
+  base::Result<void> run() {
+    for (const auto step :
+         {&Installation::stop_node_for_new_data, &Installation::make_folders,
+          &Installation::set_old_data_aside, &Installation::store_ca, &Installation::write_files,
+          &Installation::check_new_settings, &Installation::prepare_data, &Installation::replace_settings,
+          &Installation::start_node}) {
+      auto done = reporter_.check_not_interrupted();
+      done = done ? (this->*step)() : done;
+      if (!done) {
+        const auto running = reporter_.check_not_interrupted();
+        return std::unexpected(roll_back(running ? done.error() : running.error()));
+      }
+    }
+    // Users may be writing by now, so the changes must stay even if this last step fails.
+    if (const auto enabled = service_.enable(); !enabled) {
+      reporter_.warn({"NOT_ENABLED", "the node will not start at boot: " + enabled.error().message});
+    }
+    return {};
+  }
+
+ private:
+  base::Error roll_back(base::Error error) {
+    const auto undone = undo_.undo();
+    error.outcome = undone ? base::Outcome::refused : base::Outcome::unknown;
+    error.message += undone ? "\nThis machine is as it was before. You can run the command again."
+                            : "\nNot all changes could be reversed: " + undone.error().message;
+    return error;
+  }
+
+  // The new settings are tried in this file before they replace the real one.
+  [[nodiscard]] std::string draft_file() const { return paths_.settings_file + ".draft"; }
+  [[nodiscard]] std::string new_settings_text() const {
+    return edit_node_settings(machine_.settings_text, plan_.changes);
+  }
+
+  base::Result<void> stop_node() {
+    if (machine_.is_running) {
+      reporter_.begin_step("Stopping the node");
+    }
+    return service_.stop();
+  }
+
+  // A change of settings alone stops the node only after the new settings have been checked.
+  base::Result<void> stop_node_for_new_data() {
+    undo_.on_undo([this] {
+      return machine_.is_running && !is_node_running(paths_.data) ? service_.start({}) : base::Result<void>();
+    });
+    return plan_.data_step == DataStep::keep ? base::Result<void>() : stop_node();
+  }
+
+  base::Result<void> make_folders() {
+    base::Result<void> made;
+    if (plan_.data_step != DataStep::keep) {
+      made = undo_.make_folder(paths_.data, 0700, machine_.service_user);
+      made = made ? undo_.make_folder(paths_.tls, 0755, machine_.service_user) : made;
+    }
+    const std::string backups = backup_folder_of(plan_.settings);
+    if (!made || backups.empty() ||
+        (plan_.data_step == DataStep::keep && !plan_.changes.contains("backup-to"))) {
+      return made;
+    }
+    // A folder that holds something may be shared with other programs, so its owner stays.
+    std::error_code missing;
+    if (std::filesystem::is_empty(backups, missing) || missing ||
+        !std::filesystem::is_directory(backups, missing)) {
+      return undo_.make_folder(backups, 0700, machine_.service_user);
+    }
+    if (struct stat folder{}; ::stat(backups.c_str(), &folder) == 0 && !takes_over_backup_folder() &&
+                              machine_.service_user.user != 0 &&
+                              folder.st_uid != machine_.service_user.user) {
+      reporter_.warn({"BACKUP_FOLDER", fmt::format("{} belongs to another user; backups will fail unless the "
+                                                   "node's user may write to it",
+                                                   backups)});
+    }
+    return {};
+  }
+
+  // Backups that were copied to this machine for a restore usually belong to root. The node must own them to
+  // add further backups. A rehearsal leaves a folder elsewhere alone, because the real cluster may be using
+  // it.
+  [[nodiscard]] bool takes_over_backup_folder() const {
+    const std::string backups = backup_folder_of(plan_.settings);
+    return plan_.data_step == DataStep::restore && backups == request_.restore->location &&
+           (request_.restore->is_real || backups == paths_.default_backups);
+  }
+
+  base::Result<void> set_old_data_aside() {
+    if (plan_.sets_data_aside) {
+      const std::vector<std::string> before = list_set_aside_folders(paths_.data);
+      const auto moved = run_program({paths_.parleyd, "--data", paths_.data, "--set-aside"});
+      for (const std::string& folder : list_set_aside_folders(paths_.data)) {
+        if (std::ranges::find(before, folder) == before.end()) {
+          undo_.move_back_on_undo(folder);
+          reporter_.begin_step("Moving the old data to " + folder);
+        }
+      }
+      if (!moved) {
+        return std::unexpected(moved.error());
+      }
+    }
+    if (!plan_.sets_ca_aside) {
+      return {};
+    }
+    const std::string aside = unused_dated_path(paths_.tls + "/set-aside-");
+    reporter_.begin_step("Moving the old CA to " + aside);
+    std::error_code ignored;
+    const std::vector<std::filesystem::path> entries(std::filesystem::directory_iterator(paths_.tls, ignored),
+                                                     {});
+    auto moved = undo_.make_folder(aside, 0700, current_user());
+    for (const std::filesystem::path& entry : entries) {
+      // The folder may also hold the operator's own certificate, which the settings still name.
+      const bool is_named =
+          std::ranges::any_of(plan_.settings, [&](const auto& each) { return each.second == entry; });
+      if (moved && !is_named && is_regular_file(entry, ignored)) {
+        moved = undo_.move(entry, aside / entry.filename());
+      }
+    }
+    return moved;
+  }
+
+  base::Result<void> store_ca() {
+    if (plan_.data_step == DataStep::keep) {
+      return {};
+    }
+    undo_.delete_additions_on_undo(paths_.tls);
+    if (!plan_.needs_ca) {
+      // The operator may have put back a copy of the CA as root.
+      (void)run_program({"chown", "--recursive", owner_argument(), paths_.tls});
+      return {};
+    }
+    // A machine without a battery-backed clock starts in the past until NTP has set the time.
+    constexpr std::time_t kStartOf2025_s = 1'735'689'600;
+    if (!cluster_ca_ && std::time(nullptr) < kStartOf2025_s) {
+      return refusal("CLOCK",
+                     "this machine's clock shows a date before 2025, so certificates would get wrong "
+                     "dates; set the clock first (timedatectl set-ntp true)");
+    }
+    reporter_.begin_step(
+        fmt::format("{} the cluster's private CA in {}", cluster_ca_ ? "Storing" : "Creating", paths_.tls));
+    const std::string host = chat_address_of(plan_.settings).value_or(base::WebAddress()).host_port.host;
+    const auto stored = tls::store_ca(paths_.tls, [&]() -> tls::Result<tls::CertificateAuthority> {
+      return cluster_ca_ ? *cluster_ca_
+                         : tls::CertificateAuthority::create({is_ip_literal(host) ? "localhost" : host},
+                                                             std::time(nullptr));
+    });
+    return stored ? base::Result<void>() : refusal("AUTHORITY", stored.error());
+  }
+
+  [[nodiscard]] std::string owner_argument() const {
+    return fmt::format("{}:{}", machine_.service_user.user, machine_.service_user.group);
+  }
+
+  base::Result<void> write_files() {
+    base::Result<void> written;
+    for (const auto& [path, contents] : plan_.files) {
+      // Older backups can be read only with the key that they were written with.
+      if (written && path == value_of(plan_.settings, "backup-key-file") &&
+          base::read_regular_file(path).value_or(contents) != contents) {
+        const std::string kept = unused_dated_path(path + ".until-");
+        reporter_.begin_step("Keeping the previous backup key as " + kept);
+        written = undo_.move(path, kept);
+      }
+      written = written ? undo_.write_file(path, contents, 0600, machine_.service_user) : written;
+    }
+    return written && machine_.uses_systemd && !plan_.changes.empty() ? allow_folders_in_unit() : written;
+  }
+
+  // The package's unit lets the node write only to the package's own folders.
+  base::Result<void> allow_folders_in_unit() {
+    std::string lines;
+    for (const std::string& folder : {paths_.data, paths_.tls, backup_folder_of(plan_.settings)}) {
+      if (!folder.empty() && folder != kPackagedDataFolder && folder != "/etc/parley/tls" &&
+          folder != paths_.default_backups) {
+        std::string escaped;
+        for (const char c : folder) {
+          escaped.append(c == '%' ? "%" : c == '"' || c == '\\' ? "\\" : "").push_back(c);
+        }
+        lines += fmt::format("ReadWritePaths=\"-{}\"\n", escaped);
+      }
+    }
+    const std::string file = std::string(kUnitOverrideFolder) + "/setup.conf";
+    if (lines.empty() && ::access(file.c_str(), F_OK) != 0) {
+      return {};
+    }
+    const auto made = undo_.make_folder(kUnitOverrideFolder, 0755, current_user());
+    return made ? undo_.write_file(file, "# parley setup writes this file.\n[Service]\n" + lines, 0644,
+                                   current_user())
+                : made;
+  }
+
+  // Runs parleyd with the draft of the settings. Its messages name the real file, which the operator knows.
+  base::Result<void> run_parleyd_with_draft(const char* reason, std::vector<std::string> words) {
+    UndoLog draft;
+    if (auto written = draft.write_file(draft_file(), new_settings_text(), 0600, machine_.service_user);
+        !written) {
+      return written;
+    }
+    words.insert(words.begin(), {paths_.parleyd, "--config", draft_file()});
+    const auto done = run_program(words, reporter_.stop);
+    ::unlink(draft_file().c_str());
+    if (done) {
+      return {};
+    }
+    std::string message = done.error().message;
+    message.resize(std::min(message.find("\nRun parleyd --help"), message.size()));
+    if (const std::size_t at = message.find(draft_file()); at != std::string::npos) {
+      message.replace(at, draft_file().size(), paths_.settings_file + " (with the new settings)");
+    }
+    return refusal(reason, message);
+  }
+
+  base::Result<void> check_new_settings() {
+    return plan_.changes_nothing() ? base::Result<void>()
+                                   : run_parleyd_with_draft("SETTINGS", {"check-config"});
+  }
+
+  base::Result<void> prepare_data() {
+    if (plan_.data_step == DataStep::keep) {
+      return {};
+    }
+    if (plan_.data_step == DataStep::adopt) {
+      reporter_.begin_step("Keeping the chat in " + paths_.data);
+      return machine_.restored_from.empty() ? close_registration_in_private() : base::Result<void>();
+    }
+    undo_.delete_additions_on_undo(paths_.data);
+    if (plan_.data_step == DataStep::restore) {
+      return restore_backup();
+    }
+    if (!machine_.restored_from.empty()) {
+      if (auto cleared = undo_.write_file(paths_.restore_marker(), "", 0644, current_user()); !cleared) {
+        return cleared;
+      }
+    }
+    if (plan_.data_step == DataStep::join) {
+      return {};
+    }
+    reporter_.begin_step(
+        fmt::format("Creating the chat in {}, with registration by invitation only", paths_.data));
+    return close_registration_in_private();
+  }
+
+  base::Result<void> restore_backup() {
+    const RestoreRequest& restore = *request_.restore;
+    reporter_.begin_step("Restoring the backup from " + restore.location);
+    std::vector<std::string> words = {"--restore", restore.location};
+    if (!restore.name.empty()) {
+      words.insert(words.end(), {"--restore-name", restore.name});
+    }
+    if (restore.skips_damaged_files) {
+      words.emplace_back("--force");
+    }
+    if (auto restored = run_parleyd_with_draft("RESTORE", words); !restored) {
+      return restored;
+    }
+    if (takes_over_backup_folder()) {
+      // A network file system may refuse this. `parley cluster doctor` then reports the failing backups.
+      (void)run_program({"chown", "--recursive", owner_argument(), restore.location});
+    }
+    return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
+  }
+
+  // A new chat lets anyone register, and its first account becomes the admin. So the node first runs on
+  // unknown loopback ports, until registration requires an invitation.
+  base::Result<void> close_registration_in_private() {
+    const auto folder = base::TemporaryFolder::create("parley-setup");
+    const std::vector<std::uint16_t> ports = find_free_loopback_ports(3);
+    if (!folder || ports.size() < 3) {
+      return refusal("NOT_STARTED", folder ? "this machine has no free ports on 127.0.0.1" : folder.error());
+    }
+    const auto loopback = [&ports](std::size_t index) {
+      return base::to_string({"127.0.0.1", ports[index]});
+    };
+    const std::string log = folder->path() + "/log";
+    auto child =
+        launcher::ChildProcess::start({paths_.parleyd, "--data", paths_.data, "--bootstrap", "--id",
+                                       plan_.settings.contains("id") ? plan_.settings.at("id") : "1",
+                                       "--client", loopback(0), "--peer", loopback(1), "--http", loopback(2)},
+                                      log, launcher::ProcessGroup::separate);
+    if (!child) {
+      return refusal("NOT_STARTED", child.error());
+    }
+    const LocalNode node(paths_.data, reporter_.stop);
+    const auto close_registration = [&node] {
+      const auto is_open = node.is_registration_open();
+      return is_open && (!*is_open || node.require_invitations());
+    };
+    if (!poll_until([&] { return child->poll_exit() || close_registration(); }, std::chrono::seconds(120),
+                    reporter_.stop) ||
+        child->poll_exit()) {
+      return refusal("NOT_STARTED", "the node did not start. Its log ends with:\n" +
+                                        last_lines(base::read_regular_file(log).value_or(""), 5));
+    }
+    child->send_signal(SIGTERM);
+    child->wait();
+    return {};
+  }
+
+  base::Result<void> replace_settings() {
+    if (plan_.changes.empty()) {
+      return {};
+    }
+    reporter_.begin_step("Writing the settings to " + paths_.settings_file);
+    if (struct stat file{}; ::stat(paths_.settings_file.c_str(), &file) == 0) {
+      return undo_.write_file(paths_.settings_file, new_settings_text(), file.st_mode & 0777,
+                              {file.st_uid, file.st_gid});
+    }
+    return undo_.write_file(paths_.settings_file, new_settings_text(), 0644, current_user());
+  }
+
+  base::Result<void> start_node() {
+    if (plan_.changes_nothing() && machine_.is_running) {
+      return {};
+    }
+    if (auto stopped = plan_.data_step == DataStep::keep ? stop_node() : base::Result<void>(); !stopped) {
+      return stopped;
+    }
+    reporter_.begin_step(machine_.uses_systemd
+                             ? "Starting the service parleyd"
+                             : "Starting the node in the background, with its log in " + paths_.log_file);
+    undo_.on_undo([this] { return service_.stop(); });
+    return service_.start(reporter_.stop);
+  }
+
+  const Request& request_;
+  const Machine& machine_;
+  const Paths& paths_;
+  const Plan& plan_;
+  const std::optional<tls::CertificateAuthority>& cluster_ca_;
+  const Reporter& reporter_;
+  const NodeService service_;
+  UndoLog undo_;
+};
+
+}  // namespace
+
+base::Result<void> install(const Request& request, const Machine& machine, const Plan& plan,
+                           const std::optional<tls::CertificateAuthority>& cluster_ca,
+                           const Reporter& reporter) {
+  return Installation(request, machine, plan, cluster_ca, reporter).run();
+}
+
+}  // namespace parley::cli::setup

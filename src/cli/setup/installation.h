@@ -1,0 +1,18 @@
+// Carries out a plan, up to and including the start of the node. Used only on the main thread.
+#pragma once
+
+#include <optional>
+
+#include "cli/setup/plan.h"
+#include "cli/setup/reporter.h"
+#include "tls/certificate_authority.h"
+
+namespace parley::cli::setup {
+
+// `cluster_ca` is the CA that a joining machine has received. After a failure or Ctrl-C, reverses all changes
+// and restarts the node if it was running. The error's message says whether that succeeded.
+[[nodiscard]] base::Result<void> install(const Request& request, const Machine& machine, const Plan& plan,
+                                         const std::optional<tls::CertificateAuthority>& cluster_ca,
+                                         const Reporter& reporter);
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,64 @@
+// LocalNode makes the few calls that setting up needs, through the admin socket of the node on this machine.
+// Each call opens a new connection, so the node may restart between calls. The calls block. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+
+namespace parley::cli::setup {
+
+struct MemberState {
+  base::NodeId id;
+  std::string peer_address;
+  bool is_voter = false;
+  bool is_healthy = false;
+};
+
+struct NodeState {
+  std::string cluster_id;  // Empty until the node belongs to a cluster.
+  base::NodeId id;
+  bool knows_leader = false;
+  std::vector<MemberState> members;
+  std::string trouble;  // What the node cannot do now. Empty if all is well.
+
+  // Returns null if `member` is not a member.
+  [[nodiscard]] const MemberState* find(base::NodeId member) const;
+};
+
+struct PublicCertificateState {
+  bool is_issued = false;
+  std::string last_error;
+  std::string next_attempt;  // In local time. May be empty.
+};
+
+// True if a node accepts connections on the admin socket in `data_folder`.
+[[nodiscard]] bool is_node_running(const std::string& data_folder);
+
+class LocalNode {
+ public:
+  LocalNode(std::string data_folder, std::stop_token stop)
+      : data_folder_(std::move(data_folder)), stop_(std::move(stop)) {}
+
+  [[nodiscard]] base::Result<NodeState> status() const;
+  [[nodiscard]] base::Result<bool> has_accounts() const;
+  [[nodiscard]] base::Result<bool> is_registration_open() const;
+  [[nodiscard]] base::Result<void> require_invitations() const;
+  // Returns the secret code of a new invitation for one account.
+  [[nodiscard]] base::Result<std::string> create_invitation() const;
+  [[nodiscard]] base::Result<base::NodeId> reserve_node_id() const;
+  [[nodiscard]] base::Result<void> confirm_restore() const;
+  // True if the cluster was restored from a backup, and the restore has not been confirmed.
+  [[nodiscard]] base::Result<bool> is_rehearsal() const;
+  [[nodiscard]] base::Result<PublicCertificateState> public_certificate() const;
+
+ private:
+  std::string data_folder_;
+  std::stop_token stop_;
+};
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,30 @@
+// Finds this machine's addresses, and tests whether ports are free or reachable. The calls block for at most
+// a few seconds. Thread-safe.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "base/net/address.h"
+
+namespace parley::cli::setup {
+
+// Returns the IP addresses of the interfaces that are up, without loopback and link-local addresses. IPv4
+// comes before IPv6, and within each, the interface with the default route comes first.
+[[nodiscard]] std::vector<std::string> find_own_addresses();
+
+// Connects to `server`, and returns this machine's address on that connection. Returns an empty string if the
+// server cannot be reached.
+[[nodiscard]] std::string find_address_towards(const base::Address& server);
+
+// Returns the IP addresses of `host`, or none if it cannot be resolved.
+[[nodiscard]] std::vector<std::string> look_up_host(const std::string& host);
+
+// Tests whether a node could listen on `address`, whose host may be "*". The error is an errno value.
+[[nodiscard]] std::expected<void, int> try_listening(const base::Address& address);
+
+// Returns `count` different ports that are free on 127.0.0.1 now. Returns fewer if the system has no more.
+[[nodiscard]] std::vector<std::uint16_t> find_free_loopback_ports(std::size_t count);
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,181 @@
+#include "cli/setup/node_service.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/capability.h>
+#include <spawn.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+#include <csignal>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+#include "base/net/unix_socket.h"
+#include "base/os/file_descriptor.h"
+#include "cli/launcher/process_control.h"
+#include "cli/setup/local_node.h"
+#include "cli/setup/programs.h"
+#include "cli/setup/reporter.h"
+
+namespace parley::cli::setup {
+namespace {
+
+// A node with a large state checks it before it opens its admin socket.
+constexpr std::chrono::seconds kNodeStartLimit{600};
+constexpr std::chrono::seconds kNodeStopLimit{90};
+constexpr std::size_t kShownLogLines = 5;
+
+std::unexpected<base::Error> start_failure(const std::string& log) {
+  return refusal("NOT_STARTED",
+                 "the node did not start. Its log ends with:\n" + last_lines(log, kShownLogLines));
+}
+
+// Returns the id of the process that listens on the admin socket. Returns 0 if that process is in another
+// container, and nullopt if there is none.
+std::optional<pid_t> find_node_process(const std::string& data_folder) {
+  const base::FileDescriptor socket(
+      base::connect_to_unix_socket(data_folder, base::kAdminSocketName).value_or(-1));
+  ucred peer{};
+  socklen_t size = sizeof(peer);
+  return ::getsockopt(socket.fd(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? std::optional(peer.pid)
+                                                                               : std::nullopt;
+}
+
+// A container's first process may never collect its exited children, so a zombie counts as exited. The state
+// shown is that of the main thread, which can exit before the others have released the node's ports and
+// locks.
+bool has_process_exited(pid_t process) {
+  std::ifstream file(fmt::format("/proc/{}/status", process));
+  std::string status;
+  std::getline(file, status, '\0');
+  return status.empty() || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
+}
+
+// Returns the command that runs parleyd with the service's user, and with permission to use ports below 1024.
+std::vector<std::string> background_command(const Machine& machine) {
+  std::vector<std::string> command;
+  if (const ServiceUser user = machine.service_user; user.user != ::geteuid()) {
+    command = {"setpriv", fmt::format("--reuid={}", user.user), fmt::format("--regid={}", user.group),
+               "--clear-groups", "--no-new-privs"};
+    if (::prctl(PR_CAPBSET_READ, CAP_NET_BIND_SERVICE) == 1) {
+      command.insert(command.end(), {"--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"});
+    }
+  }
+  command.insert(command.end(), {machine.paths.parleyd, "--config", machine.paths.settings_file});
+  return command;
+}
+
+// Starts the command in a session of its own, without this process's files and blocked signals. The error is
+// an errno value.
+std::expected<pid_t, int> spawn_detached(std::vector<std::string> command, const std::string& log_file) {
+  std::vector<char*> words;
+  for (std::string& word : command) {
+    words.push_back(word.data());
+  }
+  words.push_back(nullptr);
+  posix_spawn_file_actions_t files{};
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  ::posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND,
+                                     0600);
+  ::posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  sigset_t no_signals;
+  ::sigemptyset(&no_signals);
+  posix_spawnattr_t attributes{};
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setsigmask(&attributes, &no_signals);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK);
+  pid_t process = 0;
+  const int error = ::posix_spawnp(&process, words.front(), &files, &attributes, words.data(), environ);
+  ::posix_spawnattr_destroy(&attributes);
+  ::posix_spawn_file_actions_destroy(&files);
+  return error == 0 ? std::expected<pid_t, int>(process) : std::unexpected(error);
+}
+
+base::Result<void> run_systemctl(std::vector<std::string> words, const std::stop_token& stop = {}) {
+  words.insert(words.begin(), "systemctl");
+  const auto done = run_program(words, stop);
+  return done ? base::Result<void>() : std::unexpected(done.error());
+}
+
+}  // namespace
+
+base::Result<void> NodeService::start(const std::stop_token& stop) const {
+  return machine_.uses_systemd ? start_with_systemd(stop) : start_in_background(stop);
+}
+
+base::Result<void> NodeService::start_with_systemd(const std::stop_token& stop) const {
+  const std::string since = fmt::format("--since=@{}", std::time(nullptr));
+  auto started = run_systemctl({"daemon-reload"});
+  started = started ? run_systemctl({"restart", "parleyd"}, stop) : started;
+  if (started || stop.stop_requested()) {
+    return started;
+  }
+  (void)run_program({"journalctl", "--sync"});  // Without this, the node's last lines may be missing below.
+  const std::string log =
+      run_program({"journalctl", "--quiet", "--output=cat", since, "--identifier=parleyd"}).value_or("");
+  return log.empty() ? started : start_failure(log);
+}
+
+base::Result<void> NodeService::start_in_background(const std::stop_token& stop) const {
+  const std::string& log_file = machine_.paths.log_file;
+  std::error_code no_log;
+  const std::uintmax_t old_log_bytes = std::filesystem::file_size(log_file, no_log);
+  const std::vector<std::string> command = background_command(machine_);
+  const auto process = spawn_detached(command, log_file);
+  if (!process) {
+    return refusal("NOT_STARTED", fmt::format("cannot run {} with its log in {}: {}", command.front(),
+                                              log_file, std::generic_category().message(process.error())));
+  }
+  bool has_exited = false;
+  const bool has_settled = poll_until(
+      [&] {
+        has_exited = launcher::reap_if_exited(*process).has_value();
+        return has_exited || is_node_running(machine_.paths.data);
+      },
+      kNodeStartLimit, stop);
+  if (has_settled && !has_exited) {
+    return {};
+  }
+  if (!has_exited) {
+    ::kill(*process, SIGKILL);
+    launcher::wait_and_reap(*process);
+  }
+  std::ifstream log(log_file);
+  log.seekg(no_log ? 0 : static_cast<std::streamoff>(old_log_bytes));
+  return start_failure({std::istreambuf_iterator<char>(log), {}});
+}
+
+base::Result<void> NodeService::stop() const {
+  if (auto stopped = machine_.uses_systemd ? run_systemctl({"stop", "parleyd"}) : base::Result<void>();
+      !stopped) {
+    return stopped;
+  }
+  const std::optional<pid_t> process = find_node_process(machine_.paths.data);
+  if (!process) {
+    return {};
+  }
+  // Process 1 is a container's main program. Stopping it would end the container, and this command with it.
+  if (*process <= 1 || ::kill(*process, SIGTERM) != 0 ||
+      !poll_until([&process] { return has_process_exited(*process); }, kNodeStopLimit, {})) {
+    return refusal("NOT_STOPPED",
+                   fmt::format("cannot stop the node that runs on {}; stop it yourself, and run "
+                               "this command again",
+                               machine_.paths.data));
+  }
+  return {};
+}
+
+base::Result<void> NodeService::enable() const {
+  return machine_.uses_systemd ? run_systemctl({"enable", "parleyd"}) : base::Result<void>();
+}
+
+std::string NodeService::log_location() const {
+  return machine_.uses_systemd ? "`journalctl -u parleyd`" : machine_.paths.log_file;
+}
+
+}  // namespace parley::cli::setup

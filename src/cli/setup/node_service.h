@@ -1,0 +1,33 @@
+// NodeService starts and stops the node on this machine: as the systemd service parleyd, or, where there is
+// no systemd, as a background process that outlives this command. The calls block. Used only on the main
+// thread.
+#pragma once
+
+#include <stop_token>
+#include <string>
+
+#include "cli/setup/request.h"
+
+namespace parley::cli::setup {
+
+class NodeService {
+ public:
+  explicit NodeService(const Machine& machine) : machine_(machine) {}
+
+  // Returns once the node accepts calls on its admin socket. The error includes the end of the node's log.
+  [[nodiscard]] base::Result<void> start(const std::stop_token& stop) const;
+  // Returns once the node has exited. Also stops a node that the operator started by hand on the same data.
+  [[nodiscard]] base::Result<void> stop() const;
+  // Makes the node start at boot. Does nothing without systemd.
+  [[nodiscard]] base::Result<void> enable() const;
+  // Returns the command or file that shows the node's log.
+  [[nodiscard]] std::string log_location() const;
+
+ private:
+  [[nodiscard]] base::Result<void> start_with_systemd(const std::stop_token& stop) const;
+  [[nodiscard]] base::Result<void> start_in_background(const std::stop_token& stop) const;
+
+  const Machine& machine_;
+};
+
+}  // namespace parley::cli::setup

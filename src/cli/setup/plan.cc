@@ -1,0 +1,353 @@
+#include "cli/setup/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/net/listen_address.h"
+#include "base/text/trim_and_split.h"
+#include "cli/setup/chat_address.h"
+#include "cli/setup/data_step.h"
+
+namespace parley::cli::setup {
+namespace {
+
+constexpr std::uint16_t kHttpsPort = 443;
+
+bool is_loopback_host(const std::string& host) { return base::Address{.host = host}.is_loopback(); }
+
+bool is_listed(const std::vector<std::string>& addresses, const std::string& address) {
+  return std::ranges::find(addresses, address) != addresses.end();
+}
+
+// The package's systemd unit hides these folders from the node.
+bool is_hidden_from_service(const std::string& path) {
+  return std::ranges::any_of(std::array{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"},
+                             [&path](const char* folder) { return (path + "/").starts_with(folder); });
+}
+
+// Computes the settings. A flag takes precedence over the settings file, and the file over the defaults. The
+// defaults apply only to a machine that is not set up yet, so that a repeated command does not turn on again
+// what the operator has turned off.
+class SettingsPlanner {
+ public:
+  SettingsPlanner(const Request& request, const Machine& machine, Plan& plan)
+      : request_(request), machine_(machine), plan_(plan), is_first_setup_(plan.data_step != DataStep::keep) {
+    plan_.settings = machine.settings;
+  }
+
+  void plan() {
+    plan_identity();
+    if (plan_.data_step == DataStep::join) {
+      plan_shared_settings();
+    }
+    plan_listener("http", request_.http_port, request_.join ? request_.join->http_port : chat().port);
+    plan_listener("client", request_.client_port, 7700);
+    plan_listener("peer", request_.peer_port, 7701);
+    if (is_first_setup_ && !request_.join) {
+      plan_default_certificate();
+      plan_default_backups();
+    }
+    for (const auto& [key, value] : request_.settings) {
+      set(key, value);
+    }
+    plan_files();
+    plan_redirect();
+    if (request_.settings.contains("acme") && !has("acme")) {
+      plan_.why_private_ca = "--no-acme was given";
+    }
+    drop_unused_settings();
+  }
+
+ private:
+  [[nodiscard]] bool has(const std::string& key) const { return plan_.settings.contains(key); }
+  [[nodiscard]] base::Address chat() const {
+    return chat_address_of(plan_.settings).value_or(base::WebAddress()).host_port;
+  }
+
+  void set(const std::string& key, const std::optional<std::string>& value) {
+    if (value) {
+      plan_.settings[key] = *value;
+    } else {
+      plan_.settings.erase(key);
+    }
+  }
+
+  void plan_identity() {
+    if (!is_first_setup_) {
+      return;
+    }
+    set("data", machine_.paths.data);
+    set("tls", machine_.paths.tls);
+    set("join", std::nullopt);
+    set("cluster", std::nullopt);
+    if (request_.join) {
+      set("id", std::to_string(request_.join->node.value()));
+    } else if (request_.chat && (!has("advertise-http") || chat() != request_.chat->host_port)) {
+      // A listener that followed the old address follows the new one.
+      if (const base::Address http = listen_address_of(plan_.settings, "http");
+          http.port != 0 && http.port == chat().port) {
+        set("http", base::to_string({http.host, request_.chat->host_port.port}));
+      }
+      set("advertise-http", base::origin_of(base::WebScheme::https, request_.chat->host_port));
+    }
+  }
+
+  void plan_shared_settings() {
+    const SettingValues& shared = request_.shared.values;
+    for (const std::string key : kSharedKeys) {
+      const auto value = shared.contains(key) ? std::optional(shared.at(key)) : std::nullopt;
+      if (!has(key) || request_.starts_over || key == "advertise-http") {
+        set(key, value);
+      } else if (value && *value != plan_.settings.at(key)) {
+        plan_.warnings.push_back(
+            {"SETTING_DIFFERS",
+             fmt::format("this machine keeps its own value of `{}`, which differs from the "
+                         "cluster's",
+                         key)});
+      }
+    }
+    if (request_.starts_over) {
+      for (const SharedFile& file : kSharedFiles) {
+        set(file.key, std::nullopt);
+      }
+    }
+    // A machine that replaces a lost one may have taken over its address.
+    const std::string own_peer =
+        base::to_string({own_address(), request_.peer_port != 0 ? request_.peer_port : std::uint16_t{7701}});
+    const std::string listed = value_of(shared, "join");
+    std::vector<std::string_view> members = base::split_list(listed);
+    std::erase(members, own_peer);
+    set("join", members.empty() ? base::to_string(request_.join->inviter)
+                                : fmt::format("{}", fmt::join(members, ",")));
+  }
+
+  // Returns the host at which other machines reach this one.
+  [[nodiscard]] std::string own_address() const {
+    if (!request_.address.empty()) {
+      return request_.address;
+    }
+    const auto named = std::ranges::find_first_of(machine_.addresses, machine_.domain_addresses);
+    if (!request_.join && named != machine_.addresses.end() && !named->contains(':')) {
+      return *named;
+    }
+    return machine_.addresses.empty() ? "127.0.0.1" : machine_.addresses.front();
+  }
+
+  // Listening on all addresses lets the node start even after the machine's address has changed.
+  [[nodiscard]] std::string listen_host() const {
+    return is_loopback_host(request_.address) ? request_.address : "*";
+  }
+
+  void plan_listener(const std::string& key, std::uint16_t asked_port, std::uint16_t default_port) {
+    base::Address listen = listen_address_of(plan_.settings, key);
+    // The operator may have moved `http` behind a proxy, which a new address must not undo.
+    const bool is_moved = !request_.address.empty() && (key != "http" || !has("proxies"));
+    const bool is_asked = asked_port != 0 || is_moved;
+    if (!is_asked && !is_first_setup_) {
+      return;
+    }
+    if (is_asked || !has(key)) {
+      listen = {.host = is_moved || !has(key) ? listen_host() : listen.host,
+                .port = asked_port != 0 ? asked_port
+                        : has(key)      ? listen.port
+                                        : default_port};
+      set(key, base::to_string(listen));
+    }
+    const std::string advertise_key = "advertise-" + key;
+    if (key == "http" || (!has(advertise_key) && listen.host != "*")) {
+      return;
+    }
+    const std::string advertised = listen_address_of(plan_.settings, advertise_key).host;
+    if (is_asked || advertised.empty()) {
+      set(advertise_key,
+          base::to_string({is_moved || advertised.empty() ? own_address() : advertised, listen.port}));
+    } else if (is_ip_literal(advertised) && !is_loopback_host(advertised) &&
+               !is_listed(machine_.addresses, advertised)) {
+      plan_.warnings.push_back(
+          {"FOREIGN_ADDRESS",
+           fmt::format("`{}` names {}, which is not an address of this machine; if that is "
+                       "wrong, run `parley setup --address {}`",
+                       advertise_key, advertised, own_address())});
+    }
+  }
+
+  void plan_default_certificate() {
+    const std::string acme = value_of(plan_.settings, "acme");
+    if (has("certificate") || request_.settings.contains("acme") ||
+        (!acme.empty() && !acme.starts_with("letsencrypt"))) {
+      return;
+    }
+    plan_.why_private_ca = why_not_public(chat().host);
+    if (plan_.why_private_ca.empty() && acme.empty() && has("proxies")) {
+      plan_.why_private_ca = "a reverse proxy is in front of this node";
+    } else if (plan_.why_private_ca.empty() && acme.empty() && chat().port != kHttpsPort) {
+      plan_.why_private_ca =
+          fmt::format("Let's Encrypt checks a domain on port 443, but the chat uses port {}", chat().port);
+    }
+    set("acme",
+        plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
+  }
+
+  // A restored chat continues to write its backups where they came from, if the service can reach that place.
+  void plan_default_backups() {
+    const std::string source = request_.restore ? request_.restore->location : "";
+    const bool continues =
+        source.starts_with("s3://") ||
+        (machine_.restores_from_folder && !(machine_.uses_systemd && is_hidden_from_service(source)));
+    plan_.settings.try_emplace("backup-to", continues ? source : machine_.paths.default_backups);
+  }
+
+  void plan_files() {
+    SettingValues wanted = request_.files;
+    if (plan_.data_step == DataStep::join) {
+      for (const auto& [key, contents] : request_.shared.files) {
+        if (!has(key)) {
+          wanted.try_emplace(key, contents);
+        }
+      }
+    }
+    if (!request_.new_backup_key.empty() && !has("backup-key-file")) {
+      plan_.creates_backup_key = wanted.try_emplace("backup-key-file", request_.new_backup_key).second;
+    }
+    for (const SharedFile& file : kSharedFiles) {
+      if (wanted.contains(file.key) &&
+          (!has(file.key) || value_of(machine_.files, file.key) != wanted.at(file.key))) {
+        const std::string path = machine_.paths.settings_folder + "/" + file.name;
+        set(file.key, path);
+        plan_.files[path] = wanted.at(file.key);
+      }
+    }
+  }
+
+  void plan_redirect() {
+    std::string port = request_.redirect_port;
+    if (port.empty() && is_first_setup_ && !has("redirect-http")) {
+      port = value_of(request_.shared.values, "redirect-http");
+    }
+    // parleyd's default listens on all addresses, which a node that is limited to loopback must not do.
+    const base::Address http = listen_address_of(plan_.settings, "http");
+    if (port.empty() && has("acme") && !has("redirect-http") && http.is_loopback() &&
+        (is_first_setup_ || !machine_.settings.contains("acme"))) {
+      port = "off";
+    }
+    if (!port.empty()) {
+      const std::string address = base::to_string(http);
+      set("redirect-http", port == "off" ? port : address.substr(0, address.rfind(':') + 1) + port);
+    }
+  }
+
+  // parleyd rejects a setting that depends on a feature which is off, so turning a feature off removes them.
+  void drop_unused_settings() {
+    const std::pair<const char*, std::vector<const char*>> features[] = {
+        {"acme", {"acme-email", "acme-ca"}}, {"backup-to", {"backup-every", "backup-keep"}}};
+    for (const auto& [feature, keys] : features) {
+      if (has(feature) || (!is_first_setup_ && !machine_.settings.contains(feature))) {
+        continue;
+      }
+      for (const char* key : keys) {
+        plan_.files.erase(value_of(plan_.settings, key));
+        set(key, std::nullopt);
+      }
+    }
+  }
+
+  const Request& request_;
+  const Machine& machine_;
+  Plan& plan_;
+  const bool is_first_setup_;
+};
+
+base::Result<void> check_planned_settings(const Machine& machine, const Plan& plan) {
+  const std::string host = chat_address_of(plan.settings).value_or(base::WebAddress()).host_port.host;
+  const std::string acme = value_of(plan.settings, "acme");
+  if (plan.changes.contains("acme") && !acme.empty() &&
+      (is_ip_literal(host) || (acme.starts_with("letsencrypt") && !why_not_public(host).empty()))) {
+    return refusal("PRIVATE_NAME", fmt::format("ACME cannot provide a certificate, because {}; use a public "
+                                               "domain, or leave out --acme",
+                                               why_not_public(host)));
+  }
+  for (const std::string& folder : {machine.paths.data, machine.paths.tls, backup_folder_of(plan.settings)}) {
+    if (machine.uses_systemd && !plan.changes_nothing() && is_hidden_from_service(folder)) {
+      return refusal("HIDDEN_FOLDER",
+                     fmt::format("the service cannot use {}, because systemd hides home and "
+                                 "temporary folders from it; choose a folder in /srv or /mnt",
+                                 folder));
+    }
+  }
+  return {};
+}
+
+void warn_about_dns(const Machine& machine, Plan& plan) {
+  const std::string host = chat_address_of(plan.settings).value_or(base::WebAddress()).host_port.host;
+  const std::vector<std::string>& found = machine.domain_addresses;
+  if (host.empty() || is_loopback_host(host) || plan.settings.contains("proxies") ||
+      std::ranges::any_of(found, [&machine](const std::string& address) {
+        return is_listed(machine.addresses, address) || is_loopback_host(address);
+      })) {
+    return;
+  }
+  const std::string own = machine.addresses.empty() ? "" : " (" + machine.addresses.front() + ")";
+  plan.warnings.push_back(
+      {"DNS",
+       found.empty()
+           ? fmt::format("{} has no DNS record yet; create one that leads to this machine{}", host, own)
+           : fmt::format("{} leads to {}, not to this machine{}; correct that, unless a router forwards "
+                         "the port to this machine",
+                         host, fmt::join(found, ", "), own)});
+}
+
+}  // namespace
+
+base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
+  auto plan = plan_data_and_ca(request, machine);
+  if (!plan) {
+    return plan;
+  }
+  SettingsPlanner(request, machine, *plan).plan();
+  for (const auto& [key, value] : machine.settings) {
+    if (!plan->settings.contains(key)) {
+      plan->changes[key] = std::nullopt;
+    }
+  }
+  for (const auto& [key, value] : plan->settings) {
+    if (!machine.settings.contains(key) || machine.settings.at(key) != value) {
+      plan->changes[key] = value;
+    }
+  }
+  if (const auto checked = check_planned_settings(machine, *plan); !checked) {
+    return std::unexpected(checked.error());
+  }
+  // The domain of a cluster need not lead to every member.
+  if (!request.join && machine.recorded_members <= 1) {
+    warn_about_dns(machine, *plan);
+  }
+  return plan;
+}
+
+base::Address listen_address_of(const SettingValues& settings, const std::string& key) {
+  const std::string text(base::trimmed(value_of(settings, key)));
+  base::Address address =
+      base::parse_address(text.starts_with(':') ? "*" + text : text).value_or(base::Address());
+  if (base::is_wildcard_address(address)) {
+    address.host = "*";
+  }
+  return address;
+}
+
+std::optional<base::WebAddress> chat_address_of(const SettingValues& settings) {
+  const std::string text = value_of(settings, "advertise-http");
+  auto address = base::parse_web_address(base::trimmed(text));
+  if (address && settings.contains("tls") && !text.contains("://") &&
+      value_of(settings, "insecure") != "true") {
+    address->scheme = base::WebScheme::https;
+  }
+  return address ? std::optional(*address) : std::nullopt;
+}
+
+std::string backup_folder_of(const SettingValues& settings) {
+  const std::string location = value_of(settings, "backup-to");
+  return location.contains("://") ? "" : location;
+}
+
+}  // namespace parley::cli::setup

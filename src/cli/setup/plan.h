@@ -1,0 +1,56 @@
+// Decides what `parley setup` does, without reading or changing anything. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/setup/request.h"
+
+namespace parley::cli::setup {
+
+// Where the node's data comes from.
+enum class DataStep : std::uint8_t {
+  keep,    // The machine is set up already. Only settings that flags name may change.
+  create,  // A new chat.
+  adopt,   // A single node's chat that has no public address yet, such as after an interrupted setup.
+  restore,
+  join,
+};
+
+struct Warning {
+  std::string reason;  // Identifies the warning for scripts.
+  std::string text;
+};
+
+struct Plan {
+  DataStep data_step = DataStep::keep;
+  bool sets_data_aside = false;
+  bool sets_ca_aside = false;
+  bool needs_ca = false;  // The CA is received with a join, and created otherwise.
+
+  SettingChanges changes;  // Only those that differ from the settings file.
+  SettingValues settings;  // All settings after the changes.
+  SettingValues files;     // The contents of the files to write, by path.
+  bool creates_backup_key = false;
+
+  std::string why_private_ca;  // Explains why ACME is off. May be empty.
+  std::vector<Warning> warnings;
+
+  [[nodiscard]] bool changes_nothing() const {
+    return data_step == DataStep::keep && changes.empty() && files.empty();
+  }
+};
+
+// Fails if the request would harm what is on the machine, or contradicts itself.
+[[nodiscard]] base::Result<Plan> make_plan(const Request& request, const Machine& machine);
+
+// Returns the address in a setting such as `http`, with "*" as the host for all addresses. The port is zero
+// if the setting is absent or holds no address.
+[[nodiscard]] base::Address listen_address_of(const SettingValues& settings, const std::string& key);
+// Returns the address at which browsers reach the chat, or nullopt if the settings name none.
+[[nodiscard]] std::optional<base::WebAddress> chat_address_of(const SettingValues& settings);
+// Returns the folder in `backup-to`, or an empty string if backups are off or go to S3.
+[[nodiscard]] std::string backup_folder_of(const SettingValues& settings);
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,108 @@
+// Request is what the operator asked of `parley setup`, and Machine is what the command found on the machine.
+// Together they determine the plan (plan.h). Both are plain values.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "base/net/web_address.h"
+#include "cli/context/node_settings.h"
+#include "cli/setup/join_line.h"
+#include "cli/setup/shared_settings.h"
+
+namespace parley::cli::setup {
+
+struct RestoreRequest {
+  std::string location;  // A backup file, a folder or an s3:// address. Paths are absolute.
+  std::string name;      // Empty for the newest backup.
+  bool is_real = false;  // False for a rehearsal.
+  bool skips_damaged_files = false;
+
+  [[nodiscard]] std::string source() const { return location + " " + name; }
+};
+
+// Without `join` and `restore`, the request is to create a chat or to change this machine's settings.
+struct Request {
+  std::string settings_file;
+  std::optional<base::WebAddress> chat;
+  std::optional<JoinLine> join;
+  std::optional<RestoreRequest> restore;
+  bool starts_over = false;
+
+  std::string address;  // The host at which other machines reach this one. Empty if it must be detected.
+  // Each port is zero unless a flag names it.
+  std::uint16_t http_port = 0;
+  std::uint16_t client_port = 0;
+  std::uint16_t peer_port = 0;
+  std::string redirect_port;   // A port, "off", or empty.
+  SettingChanges settings;     // The settings that have a flag of the same name.
+  SettingValues files;         // The contents of the files that flags name, by their key in kSharedFiles.
+  std::string new_backup_key;  // Used if the machine has no backup key yet. Empty unless encryption is asked.
+  SharedSettings shared;       // With `join`, what the inviter has sent.
+
+  std::string data_folder;  // Like the next two, empty for the default.
+  std::string tls_folder;
+  std::string log_file;
+  bool may_use_systemd = true;
+  std::optional<std::chrono::seconds> wait;  // Replaces the time limits for joining and for the certificate.
+};
+
+struct Paths {
+  std::string settings_file;
+  std::string settings_folder;
+  std::string data;
+  std::string tls;
+  std::string default_backups;
+  std::string log_file;  // Used only without systemd.
+  std::string parleyd;
+
+  // Holds the RestoreRequest::source() of the present data, so that a repeated command restores nothing.
+  [[nodiscard]] std::string restore_marker() const { return settings_folder + "/restored-from"; }
+};
+
+// The user as whom the node runs.
+struct ServiceUser {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
+struct Machine {
+  Paths paths;
+  bool uses_systemd = false;
+  ServiceUser service_user;
+
+  std::string settings_text;
+  SettingValues settings;
+  SettingValues files;  // The contents of the readable files that the settings name, by key in kSharedFiles.
+
+  bool has_data = false;
+  bool was_removed = false;  // The data belongs to a node that its cluster has removed.
+  // The number of nodes in the membership record (base/membership_record.h). Zero if there is no record.
+  std::size_t recorded_members = 0;
+  std::string restored_from;  // The contents of Paths::restore_marker().
+  bool is_running = false;
+  std::string cluster_id;  // Empty unless the node is running and belongs to a cluster.
+
+  std::string ca_fingerprint;  // Empty if the machine has no CA.
+  bool ca_covers_domain = false;
+
+  // The machine's IP addresses without loopback and link-local ones. Those of the interface with the default
+  // route come first. For a join, the address on the route to the inviter comes first.
+  std::vector<std::string> addresses;
+  std::vector<std::string> domain_addresses;  // What the chat's domain resolves to.
+  bool restores_from_folder = false;
+};
+
+// Returns the error of a step that could not be done. `reason` identifies the cause for scripts.
+[[nodiscard]] inline std::unexpected<base::Error> refusal(std::string reason, std::string message) {
+  return std::unexpected(
+      base::refused(base::Code::failed_precondition, std::move(reason), std::move(message)));
+}
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,43 @@
+// The shared settings are those that must be the same on every machine of a cluster, such as the domain and
+// the backup location. `parley cluster invite` attaches them to a join token, so that the new machine
+// receives them together with the CA. Thread-safe.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cli/context/node_settings.h"
+
+namespace parley::cli::setup {
+
+inline constexpr std::array kSharedKeys = {"advertise-http", "proxies",        "acme",      "acme-email",
+                                           "outgoing-proxy", "outgoing-allow", "backup-to", "backup-every",
+                                           "backup-keep",    "s3-endpoint",    "s3-region"};
+
+// A shared setting whose value is the path of a file. The file's contents are shared instead of the path.
+struct SharedFile {
+  const char* key;
+  const char* name;  // The name of the copy that `parley setup` stores beside the settings file.
+};
+inline constexpr std::array kSharedFiles = {SharedFile{"acme-ca", "acme-ca.pem"},
+                                            SharedFile{"backup-key-file", "backup.key"},
+                                            SharedFile{"s3-credentials-file", "s3-credentials"},
+                                            SharedFile{"s3-ca", "s3-ca.pem"},
+                                            SharedFile{"certificate", "fullchain.pem"},
+                                            SharedFile{"certificate-key", "privkey.pem"}};
+
+struct SharedSettings {
+  // The keys of kSharedKeys that are set. `join` lists the members' peer addresses, and `redirect-http` is a
+  // port or "off".
+  SettingValues values;
+  SettingValues files;  // The contents of each file, by its key in kSharedFiles.
+  bool operator==(const SharedSettings&) const = default;
+};
+
+[[nodiscard]] std::string encode_shared_settings(const SharedSettings& shared);
+// Returns nullopt if `bytes` is not a result of encode_shared_settings().
+[[nodiscard]] std::optional<SharedSettings> decode_shared_settings(std::string_view bytes);
+
+}  // namespace parley::cli::setup

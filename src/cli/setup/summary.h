@@ -1,0 +1,38 @@
+// The result that `parley setup` prints, for people and as JSON. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/setup/local_node.h"
+
+namespace parley::cli::setup {
+
+enum class CertificateSource : std::uint8_t { none, private_ca, file, acme };
+
+struct Summary {
+  std::string url;
+  NodeState node;
+  bool has_changed = false;
+  bool starts_at_boot = false;
+  bool is_rehearsal = false;
+
+  CertificateSource certificate_source = CertificateSource::none;
+  PublicCertificateState public_certificate;
+  std::string why_private_ca;
+  std::string ca_file;
+
+  std::string backup_location;  // Empty if backups are off.
+  std::string backup_key_file;
+  bool has_new_backup_key = false;
+
+  std::string admin_link;  // Empty if the chat has accounts.
+};
+
+// Returns the lines that describe the node and the next steps, without the admin's link. Paragraphs are
+// wrapped to `columns`.
+[[nodiscard]] std::vector<std::string> format_summary(const Summary& summary, std::size_t columns);
+[[nodiscard]] std::string summary_json(const Summary& summary);
+
+}  // namespace parley::cli::setup

@@ -1,0 +1,42 @@
+// UndoLog changes files and folders, and remembers how to reverse each change. A failed or interrupted setup
+// uses it to leave the machine as it was. The calls block. Not thread-safe.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/setup/request.h"
+
+namespace parley::cli::setup {
+
+class UndoLog {
+ public:
+  using Step = std::function<base::Result<void>()>;
+
+  // Creates the folder and its missing parents, and gives the folder to `owner`. An existing folder keeps its
+  // mode.
+  [[nodiscard]] base::Result<void> make_folder(const std::string& path, mode_t mode, ServiceUser owner);
+  // Writes the file atomically. If `path` is a symbolic link, writes the file that it points to.
+  [[nodiscard]] base::Result<void> write_file(const std::string& path, std::string_view contents, mode_t mode,
+                                              ServiceUser owner);
+  // Does nothing if `from` does not exist.
+  [[nodiscard]] base::Result<void> move(const std::string& from, const std::string& to);
+  // Arranges to delete whatever appears from now on in `folder` and its direct subfolders.
+  void delete_additions_on_undo(const std::string& folder);
+  // Arranges to move everything in `subfolder` back to the same place in its parent folder.
+  void move_back_on_undo(const std::string& subfolder);
+  void on_undo(Step step) { steps_.push_back(std::move(step)); }
+
+  // Reverses the changes, newest first. Stops at the first failure, because the earlier steps rely on the
+  // later ones having been reversed.
+  [[nodiscard]] base::Result<void> undo();
+
+ private:
+  std::vector<Step> steps_;
+};
+
+}  // namespace parley::cli::setup
