@@ -178,6 +178,14 @@ struct StateMachine::State {
     ++uncommitted;
   }
 
+  // Does nothing if the state has this format or a newer one.
+  void raise_format_to(StateFormat needed) {
+    if (needed > store.format) {
+      raise_format(*db, std::exchange(store.format, needed), needed);
+      store.tasks.clear_cache();  // Raising the format may have inserted a task.
+    }
+  }
+
   void commit() {
     if (uncommitted == 0) {
       return;
@@ -362,6 +370,8 @@ StateResult<void> StateMachine::reassign_to_cluster(const base::ClusterId& clust
     state_->store.state_row.applied = Position(position.value() - 1);
     state_->advance(position, nullptr);
     state_->store.state_row.cluster_id = cluster_id;
+    state_->raise_format_to(WriteRecord::kSinceFormat);
+    state_->store.records.put(std::string(kRehearsalRecord), "1", position);
   });
 }
 
@@ -374,10 +384,7 @@ StateResult<AppliedCommand> StateMachine::apply(Position position, const Timesta
   }
   return state_->run_or_roll_back([&] {
     state_->advance(position, &timestamp);
-    if (const StateFormat needed = required_format(*decoded); needed > state_->store.format) {
-      raise_format(*state_->db, std::exchange(state_->store.format, needed), needed);
-      state_->store.tasks.clear_cache();  // Raising the format may have inserted a task.
-    }
+    state_->raise_format_to(required_format(*decoded));
     CommandExecutor executor(state_->store, state_->limits, position);
     AppliedCommand applied{.result = executor.run(*decoded), .events = executor.take_events()};
     if (std::holds_alternative<CompareStates>(*decoded)) {

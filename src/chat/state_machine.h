@@ -60,8 +60,9 @@ class StateMachine {
   // Applies an entry without a command, such as a no-op or a configuration. Only the applied position
   // changes.
   [[nodiscard]] StateResult<void> apply_no_op(Position position);
-  // Gives the state a new cluster id and moves its applied position forward, for a recovered cluster (rule
-  // 15). Nothing else changes.
+  // Gives the state a new cluster id and moves its applied position forward, for a restored or recovered
+  // cluster (rule 15). Also marks the cluster as a rehearsal with kRehearsalRecord, which raises an older
+  // state to format 6.
   [[nodiscard]] StateResult<void> reassign_to_cluster(const base::ClusterId& cluster_id, Position position);
   // Applies one command. A command that cannot be decoded produces a StateError with `is_newer_format`.
   //

@@ -102,6 +102,7 @@ class CommandExecutor {
   // Also revokes the links that the account created, and the links that reset its password.
   void set_standing(AccountId account, Standing standing);
   void append_audit_entry(AuditAction action, AccountId actor, AccountId subject, LinkId link = {});
+  void append_room_audit_entry(AuditAction action, AccountId actor, RoomId room);
 
   // Sending messages, marking them as read and deleting them (chat/apply/apply_messages.cc).
   [[nodiscard]] CommandResult apply(const SendMessage& command);
@@ -231,6 +232,9 @@ class CommandExecutor {
   [[nodiscard]] bool review_accounts(Task& task, std::size_t& budget);
   void announce_owner(const Task& task);
 
+  // Cluster records (chat/apply/apply_cluster_records.cc).
+  [[nodiscard]] CommandResult apply(const WriteRecord& command);
+
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.
   [[nodiscard]] CommandResult apply(const RaiseFormat& command);
@@ -238,6 +242,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const Tick& command);
   [[nodiscard]] CommandResult apply(const CompareStates& command);
   void sweep_rows_and_tasks(std::size_t& budget);
+  void sweep_deferred_changes(std::size_t budget);
   void sweep_sessions(std::size_t& budget);
   void sweep_deleted_accounts(std::size_t& budget);
   void sweep_results(std::size_t& budget);

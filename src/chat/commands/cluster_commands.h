@@ -9,7 +9,9 @@
 
 #include "base/ids.h"
 #include "chat/commands/command_validator.h"
+#include "chat/commands/common_fields.h"
 #include "chat/commands/field_list.h"
+#include "chat/model/cluster_record.h"
 #include "chat/model/types.h"
 
 namespace parley::chat {
@@ -83,6 +85,28 @@ struct RaiseFormat {
 
   void validate(CommandValidator& validator) const {
     validator.require(format >= StateFormat::fourth, "RaiseFormat requires state format 4 or newer");
+  }
+};
+
+// Stores a cluster record if its version is still `expected_version` (compare-and-set). The position of this
+// entry becomes the new version. A node proposes the same command again after a change of leader, and the
+// request key makes that repeat return the first result instead of a conflict with itself.
+struct WriteRecord {
+  static constexpr std::uint32_t kNumber = 45;
+  static constexpr StateFormat kSinceFormat = StateFormat::sixth;
+
+  RequestKey request;
+  std::string name;
+  std::string value;
+  Position expected_version;  // None if the record must not exist yet.
+
+  using Fields = FieldList<Field<1, &WriteRecord::request>, Field<2, &WriteRecord::name>,
+                           Field<3, &WriteRecord::value>, Field<4, &WriteRecord::expected_version>>;
+  bool operator==(const WriteRecord&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    validator.require(is_valid_record_name(name), "the record's name is invalid");
+    validator.require(value.size() <= kMaxRecordValueBytes, "the record's value exceeds 64 KiB");
   }
 };
 

@@ -31,14 +31,13 @@
 namespace parley::chat {
 
 // The commands in the order of their numbers: a command's kNumber is its index here plus 1.
-using Command =
-    std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
-                 DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
-                 ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom,
-                 UpdateRoom, JoinOrLeave, ChangeMembers, SetMemberState, ChangeMessage, SetProfile,
-                 CreateFile, NoteChunk, DeleteFile, SetPicture, SetFileLimits, RaiseFormat,
-                 DeleteAccountFiles, MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage,
-                 SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName>;
+using Command = std::variant<
+    CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead, DeleteMessages, Sweep,
+    Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword, ResetPassword, EndSessions,
+    SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom, UpdateRoom, JoinOrLeave, ChangeMembers,
+    SetMemberState, ChangeMessage, SetProfile, CreateFile, NoteChunk, DeleteFile, SetPicture, SetFileLimits,
+    RaiseFormat, DeleteAccountFiles, MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage,
+    SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName, WriteRecord>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only

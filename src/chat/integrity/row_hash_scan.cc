@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 50> kScannedTables = {{
+constexpr std::array<ScannedTable, 51> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -84,6 +84,7 @@ constexpr std::array<ScannedTable, 50> kScannedTables = {{
      "SELECT * FROM deferred_change WHERE (room, position, audience) > (?, ?, ?) ORDER BY room, position, "
      "audience LIMIT ?"},
     {"item_pace", 1, "SELECT * FROM item_pace WHERE id > ? ORDER BY id LIMIT ?"},
+    {"record", 1, "SELECT * FROM record WHERE id > ? ORDER BY id LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

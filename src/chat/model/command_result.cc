@@ -117,6 +117,10 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
      "The chat has reached its limit of 20 default rooms. Remove a default room first."},
     {Verdict::group_too_small, Code::invalid_argument, "INVALID_ACCOUNT_IDS", "account_ids",
      "A group needs at least two people besides you. To write to one person, send a direct message."},
+    {Verdict::record_changed, Code::aborted, "RECORD_CHANGED", "",
+     "Another node changed the same cluster record at the same time. Try again."},
+    {Verdict::too_many_records, Code::resource_exhausted, "TOO_MANY_RECORDS", "",
+     "The cluster has reached its limit of 1,024 records for background work."},
 });
 
 }  // namespace

@@ -79,8 +79,10 @@ enum class Verdict : std::uint8_t {
   room_not_open = 50,
   too_many_default_rooms = 51,
   group_too_small = 52,
+  record_changed = 53,
+  too_many_records = 54,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::group_too_small;
+inline constexpr Verdict kNewestVerdict = Verdict::too_many_records;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

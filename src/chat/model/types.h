@@ -32,8 +32,8 @@ using FileId = base::StrongId<struct FileIdTag>;
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
-enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4, fifth = 5 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::fifth;
+enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4, fifth = 5, sixth = 6 };
+inline constexpr StateFormat kNewestStateFormat = StateFormat::sixth;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
 // itself is never stored.

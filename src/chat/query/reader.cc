@@ -136,6 +136,16 @@ base::Result<std::vector<NodeAddresses>> Reader::nodes() {
   });
 }
 
+base::Result<std::optional<ClusterRecord>> Reader::record(const std::string& name) {
+  using Answer = base::Result<std::optional<ClusterRecord>>;
+  return state_->query([&]() -> Answer { return state_->store.records.find(name); });
+}
+
+base::Result<std::vector<ClusterRecord>> Reader::records(const std::string& prefix) {
+  using Answer = base::Result<std::vector<ClusterRecord>>;
+  return state_->query([&]() -> Answer { return state_->store.records.with_prefix(prefix); });
+}
+
 base::Result<std::optional<CommandResult>> Reader::stored_result(const Command& command) {
   using Answer = base::Result<std::optional<CommandResult>>;
   return state_->query([&]() -> Answer {

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/request_id.h"
 #include "chat/commands/command.h"
+#include "chat/model/cluster_record.h"
 #include "chat/model/command_result.h"
 #include "chat/model/event.h"
 #include "chat/model/format_limits.h"
@@ -199,6 +200,9 @@ class Reader {
   // The following queries check no access rights. The service decides whether the caller may see the results.
   [[nodiscard]] base::Result<Registration> registration();
   [[nodiscard]] base::Result<ChatInfo> chat_info();
+  [[nodiscard]] base::Result<std::optional<ClusterRecord>> record(const std::string& name);
+  // Returns the cluster records whose names begin with `prefix`, in order of name.
+  [[nodiscard]] base::Result<std::vector<ClusterRecord>> records(const std::string& prefix);
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
   // Omits the names of the rooms that are hidden from `viewer`, which is none for the operator.
   [[nodiscard]] base::Result<std::vector<Link>> links(AccountId viewer);

@@ -68,6 +68,7 @@ enum class ReplicatedTable : std::uint8_t {
   caption = 47,
   deferred_change = 48,
   item_pace = 49,
+  record = 50,
 };
 
 class RowHash {

@@ -449,9 +449,20 @@ CREATE TABLE caption (message INTEGER PRIMARY KEY) STRICT;
 INSERT INTO task SELECT 12, (SELECT max(message) FROM detail), 0, 0 WHERE EXISTS (SELECT 1 FROM mention);
 )sql";
 
+// Records are never deleted, and their ids count up from 1, so the highest id is the number of records.
+constexpr const char* kFormat6Tables = R"sql(
+CREATE TABLE record (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  version INTEGER NOT NULL,
+  value BLOB NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX record_by_name ON record (name);
+)sql";
+
 // The SQL that each state format adds to the previous format.
 constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {
-    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables, kFormat5Tables};
+    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables, kFormat5Tables, kFormat6Tables};
 
 int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

@@ -23,6 +23,7 @@
 #include "chat/tables/message_table.h"
 #include "chat/tables/node_table.h"
 #include "chat/tables/profile_table.h"
+#include "chat/tables/record_table.h"
 #include "chat/tables/room_table.h"
 #include "chat/tables/row_hash.h"
 #include "chat/tables/session_table.h"
@@ -55,7 +56,8 @@ struct Store {
         deferred_changes(db, format),
         threads(db, format, cache_limit),
         preferences(db, format),
-        joins(db, format) {}
+        joins(db, format),
+        records(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
   // reader moves to a new read snapshot.
@@ -132,6 +134,7 @@ struct Store {
   ThreadTable threads;
   PreferenceTable preferences;
   JoinTable joins;
+  RecordTable records;
   StateRow state_row;
 };
 
