@@ -1,7 +1,7 @@
 parley_library(parley_node
   SOURCES
     apply_thread.cc marker_writer.cc peer_dispatcher.cc replica.cc replica_applier_ports.cc
-    replica_components.cc replica_core_ports.cc replica_watch_ports.cc request_intake.cc
+    replica_components.cc replica_core_ports.cc replica_direct_channel.cc replica_watch_ports.cc request_intake.cc
     api/readiness.cc api/status_board.cc
     apply/applier.cc apply/apply_entry.cc apply/reader_pool.cc apply/searcher.cc apply/state_comparison.cc
     apply/state_verdict.cc
@@ -15,7 +15,7 @@ parley_library(parley_node
     membership/membership_manager.cc membership/peer_admission.cc membership/rollback_detector.cc
     peer/peer_codec.cc peer/peer_message_size.cc
     recovery/backup_maker.cc recovery/new_cluster.cc recovery/recover_alone.cc recovery/restore_backup.cc
-    requests/call_forwarding.cc requests/forwarded_call_server.cc requests/group_commit.cc
+    requests/call_forwarding.cc requests/direct_requests.cc requests/forwarded_call_server.cc requests/group_commit.cc
     requests/read_barrier.cc requests/write_forwarding.cc
     snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc
     snapshot/snapshot_receiver.cc snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc

@@ -31,15 +31,17 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
       parts_.blobs.on_message(from.member.id, std::move(*blob));
     } else if (auto* const typing = std::get_if<TypingNotice>(&message)) {
       parts_.hub.publish_typing(std::move(*typing));
+    } else if (auto* const direct = std::get_if<DirectMessage>(&message)) {
+      parts_.direct.on_message(from.member, std::move(*direct));
     }
   }
-  // Do not pass typing notices on to the core loop. They would use up the permits that limit its queue of
-  // peer messages. The core loop would also count them as contact with the sender, which could make a former
-  // leader look active.
-  const auto is_typing = [](const PeerMessage& message) {
-    return std::holds_alternative<TypingNotice>(message);
+  // Do not pass typing notices and direct messages on to the core loop. They would use up the permits that
+  // limit its queue of peer messages. The core loop would also count them as contact with the sender, which
+  // could make a former leader look active.
+  const auto bypasses_core_loop = [](const PeerMessage& message) {
+    return std::holds_alternative<TypingNotice>(message) || std::holds_alternative<DirectMessage>(message);
   };
-  if (std::erase_if(messages, is_typing) > 0 && messages.empty()) {
+  if (std::erase_if(messages, bypasses_core_loop) > 0 && messages.empty()) {
     return;
   }
   parts_.intake.deliver_messages(from.member, std::move(messages));
@@ -48,12 +50,14 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
 void PeerDispatcher::on_link_up(const PeerIdentity& peer) {
   parts_.admission.on_link_up(peer);
   parts_.blobs.on_link_changed();
+  parts_.direct.on_link_up(peer.member);
   parts_.inbox.post(LinkUp{peer.member});
 }
 
 void PeerDispatcher::on_link_down(const raft::Member& peer, LinkLoss cause) {
   parts_.admission.on_link_down(peer);
   parts_.blobs.on_link_changed();
+  parts_.direct.on_link_down(peer);
   parts_.inbox.post(LinkDown{peer, cause});
 }
 

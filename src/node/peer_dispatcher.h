@@ -1,6 +1,6 @@
 // PeerDispatcher receives the transport's events for a replica. It checks each Hello with Admission, and
-// passes the peers' messages on to the core loop, the blob thread, the presence board and the watch hub.
-// Called on the transport's threads.
+// passes the peers' messages on to the core loop, the blob thread, the presence board, the watch hub and the
+// direct channel. Called on the transport's threads.
 #pragma once
 
 #include <expected>
@@ -13,6 +13,7 @@
 #include "node/peer/online_presence.h"
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
+#include "node/replica_direct_channel.h"
 #include "node/request_intake.h"
 #include "node/watch/watch_hub.h"
 
@@ -26,6 +27,7 @@ class PeerDispatcher final : public PeerHandler {
     PresenceBoard& presence;
     WatchHub& hub;
     BlobThread& blobs;
+    ReplicaDirectChannel& direct;
     RequestIntake& intake;
     CoreInbox& inbox;
   };

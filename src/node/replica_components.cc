@@ -47,6 +47,7 @@ ReplicaComponents::ReplicaComponents(ChatNode& node, ReplicaOptions options, wal
           [this](SpaceReport report) { inbox_.post(std::move(report)); }),
       readers_(state_file_, options_.limits.reader_threads, options_.limits.max_reads, freshness_, progress_,
                [this](base::Position position) { return is_in_log(position); }),
+      direct_(transport, admission_, formats_),
       watch_ports_(watch_parts(), options_.id),
       hub_(watch_ports_, options_.limits.watch, folder_.applied()),
       disk_(
@@ -207,6 +208,7 @@ PeerDispatcher::Parts ReplicaComponents::dispatcher_parts() {
           .presence = presence_,
           .hub = hub_,
           .blobs = blobs_,
+          .direct = direct_,
           .intake = intake_,
           .inbox = inbox_};
 }

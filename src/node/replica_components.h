@@ -22,6 +22,7 @@
 #include "node/recovery/backup_maker.h"
 #include "node/replica_applier_ports.h"
 #include "node/replica_core_ports.h"
+#include "node/replica_direct_channel.h"
 #include "node/replica_options.h"
 #include "node/replica_watch_ports.h"
 #include "node/request_intake.h"
@@ -60,6 +61,7 @@ class ReplicaComponents {
   // Returns null if search is disabled.
   [[nodiscard]] Searcher* searcher() { return searcher_ ? &*searcher_ : nullptr; }
   [[nodiscard]] BlobAccess& blobs() { return blobs_; }
+  [[nodiscard]] DirectChannel& direct_channel() { return direct_; }
   [[nodiscard]] BackupMaker& backups() { return backups_; }
   [[nodiscard]] ForwardedCallServer& call_server() { return call_server_; }
   [[nodiscard]] const PresenceBoard& presence() const { return presence_; }
@@ -101,6 +103,7 @@ class ReplicaComponents {
   FreeSpaceMonitor space_monitor_;
   ReaderPool readers_;
   PeerFormats formats_;
+  ReplicaDirectChannel direct_;
   PresenceBoard presence_;
   std::optional<Searcher> searcher_;
   ReplicaWatchPorts watch_ports_;

@@ -24,6 +24,7 @@
 #include "chat/search/search_index.h"
 #include "node/api/admin_operation.h"
 #include "node/api/api_call.h"
+#include "node/api/direct_channel.h"
 #include "node/api/typing_notice.h"
 
 namespace parley::node {
@@ -170,6 +171,8 @@ struct NodeStatus {
   bool is_blob_disk_full = false;
   // This node is a voter in its newest configuration, but does not know that its promotion is committed.
   bool is_promotion_pending = false;
+  bool is_changing_membership = false;  // The newest configuration is joint, or not known to be committed.
+  bool is_sending_snapshot = false;     // This node is making a snapshot, or a peer has lately requested one.
 };
 
 // A call that this node forwards to the leader because its own state is unusable.
@@ -233,6 +236,8 @@ class ChatNode {
   // Passes the notice to its recipients' watches at all nodes. Delivery is not guaranteed.
   virtual void publish_typing(const TypingNotice& /*notice*/) {}
   [[nodiscard]] virtual BlobAccess& blobs() = 0;
+  // Returns null if this node cannot have peers.
+  [[nodiscard]] virtual DirectChannel* direct_channel() { return nullptr; }
 
   // Forwards a call to the leader's service, following changes of leader until the deadline. Fails with
   // RESOURCE_EXHAUSTED if too many calls are in flight.

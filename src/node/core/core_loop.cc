@@ -76,7 +76,8 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
                         .disk_quota = disk_quota_,
                         .formats = format_negotiation_,
                         .comparison = comparison_,
-                        .leader_history = leader_history_},
+                        .leader_history = leader_history_,
+                        .snapshots = snapshot_manager_},
                        ports, now) {
   clock_.record_own_wall_time(ports_.wall_unix_ms(), now);
   comparison_.set_start_position(base::Position(progress_.applied.load(std::memory_order_acquire)));

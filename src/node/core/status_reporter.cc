@@ -132,6 +132,10 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
   status.is_promotion_pending =
       raft::is_voter(raft_status.configuration, self_) &&
       !is_voter_in_every_quorum(sources_.log.core().configuration_at(raft_status.commit), self_);
+  status.is_changing_membership =
+      !raft_status.configuration.outgoing_voters.empty() ||
+      raft_status.configuration != sources_.log.core().configuration_at(raft_status.commit);
+  status.is_sending_snapshot = sources_.snapshots.is_sending();
   status.writable = sources_.log_status.is_leader
                         ? sources_.log.status().can_commit
                         : raft_status.leader && sources_.peers.links().contains(raft_status.leader->id);

@@ -19,6 +19,7 @@
 #include "node/membership/rollback_detector.h"
 #include "node/peer/format_negotiation.h"
 #include "node/requests/write_forwarding.h"
+#include "node/snapshot/snapshot_manager.h"
 #include "node/storage/disk_quota.h"
 
 namespace parley::node {
@@ -40,6 +41,7 @@ class StatusReporter {
     const FormatNegotiation& formats;
     const StateComparison& comparison;
     const LeaderHistory& leader_history;
+    const SnapshotManager& snapshots;
   };
 
   StatusReporter(const Sources& sources, CorePorts& ports, SteadyTime now)

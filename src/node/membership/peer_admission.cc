@@ -53,6 +53,13 @@ bool Admission::is_accepted_process(const PeerIdentity& sender) const {
   return process_guard_.is_accepted_process(sender);
 }
 
+std::optional<raft::Member> Admission::find_member(base::NodeId id) const {
+  const std::scoped_lock lock(mutex_);
+  const auto all = raft::all_members(members_);
+  const auto found = std::ranges::find(all, id, &raft::Member::id);
+  return found == all.end() ? std::nullopt : std::optional(*found);
+}
+
 std::expected<void, std::string> Admission::check_member(const Hello& hello) const {
   const raft::Member& peer = hello.self;
   if (raft::is_member(members_, peer) ||

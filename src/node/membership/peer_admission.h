@@ -8,6 +8,7 @@
 
 #include <expected>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,9 @@ class Admission {
   void on_link_up(const PeerIdentity& to);
   void on_link_down(const raft::Member& to);
   [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
+
+  // Returns the member that has this id in the newest configuration. Other nodes can be admitted too.
+  [[nodiscard]] std::optional<raft::Member> find_member(base::NodeId id) const;
 
   // Returns an error if the peer is rejected. The message is meant for the operators of both nodes.
   [[nodiscard]] std::expected<void, std::string> check(const Hello& hello) const;

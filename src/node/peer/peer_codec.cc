@@ -615,6 +615,35 @@ TypingNotice get(const wire::TypingNotice& in) {
           .recipients = std::vector<chat::AccountId>(in.recipients().begin(), in.recipients().end())};
 }
 
+void put(const DirectMessage& message, wire::DirectMessage& out) {
+  out.set_id(message.id);
+  std::visit(Overloaded{[&](const DirectRequest& request) {
+                          out.mutable_request()->set_topic(request.topic);
+                          out.mutable_request()->set_body(request.body);
+                          out.mutable_request()->set_timeout_ms(request.timeout_ms);
+                        },
+                        [&](const DirectResponse& response) { out.set_response(response.body); },
+                        [&](const base::Error& error) { put(error, *out.mutable_error()); }},
+             message.content);
+}
+DirectMessage get(wire::DirectMessage& in) {
+  const wire::DirectRequest& request = in.request();
+  require(request.topic().size() <= kMaxDirectTopicBytes &&
+              request.body().size() + in.response().size() <= kMaxDirectBodyBytes,
+          "direct message is too large");
+  switch (in.content_case()) {
+    case wire::DirectMessage::kRequest:
+      return {in.id(), DirectRequest{request.topic(), request.body(), request.timeout_ms()}};
+    case wire::DirectMessage::kResponse:
+      return {in.id(), DirectResponse{in.response()}};
+    case wire::DirectMessage::kError:
+      return {in.id(), get(*in.mutable_error())};
+    case wire::DirectMessage::CONTENT_NOT_SET:
+      break;
+  }
+  throw BadFrame{"unknown kind of direct message"};
+}
+
 void put(const PeerMessage& message, wire::PeerMessage& out) {
   std::visit(Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
                         [&](const RaftMessage& m) { put(m, *out.mutable_raft()); },
@@ -646,6 +675,7 @@ void put(const PeerMessage& message, wire::PeerMessage& out) {
                         [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
                         [&](const blobs::Message& m) { put(m, *out.mutable_blob()); },
                         [&](const TypingNotice& m) { put(m, *out.mutable_typing()); },
+                        [&](const DirectMessage& m) { put(m, *out.mutable_direct()); },
                         [&](const Presence& m) {
                           wire::Presence& w = *out.mutable_presence();
                           std::ranges::for_each(m.accounts,
@@ -704,6 +734,8 @@ PeerMessage get(wire::PeerMessage& in) {
       return get(*in.mutable_blob());
     case wire::PeerMessage::kTyping:
       return get(in.typing());
+    case wire::PeerMessage::kDirect:
+      return get(*in.mutable_direct());
     case wire::PeerMessage::KIND_NOT_SET:
       break;
   }

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 
 #include "chat/commands/command.h"
@@ -31,6 +32,13 @@ class PeerFormats {
       }
     }
     return peers;
+  }
+  // Returns nullopt if the peer has not sent a Hello with a cluster id yet.
+  [[nodiscard]] std::optional<bool> supports(base::NodeId peer, chat::StateFormat format) const {
+    const std::scoped_lock lock(mutex_);
+    const auto found = newest_commands_.find(peer);
+    return found == newest_commands_.end() ? std::nullopt
+                                           : std::optional(found->second >= chat::newest_command_of(format));
   }
 
  private:

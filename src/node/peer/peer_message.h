@@ -14,6 +14,7 @@
 #include "chat/model/command_result.h"
 #include "chat/state_machine.h"
 #include "node/api/api_call.h"
+#include "node/api/direct_channel.h"
 #include "node/api/disk_space_level.h"
 #include "node/api/typing_notice.h"
 #include "raft/message.h"
@@ -199,8 +200,9 @@ struct Presence {
   bool operator==(const Presence&) const = default;
 };
 
-using PeerMessage = std::variant<Hello, RaftMessage, BootstrapOffer, ForwardWrite, ForwardReply, ForwardCall,
-                                 CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, RemovalMessage,
-                                 PeerGossip, StateReport, Presence, blobs::Message, TypingNotice>;
+using PeerMessage =
+    std::variant<Hello, RaftMessage, BootstrapOffer, ForwardWrite, ForwardReply, ForwardCall, CallReply,
+                 SnapshotRequest, SnapshotPiece, JoinRequest, RemovalMessage, PeerGossip, StateReport,
+                 Presence, blobs::Message, TypingNotice, DirectMessage>;
 
 }  // namespace parley::node

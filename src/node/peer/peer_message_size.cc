@@ -26,6 +26,9 @@ std::size_t payload_bytes(const base::Error& error) {
          10 * error.message_ids.size();
 }
 
+std::size_t payload_bytes(const DirectRequest& request) { return request.topic.size() + request.body.size(); }
+std::size_t payload_bytes(const DirectResponse& response) { return response.body.size(); }
+
 }  // namespace
 
 std::size_t estimated_size_bytes(const PeerMessage& message) {
@@ -65,6 +68,8 @@ std::size_t estimated_size_bytes(const PeerMessage& message) {
     bytes += 10 * presence->accounts.size();
   } else if (const auto* typing = std::get_if<TypingNotice>(&message)) {
     bytes += 10 * typing->recipients.size();
+  } else if (const auto* direct = std::get_if<DirectMessage>(&message)) {
+    bytes += std::visit([](const auto& content) { return payload_bytes(content); }, direct->content);
   } else if (const auto* hello = std::get_if<Hello>(&message)) {
     bytes += payload_bytes(*hello);
   } else if (const auto* request = std::get_if<JoinRequest>(&message)) {

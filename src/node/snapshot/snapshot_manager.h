@@ -35,6 +35,7 @@ class SnapshotManager {
     sender_.on_request(from, request, log_.core(), now);
   }
   void on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap, SteadyTime now);
+  [[nodiscard]] bool is_sending() const { return sender_.log_hold().has_value(); }
 
  private:
   void compact(const raft::BootstrapRecord& bootstrap);

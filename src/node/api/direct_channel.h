@@ -1,0 +1,57 @@
+// DirectChannel carries messages from one member to another, outside the log and past the core loop.
+// DirectRequests (node/requests/direct_requests.h) builds requests and responses on top of it. Thread-safe.
+//
+// The messages may contain private keys, so their contents must never be logged.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "base/error.h"
+#include "base/ids.h"
+
+namespace parley::node {
+
+inline constexpr std::size_t kMaxDirectTopicBytes = 64;
+inline constexpr std::size_t kMaxDirectBodyBytes = 64UL * 1024;
+
+struct DirectRequest {
+  std::string topic;  // Selects the receiver's handler.
+  std::string body;
+  std::uint32_t timeout_ms = 0;  // Counted from the time of receipt.
+  bool operator==(const DirectRequest&) const = default;
+};
+struct DirectResponse {
+  std::string body;
+  bool operator==(const DirectResponse&) const = default;
+};
+struct DirectMessage {
+  std::uint64_t id = 0;  // Matches a response or an error to its request.
+  std::variant<DirectRequest, DirectResponse, base::Error> content;
+  bool operator==(const DirectMessage&) const = default;
+};
+
+// The methods run on the transport's threads. They must not block, and must not call the channel.
+class DirectReceiver {
+ public:
+  virtual ~DirectReceiver() = default;
+  // `from` is the node at the other end of the connection. It is a current member, in the incarnation that
+  // this node's configuration names.
+  virtual void on_message(base::NodeId from, DirectMessage message) = 0;
+  // Messages that were sent to `peer` before this call may have been lost.
+  virtual void on_link_down(base::NodeId peer) = 0;
+};
+
+class DirectChannel {
+ public:
+  virtual ~DirectChannel() = default;
+  // Queues the message, which may still be lost. Fails with the reason NOT_MEMBER, NOT_REACHED or
+  // OLDER_RELEASE, in which case nothing was sent.
+  [[nodiscard]] virtual base::Result<void> send(base::NodeId to, DirectMessage message) = 0;
+  // While the receiver is null, messages are dropped. Waits for running calls of the previous receiver.
+  virtual void set_receiver(DirectReceiver* receiver) = 0;
+};
+
+}  // namespace parley::node

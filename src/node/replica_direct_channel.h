@@ -1,0 +1,40 @@
+// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. Admission also lets some
+// non-members connect, such as a node that has yet to learn of its removal. Direct messages may contain keys,
+// so this class exchanges them only with current members. Thread-safe.
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "node/api/direct_channel.h"
+#include "node/membership/peer_admission.h"
+#include "node/peer/peer_formats.h"
+#include "node/peer/transport.h"
+
+namespace parley::node {
+
+class ReplicaDirectChannel final : public DirectChannel {
+ public:
+  ReplicaDirectChannel(Transport& transport, const Admission& admission, const PeerFormats& formats)
+      : transport_(transport), admission_(admission), formats_(formats) {}
+
+  [[nodiscard]] base::Result<void> send(base::NodeId to, DirectMessage message) override;
+  void set_receiver(DirectReceiver* receiver) override;
+
+  // PeerDispatcher passes the transport's events to these methods.
+  void on_message(const raft::Member& from, DirectMessage message);
+  void on_link_up(const raft::Member& peer);
+  void on_link_down(const raft::Member& peer);
+
+ private:
+  [[nodiscard]] bool has_link_to(const raft::Member& member) const;
+
+  Transport& transport_;
+  const Admission& admission_;
+  const PeerFormats& formats_;
+  mutable std::mutex mutex_;
+  std::map<base::NodeId, base::Incarnation> links_;  // Guarded by `mutex_`.
+  DirectReceiver* receiver_ = nullptr;               // Guarded by `mutex_`, also during its calls.
+};
+
+}  // namespace parley::node
