@@ -4,7 +4,8 @@
 //
 // A cluster record is a small named value in the replicated state. A task keeps its progress in records, so
 // that any node can continue the work after a failover. Every write is a compare-and-set, so two nodes that
-// both believe that they are responsible cannot both advance the work.
+// both believe that they are responsible cannot both advance the work. Records are never deleted, and a
+// cluster holds at most 1,024 of them, so a task uses a fixed set of names.
 //
 // Thread-safe. The methods block, so they must not be called on a thread that serves clients or runs
 // consensus. They return an error at once when the node shuts down.
@@ -25,7 +26,7 @@
 namespace parley::operations {
 
 struct Record {
-  std::string name;
+  std::string name;        // From 1 to 128 printable ASCII characters, without spaces.
   std::string value;       // At most 64 KiB.
   base::Position version;  // The position of the last write. None if the record does not exist.
 };
@@ -33,7 +34,9 @@ struct Record {
 // The reason of the error with which write() reports that another write came first.
 inline constexpr std::string_view kRecordChanged = "RECORD_CHANGED";
 
-// Answers a request from the node `from`. It runs on a thread of the ClusterAccess, and may block briefly.
+// Answers a request from the member `from`, with a response of at most 64 KiB. `from` is the node at the
+// other end of the peer connection, and never a claim in the request. The handler runs on a thread of the
+// ClusterAccess, possibly for several requests at once, and may block briefly.
 using PeerRequestHandler =
     std::function<base::Result<std::string>(base::NodeId from, const std::string& request)>;
 
@@ -54,6 +57,9 @@ class ClusterAccess {
   // with UPGRADE_UNFINISHED while a member does not know records. After an error with an unknown outcome,
   // read the record to find out whether the write happened.
   [[nodiscard]] virtual base::Result<base::Position> write(const Record& record) = 0;
+
+  // Returns the highest id that any current or former member has had. The read is linearizable.
+  [[nodiscard]] virtual base::Result<base::NodeId> highest_node_id() = 0;
 
   // Sends a request of at most 64 KiB to the handler that the member `to` has set for `topic`, and waits for
   // the response. `to` may be this node. The request uses the peer connections, and never enters the log.

@@ -1,0 +1,51 @@
+// NodeClusterAccess implements ClusterAccess with a running node. Thread-safe.
+#pragma once
+
+#include <memory>
+
+#include "node/requests/direct_requests.h"
+#include "operations/cluster/cluster_access.h"
+
+namespace parley::operations {
+
+class NodeClusterAccess final : public ClusterAccess {
+ public:
+  // The node must outlive this object.
+  explicit NodeClusterAccess(node::ChatNode& node);
+  ~NodeClusterAccess() override;
+  NodeClusterAccess(const NodeClusterAccess&) = delete;
+  NodeClusterAccess& operator=(const NodeClusterAccess&) = delete;
+
+  // Starts to answer requests from nodes. Call it once all handlers are set.
+  void start();
+  // Fails all blocked and later calls, and waits for the running handlers. Call it before destroying anything
+  // that a handler uses.
+  void stop();
+
+  [[nodiscard]] node::NodeStatus status() const override;
+  [[nodiscard]] std::int64_t now_unix_s() const override;
+  [[nodiscard]] base::Result<Record> read(std::string_view name, node::ReadMode mode) override;
+  [[nodiscard]] base::Result<std::vector<Record>> list(std::string_view prefix, node::ReadMode mode) override;
+  [[nodiscard]] base::Result<base::Position> write(const Record& record) override;
+  [[nodiscard]] base::Result<base::NodeId> highest_node_id() override;
+  [[nodiscard]] base::Result<std::string> ask(base::NodeId to, std::string_view topic, std::string request,
+                                              std::chrono::milliseconds timeout) override;
+  void set_handler(std::string topic, PeerRequestHandler handler) override;
+
+ private:
+  class Waiter;
+
+  // Runs `query` on one of the node's reader threads, and waits for its result.
+  template <class T>
+  [[nodiscard]] base::Result<T> query_state(node::ReadMode mode,
+                                            std::function<base::Result<T>(chat::Reader&)> query);
+  [[nodiscard]] base::Result<void> check_records_supported();
+  [[nodiscard]] base::Result<chat::CommandResult> propose(const Record& record, std::int64_t request_unix_ms);
+
+  node::ChatNode& node_;
+  // Shared with the node's callbacks, which can run after this object is destroyed.
+  const std::shared_ptr<Waiter> waiter_;
+  node::DirectRequests requests_;
+};
+
+}  // namespace parley::operations

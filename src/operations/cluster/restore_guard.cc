@@ -1,0 +1,32 @@
+#include "operations/cluster/restore_guard.h"
+
+#include "chat/model/cluster_record.h"
+
+namespace parley::operations {
+
+base::Result<bool> RestoreGuard::is_rehearsal() const {
+  const auto mark = cluster_.read(chat::kRehearsalRecord, node::ReadMode::stale);
+  if (!mark) {
+    return std::unexpected(mark.error());
+  }
+  return !mark->value.empty();
+}
+
+base::Result<bool> RestoreGuard::confirm() {
+  auto mark = cluster_.read(chat::kRehearsalRecord, node::ReadMode::linearizable);
+  if (!mark) {
+    return std::unexpected(mark.error());
+  }
+  if (mark->value.empty()) {
+    return false;
+  }
+  mark->value.clear();
+  const auto written = cluster_.write(*mark);
+  // Only a confirmation changes the mark in a running cluster, so a conflict means that the work is done.
+  if (!written && written.error().reason != kRecordChanged) {
+    return std::unexpected(written.error());
+  }
+  return true;
+}
+
+}  // namespace parley::operations
