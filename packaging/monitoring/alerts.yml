@@ -58,7 +58,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The clock of {{ $labels.instance }} is off by more than 15 s. Enable NTP."}
       - alert: ParleyCertificateExpires
-        expr: parley_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: parley_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless parley_acme_enabled == 1
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The certificate of {{ $labels.instance }} expires within 14 days. Renew it."}
@@ -72,3 +72,43 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The nodes belong to different clusters. Run parley cluster doctor for details."}
+      # Every node reports the cluster's last backup. A node that is cut off reports an outdated one, so the youngest
+      # age counts. A restored cluster makes no backups and orders no certificates until the restore is confirmed.
+      - alert: ParleyBackupIsOld
+        expr: >
+          min(time() - parley_backup_last_success_timestamp_seconds and parley_backup_interval_seconds > 0
+              unless parley_restore_unconfirmed == 1)
+          > 2 * max(parley_backup_interval_seconds) + 600
+        for: 1h
+        labels: {severity: critical}
+        annotations: {summary: "There is no good backup yet, or two scheduled backups were missed. Run parley cluster doctor for the reason."}
+      - alert: ParleyBackupFails
+        expr: min(parley_backup_last_attempt_failed and parley_backup_interval_seconds > 0 unless parley_restore_unconfirmed == 1) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "Backups are failing. Run parley cluster doctor for the reason."}
+      - alert: ParleyAcmeFails
+        expr: >
+          count((parley_acme_last_attempt_failed == 1 or parley_acme_certificate_expiry_timestamp_seconds == 0)
+                and parley_acme_enabled == 1 unless parley_restore_unconfirmed == 1) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The cluster cannot obtain or renew its public certificate. Run parley cluster doctor for the reason."}
+      # Certificates from ACME last from days to months, so the threshold is a fraction of the lifetime.
+      - alert: ParleyAcmeCertificateExpires
+        expr: >
+          (parley_acme_certificate_expiry_timestamp_seconds > 0) - time()
+          < (parley_acme_certificate_expiry_timestamp_seconds - parley_acme_certificate_issue_timestamp_seconds) / 10
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "The public certificate of {{ $labels.instance }} has less than a tenth of its lifetime left. Run parley cluster doctor for the reason."}
+      - alert: ParleyRestoreIsUnconfirmed
+        expr: count(parley_restore_unconfirmed == 1 and (parley_acme_enabled == 1 or parley_backup_interval_seconds > 0)) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "This restored cluster makes no backups and orders no certificates. Unless it is a rehearsal, run parley cluster confirm-restore."}
+      - alert: ParleyCaRotationIsStuck
+        expr: max(parley_ca_rotation_in_progress) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The rotation of the cluster's CA has not finished. Run parley cluster doctor to see which node it waits for."}

@@ -51,6 +51,10 @@ class Monitoring(ProgramTest):
             return {(each["subject"], each["health"]) for each in lines if each["health"] != "ok" and each["subject"] != "disk"}
         wait_until(lambda: current_findings() == findings, f"the doctor finds: {findings}")
 
+    def test_alerts_on_backups_and_certificates_in_simulated_time(self) -> None:
+        self.command(shutil.which("promtool") or ROOT / "build/unpacked/usr/bin/promtool", "test", "rules",
+                     ROOT / "tests/operating/alert_cases.yml")
+
     def test_alerts_and_doctor_report_each_fault_and_dashboard_has_data(self) -> None:
         cluster = self.cluster(3, tls=True)
         chain, key = self.issue_certificate("brief", "tls", "brief", days=3)
