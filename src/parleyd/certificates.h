@@ -17,7 +17,7 @@ class Certificates {
   [[nodiscard]] static std::expected<Certificates, std::string> open(const Options& options);
 
   // Returns null if the node runs without --tls.
-  [[nodiscard]] std::shared_ptr<const tls::Keyring> keyring() const { return keyring_; }
+  [[nodiscard]] std::shared_ptr<tls::Keyring> keyring() const { return keyring_; }
   [[nodiscard]] tls::CertificateProblem problem() const;
   // Renews or reloads the certificates if necessary, and logs each new problem once. Call it about once a
   // second.

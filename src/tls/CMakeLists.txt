@@ -1,5 +1,6 @@
 parley_library(parley_tls
   SOURCES
-    blocking_connection.cc certificate_authority.cc certificate_files.cc context.cc join_token.cc
+    acme_certificates.cc acme_keys.cc
+    blocking_connection.cc ca_set.cc certificate_authority.cc certificate_files.cc context.cc join_token.cc
     keyring.cc openssl.cc openssl_lifetime.cc stream.cc verify_chain.cc
   DEPENDS parley_base OpenSSL::SSL)

@@ -1,8 +1,11 @@
 #include "tls/certificate_authority.h"
 
+#include <openssl/core_names.h>
+#include <openssl/hmac.h>
 #include <strings.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 #include "base/hex.h"
@@ -61,6 +64,13 @@ class CertificateBuilder {
     ensure_openssl(extension && X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
   }
 
+  // Does nothing if `source` has no extension of that kind.
+  void copy_extension(int kind, const X509& source) {
+    if (const int index = X509_get_ext_by_NID(&source, kind, -1); index >= 0) {
+      ensure_openssl(X509_add_ext(certificate_.get(), X509_get_ext(&source, index), -1) == 1);
+    }
+  }
+
   // Signs with the issuer's `key`, or with the certificate's own key if `key` is null.
   [[nodiscard]] Credential sign(EVP_PKEY* key) {
     ensure_openssl(X509_sign(certificate_.get(), key != nullptr ? key : key_.get(), EVP_sha256()) > 0);
@@ -73,7 +83,20 @@ class CertificateBuilder {
   X509* issuer_;
 };
 
+CertificateBuilder begin_ca_certificate(std::int64_t now_unix_s) {
+  CertificateBuilder builder(nullptr, "Parley cluster " + base::to_hex(random_bytes(4)), now_unix_s,
+                             kCaLifetime_s);
+  builder.add_extension(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+  builder.add_extension(NID_key_usage, "critical,keyCertSign");
+  builder.add_extension(NID_ext_key_usage, "serverAuth,clientAuth");
+  return builder;
+}
+
 }  // namespace
+
+CertificateAuthority::CertificateAuthority(Credential credential)
+    : credential_(std::move(credential)),
+      fingerprint_(fingerprint_of(*read_certificates(credential_.chain_pem)->front())) {}
 
 Result<CertificateAuthority> CertificateAuthority::create(const std::vector<std::string>& domains,
                                                           std::int64_t now_unix_s) {
@@ -84,11 +107,7 @@ Result<CertificateAuthority> CertificateAuthority::create(const std::vector<std:
     }
     permitted += ",permitted;DNS:" + domain;
   }
-  CertificateBuilder builder(nullptr, "Parley cluster " + base::to_hex(random_bytes(4)), now_unix_s,
-                             kCaLifetime_s);
-  builder.add_extension(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
-  builder.add_extension(NID_key_usage, "critical,keyCertSign");
-  builder.add_extension(NID_ext_key_usage, "serverAuth,clientAuth");
+  CertificateBuilder builder = begin_ca_certificate(now_unix_s);
   if (!domains.empty()) {
     builder.add_extension(NID_name_constraints, permitted);
   }
@@ -108,8 +127,24 @@ Result<CertificateAuthority> CertificateAuthority::from_pem(const Credential& cr
   return CertificateAuthority(to_pem(*certificate, *parsed->key));
 }
 
-std::string CertificateAuthority::fingerprint() const {
-  return fingerprint_of(*read_certificates(credential_.chain_pem)->front());
+CertificateAuthority CertificateAuthority::create_successor(std::int64_t now_unix_s) const {
+  CertificateBuilder builder = begin_ca_certificate(now_unix_s);
+  builder.copy_extension(NID_name_constraints, *read_certificates(credential_.chain_pem)->front());
+  return CertificateAuthority(builder.sign(nullptr));
+}
+
+// The input is the private number itself, because the same key has several encodings in PEM.
+std::string CertificateAuthority::derive_key(std::string_view purpose) const {
+  BIGNUM* number = nullptr;
+  ensure_openssl(
+      EVP_PKEY_get_bn_param(read_credential(credential_)->key.get(), OSSL_PKEY_PARAM_PRIV_KEY, &number) == 1);
+  const Owned<BIGNUM, BN_clear_free> private_number(number);
+  std::vector<unsigned char> secret(static_cast<std::size_t>(BN_num_bytes(number)));
+  const int secret_bytes = BN_bn2bin(number, secret.data());
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> key{};
+  ensure_openssl(HMAC(EVP_sha256(), secret.data(), secret_bytes, as_unsigned_bytes(purpose), purpose.size(),
+                      key.data(), nullptr) != nullptr);
+  return std::string(view_of(key.data(), key.size()));
 }
 
 bool CertificateAuthority::may_certify(const std::string& host) const {

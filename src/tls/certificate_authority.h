@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tls/types.h"
@@ -20,9 +21,16 @@ class CertificateAuthority {
   // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.
   [[nodiscard]] static Result<CertificateAuthority> from_pem(const Credential& credential);
 
+  // Creates a CA with a new key and the same name constraints as this one.
+  [[nodiscard]] CertificateAuthority create_successor(std::int64_t now_unix_s) const;
+
   [[nodiscard]] const Credential& credential() const { return credential_; }
+  // Returns the certificate followed by the private key. from_pem() accepts this text for both of its parts.
+  [[nodiscard]] std::string to_pem_with_key() const { return credential_.chain_pem + credential_.key_pem; }
   // Returns the SHA-256 hash of the CA's certificate, as raw bytes.
-  [[nodiscard]] std::string fingerprint() const;
+  [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
+  // Returns 32 secret bytes that depend only on the CA's private key and on `purpose`.
+  [[nodiscard]] std::string derive_key(std::string_view purpose) const;
   // Returns true if `host` is an IP address, or a valid host name that the name constraints permit.
   [[nodiscard]] bool may_certify(const std::string& host) const;
   // Issues a certificate with a new key for `node`. Hosts that may_certify() rejects are left out.
@@ -30,8 +38,9 @@ class CertificateAuthority {
                                              std::int64_t now_unix_s) const;
 
  private:
-  explicit CertificateAuthority(Credential credential) : credential_(std::move(credential)) {}
+  explicit CertificateAuthority(Credential credential);
   Credential credential_;
+  std::string fingerprint_;
 };
 
 }  // namespace parley::tls

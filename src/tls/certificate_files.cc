@@ -11,9 +11,7 @@
 namespace parley::tls {
 namespace {
 
-std::string ca_key_file(const std::string& folder) { return folder + "/authority.key"; }
-
-Result<void> write_and_keep(base::AtomicFileWriter& file, const std::string& text) {
+Result<void> write_and_keep(base::AtomicFileWriter& file, std::string_view text) {
   auto done = file.chown_to_folder_owner();
   if (done) {
     done = file.write(text);
@@ -22,6 +20,11 @@ Result<void> write_and_keep(base::AtomicFileWriter& file, const std::string& tex
 }
 
 }  // namespace
+
+Result<void> write_tls_file(const std::string& path, std::string_view text, mode_t mode) {
+  auto file = base::AtomicFileWriter::create(path, mode);
+  return file ? write_and_keep(*file, text) : std::unexpected(file.error());
+}
 
 Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file) {
   auto chain = base::read_text_file(chain_file);
@@ -58,7 +61,7 @@ Result<CertificateAuthority> store_ca(const std::string& folder,
     return base::file_error("create", folder);
   }
   auto key = base::AtomicFileWriter::create(ca_key_file(folder));
-  auto certificate = base::AtomicFileWriter::create(ca_certificate_file(folder), 0644);
+  auto certificate = base::AtomicFileWriter::create(ca_certificate_file(folder), kPublicFileMode);
   if (!key || !certificate) {
     return std::unexpected(key ? certificate.error() : key.error());
   }

@@ -3,16 +3,30 @@
 // and block on disk I/O.
 #pragma once
 
+#include <sys/types.h>
+
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "tls/certificate_authority.h"
 
 namespace parley::tls {
 
+inline constexpr mode_t kPrivateFileMode = 0600;
+inline constexpr mode_t kPublicFileMode = 0644;
+// The names of the files that represent unused join tokens begin with this text.
+inline constexpr std::string_view kJoinTokenFilePrefix = "code-";
+
 [[nodiscard]] inline std::string ca_certificate_file(const std::string& folder) {
   return folder + "/authority.crt";
 }
+[[nodiscard]] inline std::string ca_key_file(const std::string& folder) { return folder + "/authority.key"; }
+
+// Creates or replaces a file atomically. If root calls this, the file gets the owner of its folder, so that
+// the service can read it.
+[[nodiscard]] Result<void> write_tls_file(const std::string& path, std::string_view text,
+                                          mode_t mode = kPrivateFileMode);
 
 [[nodiscard]] Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file);
 [[nodiscard]] Result<CertificateAuthority> load_ca(const std::string& folder);

@@ -1,5 +1,7 @@
 #include "tls/context.h"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <ranges>
 
@@ -32,6 +34,13 @@ int select_http_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned ch
     }
   }
   return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
+int select_acme_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* size,
+                         const unsigned char* offered, unsigned offered_size, void* /*user_data*/) {
+  return select_protocol(kAcmeProtocol, view_of(offered, offered_size), chosen, size)
+             ? SSL_TLSEXT_ERR_OK
+             : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
 // Makes the client certificate optional if the client offers the join protocol. After a HelloRetryRequest,
@@ -68,7 +77,55 @@ void trust_cas(SSL_CTX* context, const std::string& ca_pem) {
   }
 }
 
+// Returns an extension of the ClientHello without its first `header_bytes`, or nothing if it is absent.
+std::string_view hello_extension(SSL* ssl, unsigned type, std::size_t header_bytes) {
+  const unsigned char* bytes = nullptr;
+  std::size_t size_bytes = 0;
+  if (SSL_client_hello_get0_ext(ssl, type, &bytes, &size_bytes) != 1 || size_bytes < header_bytes) {
+    return {};
+  }
+  return view_of(bytes, size_bytes).substr(header_bytes);
+}
+
+bool is_for_host(const std::optional<HostCertificates::Entry>& entry, std::string_view host) {
+  return entry && entry->host.size() == host.size() &&
+         ::strncasecmp(entry->host.c_str(), host.data(), host.size()) == 0;
+}
+
 }  // namespace
+
+// Chooses a connection's certificate from the ClientHello. OpenSSL's callback for the server name would not
+// do, because it runs before the offered protocols are known.
+class CertificateSelector {
+ public:
+  static int on_client_hello(SSL* ssl, int* /*alert*/, void* /*user_data*/) {
+    // Stream stores this pointer in every connection.
+    const auto& certificates =
+        *static_cast<std::shared_ptr<const HostCertificates>*>(SSL_get_ex_data(ssl, 0));
+    if (!certificates) {
+      return SSL_CLIENT_HELLO_SUCCESS;
+    }
+    constexpr std::size_t kListHeaderBytes = 2;  // The list's length.
+    constexpr std::size_t kNameHeaderBytes = 3;  // The name's type and length.
+    const auto host = hello_extension(ssl, TLSEXT_TYPE_server_name, kListHeaderBytes + kNameHeaderBytes);
+    const auto protocols =
+        hello_extension(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, kListHeaderBytes);
+    const unsigned char* chosen = nullptr;
+    unsigned char size = 0;
+    if (is_for_host(certificates->challenge, host) &&
+        select_protocol(kAcmeProtocol, protocols, &chosen, &size)) {
+      use(ssl, certificates->challenge->context);
+    } else if (is_for_host(certificates->public_certificate, host)) {
+      use(ssl, certificates->public_certificate->context);
+    }
+    return SSL_CLIENT_HELLO_SUCCESS;
+  }
+
+ private:
+  static void use(SSL* ssl, const Context& context) {
+    ensure_openssl(SSL_set_SSL_CTX(ssl, context.context_.get()) != nullptr);
+  }
+};
 
 Context::Context() : context_(SSL_CTX_new(TLS_method()), SSL_CTX_free) {
   SSL_CTX* const context = context_.get();
@@ -93,15 +150,25 @@ Context::Context() : context_(SSL_CTX_new(TLS_method()), SSL_CTX_free) {
 Result<Context> Context::for_server(const Credential& credential) {
   Context result;
   SSL_CTX_set_alpn_select_cb(result.context_.get(), select_http_protocol, nullptr);
+  SSL_CTX_set_client_hello_cb(result.context_.get(), CertificateSelector::on_client_hello, nullptr);
   const auto installed = use_credential(result.context_.get(), credential);
   return installed ? Result<Context>(std::move(result)) : std::unexpected(installed.error());
 }
 
-Result<Context> Context::for_peers(const Credential& credential, const std::string& ca_pem) {
+Result<Context> Context::for_challenge(const Credential& credential) {
+  auto result = for_server(credential);
+  if (result) {
+    SSL_CTX_set_alpn_select_cb(result->context_.get(), select_acme_protocol, nullptr);
+  }
+  return result;
+}
+
+Result<Context> Context::for_peers(const Credential& credential, const std::string& ca_pem,
+                                   const std::string& other_ca_pem) {
   Context result;
   SSL_CTX* const context = result.context_.get();
   ensure_openssl(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1);
-  trust_cas(context, ca_pem);
+  trust_cas(context, ca_pem + other_ca_pem);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_alpn_select_cb(context, select_join_protocol, nullptr);
   // Send the CA's certificate too, because a machine with a join token knows only the CA's fingerprint.
@@ -131,12 +198,24 @@ Context Context::for_join() {
   return result;
 }
 
+Context Context::with(HostCertificates certificates) const {
+  Context result = *this;
+  result.host_certificates_ = std::make_shared<const HostCertificates>(std::move(certificates));
+  return result;
+}
+
 CertificateInfo Context::certificate_info() const {
+  if (host_certificates_ && host_certificates_->public_certificate) {
+    return describe_certificate(
+        *SSL_CTX_get0_certificate(host_certificates_->public_certificate->context.context_.get()));
+  }
   return describe_certificate(*SSL_CTX_get0_certificate(context_.get()));
 }
 
 bool Context::is_valid_for_host(const std::string& host) const {
-  return matches_host(*SSL_CTX_get0_certificate(context_.get()), host);
+  const bool is_public = host_certificates_ && is_for_host(host_certificates_->public_certificate, host);
+  const Context& serving = is_public ? host_certificates_->public_certificate->context : *this;
+  return matches_host(*SSL_CTX_get0_certificate(serving.context_.get()), host);
 }
 
 }  // namespace parley::tls

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,13 +17,22 @@ namespace parley::tls {
 // A client that offers this ALPN protocol may connect to the peer port without a certificate. Such a
 // connection can only redeem a join token.
 inline constexpr std::string_view kJoinProtocol = "parley-code/1";
+// An ACME server offers this ALPN protocol to check a TLS-ALPN-01 challenge (RFC 8737). The handshake is the
+// whole check, so the connection must be closed afterwards.
+inline constexpr std::string_view kAcmeProtocol = "acme-tls/1";
+
+struct HostCertificates;
 
 class Context {
  public:
   // For serving clients and browsers. Allows TLS 1.2 and 1.3, and prefers HTTP/2.
   [[nodiscard]] static Result<Context> for_server(const Credential& credential);
-  // For both ends of a connection between nodes. Requires TLS 1.3 and a certificate from the given CA.
-  [[nodiscard]] static Result<Context> for_peers(const Credential& credential, const std::string& ca_pem);
+  // For answering a TLS-ALPN-01 challenge. It selects only kAcmeProtocol.
+  [[nodiscard]] static Result<Context> for_challenge(const Credential& credential);
+  // For both ends of a connection between nodes. Requires TLS 1.3, and a certificate from the CA in `ca_pem`
+  // or in `other_ca_pem`. The former must have issued `credential`.
+  [[nodiscard]] static Result<Context> for_peers(const Credential& credential, const std::string& ca_pem,
+                                                 const std::string& other_ca_pem = {});
   // For a client that verifies the server's certificate against the CAs in `trust`.
   [[nodiscard]] static Context for_client(const Trust& trust);
   // For a client that accepts any certificate, because it sends no secret or checks the certificate itself.
@@ -30,14 +40,31 @@ class Context {
   // For a new machine that redeems a join token. The caller must check the server's certificate itself.
   [[nodiscard]] static Context for_join();
 
-  // These describe the certificate that this context presents. The context must have one.
+  // Returns a copy of this server context that prefers `certificates` for the clients that ask for their
+  // hosts.
+  [[nodiscard]] Context with(HostCertificates certificates) const;
+
+  // Describes the public certificate, or else the context's own certificate, which must exist.
   [[nodiscard]] CertificateInfo certificate_info() const;
+  // Returns true if a client that asks for `host` gets a certificate that is valid for `host`.
   [[nodiscard]] bool is_valid_for_host(const std::string& host) const;
 
  private:
   friend class Stream;
+  friend class CertificateSelector;
   Context();
   std::shared_ptr<ssl_ctx_st> context_;
+  std::shared_ptr<const HostCertificates> host_certificates_;  // May be null.
+};
+
+// The certificates that a server presents only to clients that ask for a certain host name (SNI).
+struct HostCertificates {
+  struct Entry {
+    std::string host;
+    Context context;
+  };
+  std::optional<Entry> public_certificate;
+  std::optional<Entry> challenge;  // Only for clients that also offer kAcmeProtocol.
 };
 
 }  // namespace parley::tls

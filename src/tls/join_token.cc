@@ -2,21 +2,26 @@
 
 #include <sys/stat.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 
 #include "base/hex.h"
 #include "base/os/atomic_file.h"
+#include "base/os/read_file.h"
+#include "tls/ca_set.h"
 #include "tls/certificate_files.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
 namespace {
 
-constexpr std::string_view kTokenFilePrefix = "code-";
+// In a response, this text follows the CA. It is followed by the payload's size, a newline and the payload.
+constexpr std::string_view kPayloadMarker = "PAYLOAD ";
 
-std::string token_file(const std::string& folder, std::string_view secret) {
-  return folder + "/" + std::string(kTokenFilePrefix) + base::to_hex(sha256(secret));
+// `request` is the secret of an unused token, or the secret and the claim of a bound token.
+std::string token_file(const std::string& folder, std::string_view request) {
+  return folder + "/" + std::string(kJoinTokenFilePrefix) + base::to_hex(sha256(request));
 }
 
 bool is_unexpired(const std::string& file, std::int64_t now_unix_s) {
@@ -26,6 +31,107 @@ bool is_unexpired(const std::string& file, std::int64_t now_unix_s) {
 
 std::unexpected<Failure> fetch_failure(std::string message) {
   return std::unexpected(Failure{Failure::Kind::other, std::move(message)});
+}
+
+void remove_expired_tokens(const std::string& folder, std::int64_t now_unix_s) {
+  std::error_code ignored;
+  for (const auto& file : std::filesystem::directory_iterator(folder, ignored)) {
+    const std::string name = file.path().filename();
+    if (name.starts_with(kJoinTokenFilePrefix) && base::from_hex(name.substr(kJoinTokenFilePrefix.size())) &&
+        !is_unexpired(file.path(), now_unix_s)) {
+      std::filesystem::remove(file, ignored);
+    }
+  }
+}
+
+// Returns the fingerprint of the CA in `folder`. Fails during a CA rotation.
+Result<std::string> fingerprint_for_token(const std::string& folder) {
+  const auto cas = CaSet::load(folder);
+  if (!cas) {
+    return std::unexpected(cas.error());
+  }
+  if (cas->is_rotating()) {
+    return std::unexpected(
+        "the cluster's CA is being rotated, and no machine can join until that has finished; wait for it "
+        "with `parley cluster rotate-ca --wait`, and then try again");
+  }
+  return cas->current().fingerprint().substr(0, kJoinTokenHalfBytes);
+}
+
+// Uses up or binds the token that `request` names, and returns the payload to send.
+Result<std::string> redeem_token_file(const std::string& folder, std::string_view request,
+                                      std::int64_t now_unix_s) {
+  const std::string unused = token_file(folder, request.substr(0, kJoinTokenHalfBytes));
+  const std::string bound = token_file(folder, request);
+  const bool has_claim = request.size() == kJoinTokenHalfBytes + kJoinClaimBytes;
+  const std::string& file = has_claim && is_unexpired(bound, now_unix_s) ? bound : unused;
+  if (!is_unexpired(file, now_unix_s)) {
+    return std::unexpected(
+        "its join token was not issued by this node, has already been used, or is more than an hour old");
+  }
+  // The token of an older release has no payload, and its file may be readable only by root.
+  std::error_code ignored;
+  if (!has_claim || std::filesystem::file_size(file, ignored) == 0) {
+    if (::unlink(file.c_str()) != 0) {
+      return base::file_error("remove a used join token from", folder);
+    }
+    return std::string();
+  }
+  auto payload = base::read_regular_file(file, kMaxJoinPayloadBytes);
+  if (!payload) {
+    return std::unexpected("cannot read the join token in " + file);
+  }
+  if (::rename(file.c_str(), bound.c_str()) != 0) {
+    return base::file_error("rename a used join token in", folder);
+  }
+  return *std::move(payload);
+}
+
+std::expected<JoinGrant, Failure> parse_join_response(std::string_view response, const JoinToken& token) {
+  if (response.empty()) {
+    return fetch_failure(
+        "the node rejected this join token; a token is valid once, for one hour, and only at the node that "
+        "issued it; a CA rotation also ends it");
+  }
+  const std::size_t marker = response.find(kPayloadMarker);
+  const std::string pem(response.substr(0, marker));
+  auto ca = CertificateAuthority::from_pem({pem, pem});
+  std::string_view payload;
+  bool is_complete = ca.has_value();
+  if (marker != std::string_view::npos) {
+    const std::string_view rest = response.substr(marker + kPayloadMarker.size());
+    const std::size_t newline = rest.find('\n');
+    payload = rest.substr(newline + 1);
+    is_complete = is_complete && newline != std::string_view::npos &&
+                  rest.substr(0, newline) == std::to_string(payload.size());
+  }
+  if (!is_complete) {
+    return std::unexpected(Failure{Failure::Kind::disconnected, "the node's response is incomplete"});
+  }
+  if (!ca->fingerprint().starts_with(token.fingerprint)) {
+    return fetch_failure("the node sent a CA that does not match this join token");
+  }
+  return JoinGrant{*std::move(ca), std::string(payload)};
+}
+
+std::expected<JoinGrant, Failure> send_join_request(const base::Address& peer, const JoinToken& token,
+                                                    const std::string& claim,
+                                                    BlockingConnection::Time deadline) {
+  auto connection = BlockingConnection::connect(peer, deadline);
+  if (!connection) {
+    return std::unexpected(connection.error());
+  }
+  if (const auto secured = connection->start_tls(Context::for_join(), {}); !secured) {
+    return std::unexpected(secured.error());
+  }
+  if (!connection->stream().peer_is_signed_by(token.fingerprint)) {
+    return fetch_failure(
+        "the node does not belong to the cluster that issued this join token, so the token was not sent; "
+        "after a CA rotation, create a new token");
+  }
+  // One write makes one TLS record, so the node receives the secret and the claim together.
+  const auto response = connection->round_trip(token.secret + claim);
+  return response ? parse_join_response(*response, token) : std::unexpected(response.error());
 }
 
 }  // namespace
@@ -42,61 +148,57 @@ Result<JoinToken> parse_join_token(std::string_view text) {
   return JoinToken{bytes->substr(0, kJoinTokenHalfBytes), bytes->substr(kJoinTokenHalfBytes)};
 }
 
-Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s) {
-  const auto ca = load_ca(folder);
-  if (!ca) {
-    return std::unexpected(ca.error());
+Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s,
+                                    std::string_view payload) {
+  if (payload.size() > kMaxJoinPayloadBytes) {
+    return std::unexpected("the settings and files for the new machine exceed " +
+                           std::to_string(kMaxJoinPayloadBytes / 1024) + " KiB");
   }
-  std::error_code ignored;
-  for (const auto& file : std::filesystem::directory_iterator(folder, ignored)) {
-    const std::string name = file.path().filename();
-    if (name.starts_with(kTokenFilePrefix) && base::from_hex(name.substr(kTokenFilePrefix.size())) &&
-        !is_unexpired(file.path(), now_unix_s)) {
-      std::filesystem::remove(file, ignored);
-    }
+  const auto fingerprint = fingerprint_for_token(folder);
+  if (!fingerprint) {
+    return std::unexpected(fingerprint.error());
   }
-  const JoinToken token{ca->fingerprint().substr(0, kJoinTokenHalfBytes), random_bytes(kJoinTokenHalfBytes)};
-  auto file = base::AtomicFileWriter::create(token_file(folder, token.secret));
-  const auto stored = file ? file->commit() : std::unexpected(file.error());
-  return stored ? Result<JoinToken>(token) : std::unexpected(stored.error());
+  remove_expired_tokens(folder, now_unix_s);
+  const JoinToken token{*fingerprint, random_bytes(kJoinTokenHalfBytes)};
+  const std::string file = token_file(folder, token.secret);
+  if (const auto stored = write_tls_file(file, payload); !stored) {
+    return std::unexpected(stored.error());
+  }
+  // A rotation that ran meanwhile may have deleted the tokens before this file existed.
+  if (fingerprint_for_token(folder) != fingerprint) {
+    ::unlink(file.c_str());
+    return std::unexpected("a CA rotation has just begun; try again when it has finished");
+  }
+  return token;
 }
 
-Result<void> consume_join_token(const std::string& folder, std::string_view secret, std::int64_t now_unix_s) {
-  const std::string file = token_file(folder, secret);
-  if (!is_unexpired(file, now_unix_s)) {
-    return std::unexpected(
-        "its join token was not issued by this node, has already been used, or is more than an hour old");
+Result<std::string> answer_join_request(const std::string& folder, const CertificateAuthority& ca,
+                                        std::string_view request, std::int64_t now_unix_s) {
+  const auto payload = redeem_token_file(folder, request, now_unix_s);
+  if (!payload) {
+    return payload;
   }
-  if (::unlink(file.c_str()) != 0) {
-    return base::file_error("remove a used join token from", folder);
+  std::string response = ca.to_pem_with_key();
+  if (!payload->empty()) {
+    response.append(kPayloadMarker).append(std::to_string(payload->size())).append("\n").append(*payload);
   }
-  return {};
+  return response;
 }
 
 std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer, const JoinToken& token,
                                                       BlockingConnection::Time deadline) {
-  auto connection = BlockingConnection::connect(peer, deadline);
-  if (!connection) {
-    return std::unexpected(connection.error());
+  auto grant = send_join_request(peer, token, {}, deadline);
+  if (!grant) {
+    return std::unexpected(grant.error());
   }
-  if (const auto secured = connection->start_tls(Context::for_join(), {}); !secured) {
-    return std::unexpected(secured.error());
-  }
-  if (!connection->stream().peer_is_signed_by(token.fingerprint)) {
-    return fetch_failure(
-        "the node does not belong to the cluster that issued this join token, so the token was not sent");
-  }
-  const auto response = connection->round_trip(token.secret);
-  if (!response) {
-    return std::unexpected(response.error());
-  }
-  auto ca = CertificateAuthority::from_pem({*response, *response});
-  if (!ca || !ca->fingerprint().starts_with(token.fingerprint)) {
-    return fetch_failure(
-        "the node rejected this join token; a token is valid once, for one hour, and only at the node that "
-        "issued it");
-  }
-  return *std::move(ca);
+  return std::move(grant->ca);
+}
+
+std::expected<JoinGrant, Failure> fetch_join_grant(const base::Address& peer, const JoinToken& token,
+                                                   std::string_view machine_identity,
+                                                   BlockingConnection::Time deadline) {
+  const std::string claim = sha256(token.secret + std::string(machine_identity)).substr(0, kJoinClaimBytes);
+  return send_join_request(peer, token, claim, deadline);
 }
 
 }  // namespace parley::tls

@@ -1,10 +1,16 @@
 // A join token lets a new machine obtain the CA from a running node, once (docs/security.md). The first half
 // of a token is a prefix of the CA's fingerprint, with which the machine authenticates the node. The second
 // half is a secret, with which the node authenticates the machine. The node stores only a hash of the secret,
-// as the name of an empty file in its TLS folder.
+// as the name of a file in its TLS folder. That file holds the token's payload: optional data for the new
+// machine, such as its settings.
 //
-// These functions may be called from any thread. create_join_token(), consume_join_token() and fetch_ca()
-// block on disk or network I/O.
+// The machine's request is the secret, optionally followed by a claim, which is a hash that identifies the
+// machine. The first request with a claim binds a token with a payload to that claim. The same machine can
+// then repeat the request until the token expires, so a lost response or a failed setup needs no new token.
+// Any other request uses the token up, and gets only the CA.
+//
+// These functions may be called from any thread. All except to_string() and parse_join_token() block on disk
+// or network I/O.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +24,8 @@
 namespace parley::tls {
 
 inline constexpr std::size_t kJoinTokenHalfBytes = 16;
+inline constexpr std::size_t kJoinClaimBytes = 16;
+inline constexpr std::size_t kMaxJoinPayloadBytes = 512UL * 1024;
 inline constexpr std::int64_t kJoinTokenLifetime_s = 3'600;
 
 struct JoinToken {
@@ -30,16 +38,31 @@ struct JoinToken {
 // Ignores letter case, dashes and white space.
 [[nodiscard]] Result<JoinToken> parse_join_token(std::string_view text);
 
-// Creates a token for the CA in `folder`, and deletes the files of expired tokens.
-[[nodiscard]] Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s);
-// Marks the token with this secret as used. Fails if the token is unknown, expired or already used.
-[[nodiscard]] Result<void> consume_join_token(const std::string& folder, std::string_view secret,
-                                              std::int64_t now_unix_s);
+// Creates a token for the CA in `folder`, and deletes the files of expired tokens. Fails during a CA
+// rotation.
+[[nodiscard]] Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s,
+                                                  std::string_view payload = {});
+// The node's side of a request. Returns the response, which contains `ca` with its private key. Fails if the
+// token is unknown, expired, already used, or bound to another claim.
+[[nodiscard]] Result<std::string> answer_join_request(const std::string& folder,
+                                                      const CertificateAuthority& ca,
+                                                      std::string_view request, std::int64_t now_unix_s);
 
 // Redeems `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
 // The secret is sent only after the node's certificate has matched the token's fingerprint.
 [[nodiscard]] std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
                                                                     const JoinToken& token,
                                                                     BlockingConnection::Time deadline);
+
+struct JoinGrant {
+  CertificateAuthority ca;
+  std::string payload;  // Empty if the token has none.
+};
+// Like fetch_ca(), but also returns the payload. The claim is derived from `machine_identity`, which must be
+// the same in every attempt of this machine, and which other machines must not share or be able to guess.
+[[nodiscard]] std::expected<JoinGrant, Failure> fetch_join_grant(const base::Address& peer,
+                                                                 const JoinToken& token,
+                                                                 std::string_view machine_identity,
+                                                                 BlockingConnection::Time deadline);
 
 }  // namespace parley::tls

@@ -8,11 +8,11 @@
 namespace parley::tls {
 
 Result<std::shared_ptr<Keyring>> Keyring::open(KeyringOptions options, std::int64_t now_unix_s) {
-  auto ca = load_ca(options.folder);
-  if (!ca) {
-    return std::unexpected(ca.error());
+  auto cas = CaSet::load(options.folder);
+  if (!cas) {
+    return std::unexpected(cas.error());
   }
-  auto keyring = std::make_shared<Keyring>(std::move(options), *std::move(ca));
+  auto keyring = std::make_shared<Keyring>(std::move(options), *std::move(cas));
   if (const auto refreshed = keyring->refresh(now_unix_s); !refreshed) {
     return std::unexpected(refreshed.error());
   }
@@ -39,7 +39,7 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
   // The chain in use also supplies roots. A client that accepts that chain will accept a renewed chain under
   // the same root, even if the renewed file omits the root.
   const std::string roots =
-      ca_.credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
+      cas_.current().credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);
   if (found.kind < ProblemKind::wrong_name && !serving.is_valid_for_host(options_.web_app_host)) {
     found = {ProblemKind::wrong_name, "is not valid for " + options_.web_app_host + " (--advertise-http)"};
@@ -51,11 +51,19 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
 }
 
 CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
-  if (const std::string dates = check_dates(ca_.credential().chain_pem, now_unix_s); !dates.empty()) {
+  if (const std::string dates = check_dates(cas_.current().credential().chain_pem, now_unix_s);
+      !dates.empty()) {
     return {ProblemKind::invalid_cluster_ca,
             "the cluster's CA in " + ca_certificate_file(options_.folder) + " " + dates +
                 ", so nodes and clients reject its certificates; correct this machine's clock, or create a "
                 "new CA with `parley cluster init-tls`"};
+  }
+  if (public_credential_) {
+    CertificateProblem found = verify_chain(*public_credential_, {}, now_unix_s);
+    if (found.kind != ProblemKind::none) {
+      found.text.insert(0, "the public certificate for " + host_certificates_.public_certificate->host + " ");
+      return found;
+    }
   }
   if (file_credential_) {
     return check_files(*file_credential_, for_clients(), now_unix_s);
@@ -68,26 +76,43 @@ CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
   return {};
 }
 
-Result<void> Keyring::renew_node_certificate(std::int64_t now_unix_s) {
-  const Credential own = ca_.issue_certificate(options_.node, options_.hosts, now_unix_s);
-  const auto peers = Context::for_peers(own, ca_.credential().chain_pem);
+void Keyring::publish_problem(std::int64_t now_unix_s) {
+  CertificateProblem found = check_in_use(now_unix_s);
+  const std::scoped_lock lock(mutex_);
+  problem_ = std::move(found);
+}
+
+void Keyring::publish_client_context() {
+  Context context = default_for_clients_->with(host_certificates_);
+  const std::scoped_lock lock(mutex_);
+  for_clients_ = std::move(context);
+}
+
+Result<void> Keyring::renew_node_certificate(const CaSet& cas, std::int64_t now_unix_s) {
+  const Credential own = cas.current().issue_certificate(options_.node, options_.hosts, now_unix_s);
+  const auto peers =
+      Context::for_peers(own, cas.current().credential().chain_pem,
+                         cas.is_rotating() ? cas.trusted().back().credential().chain_pem : std::string());
   const auto clients = Context::for_server(own);
   if (!peers || !clients) {
     return std::unexpected(options_.folder + ": " + (peers ? clients.error() : peers.error()));
   }
   renewed_unix_s_ = now_unix_s;
-  const std::scoped_lock lock(mutex_);
-  for_peers_ = *peers;
   if (options_.chain_file.empty()) {
-    for_clients_ = *clients;
+    default_for_clients_ = *clients;
+    publish_client_context();
   }
+  const std::scoped_lock lock(mutex_);
+  cas_ = cas;
+  for_peers_ = *peers;
   return {};
 }
 
 Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
+  const std::scoped_lock update(update_mutex_);
   // Renew once a day. The absolute value also triggers a renewal after the clock was set back.
   if (!renewed_unix_s_ || std::abs(now_unix_s - *renewed_unix_s_) >= kDay_s) {
-    if (const auto renewed = renew_node_certificate(now_unix_s); !renewed) {
+    if (const auto renewed = renew_node_certificate(cas(), now_unix_s); !renewed) {
       return std::unexpected(renewed.error());
     }
   }
@@ -96,9 +121,7 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   if (!is_new && !file_credential_) {
     return is_new;  // No certificate is in use yet.
   }
-  CertificateProblem found = check_in_use(now_unix_s);
-  const std::scoped_lock lock(mutex_);
-  problem_ = std::move(found);
+  publish_problem(now_unix_s);
   return is_new;
 }
 
@@ -119,21 +142,106 @@ Result<bool> Keyring::reload_files(std::int64_t now_unix_s) {
   // once it is valid.
   if (file_credential_) {
     const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
-    if (new_problem.kind > check_files(*file_credential_, for_clients(), now_unix_s).kind) {
+    if (new_problem.kind > check_files(*file_credential_, *default_for_clients_, now_unix_s).kind) {
       return std::unexpected(new_problem.text);
     }
   }
   file_credential_ = *credential;
-  const std::scoped_lock lock(mutex_);
-  for_clients_ = *context;
+  default_for_clients_ = *context;
+  publish_client_context();
   return true;
 }
 
-Result<std::string> Keyring::redeem_join_token(std::string_view secret, std::int64_t now_unix_s) const {
-  if (const auto consumed = consume_join_token(options_.folder, secret, now_unix_s); !consumed) {
-    return std::unexpected(consumed.error());
+Result<void> Keyring::set_public_certificate(const std::string& host, const Credential& credential,
+                                             std::int64_t now_unix_s) {
+  const auto context = Context::for_server(credential);
+  if (!context) {
+    return std::unexpected(context.error());
   }
-  return ca_.credential().chain_pem + ca_.credential().key_pem;
+  if (!context->is_valid_for_host(host)) {
+    return std::unexpected("the certificate is not valid for " + host);
+  }
+  const std::scoped_lock update(update_mutex_);
+  public_credential_ = credential;
+  host_certificates_.public_certificate = HostCertificates::Entry{host, *context};
+  publish_client_context();
+  publish_problem(now_unix_s);
+  return {};
+}
+
+Result<void> Keyring::set_challenge_certificate(const std::string& host, const Credential& credential) {
+  const auto context = Context::for_challenge(credential);
+  if (!context) {
+    return std::unexpected(context.error());
+  }
+  const std::scoped_lock update(update_mutex_);
+  host_certificates_.challenge = HostCertificates::Entry{host, *context};
+  publish_client_context();
+  return {};
+}
+
+void Keyring::clear_challenge_certificate() {
+  const std::scoped_lock update(update_mutex_);
+  host_certificates_.challenge.reset();
+  publish_client_context();
+}
+
+void Keyring::set_http_challenge(std::string token, std::string response) {
+  const std::scoped_lock lock(mutex_);
+  http_challenge_token_ = std::move(token);
+  http_challenge_response_ = std::move(response);
+}
+
+std::optional<std::string> Keyring::http_challenge_response(std::string_view token) const {
+  const std::scoped_lock lock(mutex_);
+  return !token.empty() && token == http_challenge_token_ ? std::optional(http_challenge_response_)
+                                                          : std::nullopt;
+}
+
+CaSet Keyring::cas() const {
+  const std::scoped_lock lock(mutex_);
+  return cas_;
+}
+
+Result<void> Keyring::store_offered_ca(const CertificateAuthority& offered, std::int64_t now_unix_s) {
+  const std::scoped_lock update(update_mutex_);
+  auto stored = cas_.store_offer(offered);
+  if (stored) {
+    const std::scoped_lock lock(mutex_);
+    offered_unix_s_ = now_unix_s;
+  }
+  return stored;
+}
+
+Result<void> Keyring::change_cas(const std::function<Result<void>(CaSet&)>& step, std::int64_t now_unix_s) {
+  const std::scoped_lock update(update_mutex_);
+  CaSet changed = cas_;
+  auto done = step(changed);
+  if (done) {
+    done = renew_node_certificate(changed, now_unix_s);
+  }
+  if (done) {
+    const std::scoped_lock lock(mutex_);
+    offered_unix_s_.reset();
+  }
+  return done;
+}
+
+bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
+  // If no rotation has begun this long after an offer, the offer has probably been abandoned.
+  constexpr std::int64_t kPauseAfterOffer_s = 10;
+  const std::scoped_lock lock(mutex_);
+  return cas_.is_rotating() ||
+         (offered_unix_s_ && std::abs(now_unix_s - *offered_unix_s_) <= kPauseAfterOffer_s);
+}
+
+Result<std::string> Keyring::redeem_join_token(std::string_view request, std::int64_t now_unix_s) const {
+  // The CA is read first, so that a token of the old CA can never be answered with the new CA.
+  const CertificateAuthority ca = cas().current();
+  if (refuses_joins(now_unix_s)) {
+    return std::unexpected("it sent a join token while the cluster's CA is being rotated");
+  }
+  return answer_join_request(options_.folder, ca, request, now_unix_s);
 }
 
 }  // namespace parley::tls

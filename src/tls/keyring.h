@@ -1,12 +1,14 @@
 // Keyring provides the TLS contexts with the certificates that a node currently presents. The node issues its
 // own certificate from the cluster's CA at startup and once a day, and never writes it to disk. If the
-// operator supplies certificate files for clients, the keyring reloads them when they change.
+// operator supplies certificate files for clients, the keyring reloads them when they change. Background
+// tasks install the certificates for ACME, and replace the CA.
 //
-// Only one thread may call refresh(), which blocks on disk I/O. All other methods are thread-safe.
+// Thread-safe. The non-const methods may block on disk I/O, so the network thread must not call them.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -14,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tls/ca_set.h"
 #include "tls/certificate_authority.h"
 #include "tls/context.h"
 #include "tls/verify_chain.h"
@@ -33,13 +36,12 @@ struct KeyringOptions {
 class Keyring {
  public:
   [[nodiscard]] static Result<std::shared_ptr<Keyring>> open(KeyringOptions options, std::int64_t now_unix_s);
-  Keyring(KeyringOptions options, CertificateAuthority ca)
-      : options_(std::move(options)), ca_(std::move(ca)) {}
+  Keyring(KeyringOptions options, CaSet cas) : options_(std::move(options)), cas_(std::move(cas)) {}
 
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
 
-  // The most severe problem with the certificates in use, as of the last refresh().
+  // The most severe problem with the certificates in use, as of the last refresh() or change of certificate.
   [[nodiscard]] CertificateProblem problem() const;
 
   // Renews the node's own certificate if that is due, and rereads the operator's certificate files. Returns
@@ -50,26 +52,63 @@ class Keyring {
   // may fail.
   [[nodiscard]] bool are_files_refused() const { return are_files_refused_; }
 
-  // Uses up the join token with this secret, and returns the CA's certificate and private key in PEM.
-  [[nodiscard]] Result<std::string> redeem_join_token(std::string_view secret, std::int64_t now_unix_s) const;
+  // Presents `credential` to the clients that ask for `host` (SNI). Clients that dial an IP address or
+  // another name get the same certificate as before. After an error, nothing has changed.
+  [[nodiscard]] Result<void> set_public_certificate(const std::string& host, const Credential& credential,
+                                                    std::int64_t now_unix_s);
+  // Presents `credential` to the clients that ask for `host` and offer kAcmeProtocol, until the next call of
+  // either of these two methods.
+  [[nodiscard]] Result<void> set_challenge_certificate(const std::string& host, const Credential& credential);
+  void clear_challenge_certificate();
+  // Sets what port 80 responds to an HTTP-01 challenge with this token. An empty token ends the challenge.
+  void set_http_challenge(std::string token, std::string response);
+  [[nodiscard]] std::optional<std::string> http_challenge_response(std::string_view token) const;
+
+  // Returns a copy of the CAs that this node trusts.
+  [[nodiscard]] CaSet cas() const;
+  // Calls CaSet::store_offer(), and refuses joins for the next few seconds, in which the rotation begins.
+  [[nodiscard]] Result<void> store_offered_ca(const CertificateAuthority& offered, std::int64_t now_unix_s);
+  // Runs one step of a CA rotation on the set of CAs. New connections then use the resulting set.
+  [[nodiscard]] Result<void> change_cas(const std::function<Result<void>(CaSet&)>& step,
+                                        std::int64_t now_unix_s);
+  // Returns true during a CA rotation. A machine that joined then would not have the new CA.
+  [[nodiscard]] bool refuses_joins(std::int64_t now_unix_s) const;
+
+  // Uses up the join token that `request` names, and returns the response. See tls/join_token.h for both.
+  [[nodiscard]] Result<std::string> redeem_join_token(std::string_view request,
+                                                      std::int64_t now_unix_s) const;
 
  private:
-  [[nodiscard]] Result<void> renew_node_certificate(std::int64_t now_unix_s);
+  // These methods require update_mutex_.
+  [[nodiscard]] Result<void> renew_node_certificate(const CaSet& cas, std::int64_t now_unix_s);
   [[nodiscard]] Result<bool> reload_files(std::int64_t now_unix_s);
+  void publish_client_context();
+  void publish_problem(std::int64_t now_unix_s);
   [[nodiscard]] CertificateProblem check_files(const Credential& files, const Context& serving,
                                                std::int64_t now_unix_s) const;
   [[nodiscard]] CertificateProblem check_in_use(std::int64_t now_unix_s) const;
 
   const KeyringOptions options_;
-  const CertificateAuthority ca_;
+  std::atomic<bool> are_files_refused_{false};
+
+  // Serializes all changes, and guards the fields up to mutex_. It is held during disk I/O.
+  std::mutex update_mutex_;
   std::optional<std::int64_t> renewed_unix_s_;
   std::optional<Credential> file_credential_;
-  std::atomic<bool> are_files_refused_{false};
+  std::optional<Context> default_for_clients_;  // Presents the operator's files or the node's certificate.
+  HostCertificates host_certificates_;
+  std::optional<Credential> public_credential_;
+
+  // Guards the remaining fields, and is held only briefly. Changing `cas_` needs both mutexes.
   mutable std::mutex mutex_;
-  // Both contexts are guarded by mutex_, and are set once open() has succeeded.
+  CaSet cas_;
+  std::optional<std::int64_t> offered_unix_s_;
+  std::string http_challenge_token_;
+  std::string http_challenge_response_;
+  // Both contexts are set once open() has succeeded.
   std::optional<Context> for_peers_;
   std::optional<Context> for_clients_;
-  CertificateProblem problem_;  // Guarded by mutex_.
+  CertificateProblem problem_;
 };
 
 }  // namespace parley::tls

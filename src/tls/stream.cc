@@ -88,12 +88,19 @@ Failure failure_of(const SSL& ssl) {
   }
 }
 
+std::string fingerprint_of_last(const STACK_OF(X509) * chain) {
+  const int length = sk_X509_num(chain);
+  return length > 0 ? fingerprint_of(*sk_X509_value(chain, length - 1)) : std::string();
+}
+
 }  // namespace
 
 Stream::Stream(const Context& context, int socket)
-    : socket_{socket}, ssl_(SSL_new(context.context_.get()), SSL_free) {
+    : socket_{socket},
+      host_certificates_(context.host_certificates_),
+      ssl_(SSL_new(context.context_.get()), SSL_free) {
   BIO* const bio = BIO_new(socket_method());
-  ensure_openssl(ssl_ && bio != nullptr);
+  ensure_openssl(ssl_ && bio != nullptr && SSL_set_ex_data(ssl_.get(), 0, &host_certificates_) == 1);
   BIO_set_data(bio, &socket_);
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_.get(), bio, bio);
@@ -214,6 +221,16 @@ bool Stream::peer_is_signed_by(std::string_view fingerprint) const {
     }
   }
   return false;
+}
+
+std::string Stream::own_ca_fingerprint() const {
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_ctrl(ssl_.get(), SSL_CTRL_GET_CHAIN_CERTS, 0, static_cast<void*>(&issuers));
+  return fingerprint_of_last(issuers);
+}
+
+std::string Stream::peer_ca_fingerprint() const {
+  return fingerprint_of_last(SSL_get0_verified_chain(ssl_.get()));
 }
 
 }  // namespace parley::tls

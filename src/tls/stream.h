@@ -60,6 +60,10 @@ class Stream {
   // Returns true if the other end's chain includes a CA whose fingerprint starts with `fingerprint`, and that
   // CA signed the other end's certificate.
   [[nodiscard]] bool peer_is_signed_by(std::string_view fingerprint) const;
+  // For a connection between nodes, these return the fingerprints of the CAs that issued this end's
+  // certificate and the other end's verified certificate. The latter is empty before the handshake.
+  [[nodiscard]] std::string own_ca_fingerprint() const;
+  [[nodiscard]] std::string peer_ca_fingerprint() const;
 
   struct Socket {
     int descriptor = -1;
@@ -73,6 +77,7 @@ class Stream {
   Handshake classify_error(int result);
 
   Socket socket_;
+  std::shared_ptr<const HostCertificates> host_certificates_;  // Keeps them alive for the handshake.
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
   bool has_unread_ = false;
   std::optional<Failure> failure_;

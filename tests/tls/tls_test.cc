@@ -6,11 +6,14 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <filesystem>
 #include <random>
+#include <set>
 
 #include "base/os/file_descriptor.h"
 #include "tests/cli/cli_runner.h"
 #include "tls/certificate_files.h"
+#include "tls/join_token.h"
 #include "tls/keyring.h"
 #include "tls/stream.h"
 
@@ -118,6 +121,146 @@ TEST_F(TlsTest, DeliversAllBytesDespiteFullSocketAndSmallReads) {
   EXPECT_FALSE(pair.client.has_unread());
   pair.sockets[1] = base::FileDescriptor(-1);
   EXPECT_TRUE(pair.server.write(std::array{std::string_view("no signal")}).has_ended);
+}
+
+TEST_F(TlsTest, SuccessorHasAnotherKeyAndTheSameNameConstraints) {
+  const CertificateAuthority successor = ca_.create_successor(now_s_);
+  EXPECT_NE(successor.derive_key("test"), ca_.derive_key("test"));
+  EXPECT_NE(ca_.derive_key("test"), ca_.derive_key("other"));
+  EXPECT_EQ(CertificateAuthority::from_pem(ca_.credential())->derive_key("test"), ca_.derive_key("test"));
+  EXPECT_TRUE(successor.may_certify("chat.example.org"));
+  EXPECT_FALSE(successor.may_certify("example.com"));
+  EXPECT_TRUE(CertificateAuthority::create({}, now_s_)->create_successor(now_s_).may_certify("example.com"));
+}
+
+class KeyringTest : public TlsTest {
+ protected:
+  KeyringTest() {
+    EXPECT_TRUE(store_ca(folder_, [this] { return ca_; }));
+  }
+
+  [[nodiscard]] std::shared_ptr<Keyring> open_keyring() const {
+    return *Keyring::open({.node = kNode,
+                           .folder = folder_,
+                           .hosts = {"192.0.2.1", "node4.example.org"},
+                           .web_app_host = "chat.example.com"},
+                          now_s_);
+  }
+  [[nodiscard]] std::set<std::string> file_names() const {
+    std::set<std::string> names;
+    for (const auto& file : std::filesystem::directory_iterator(folder_)) {
+      names.insert(file.path().filename());
+    }
+    return names;
+  }
+
+  const testing::TempFolder temporary_;
+  const std::string folder_ = temporary_.path();
+  const CertificateAuthority other_ca_ = *CertificateAuthority::create({}, now_s_);
+};
+
+TEST_F(KeyringTest, PublicCertificateIsPresentedOnlyForItsName) {
+  const auto keyring = open_keyring();
+  EXPECT_EQ(keyring->problem().kind, ProblemKind::wrong_name);
+  const Credential issued = other_ca_.issue_certificate({}, {"chat.example.com"}, now_s_ - kDay_s);
+  const Credential chain{issued.chain_pem + other_ca_.credential().chain_pem, issued.key_pem};
+  EXPECT_FALSE(keyring->set_public_certificate("wrong.example.com", chain, now_s_));
+  ASSERT_TRUE(keyring->set_public_certificate("chat.example.com", chain, now_s_));
+  ASSERT_TRUE(keyring->set_challenge_certificate(
+      "chat.example.com", ca_.issue_certificate({}, {"challenge.example.org"}, now_s_)));
+  EXPECT_EQ(keyring->problem().kind, ProblemKind::none);
+  EXPECT_EQ(keyring->for_clients().certificate_info().expires_unix_s, now_s_ + 89 * kDay_s);
+
+  ASSERT_TRUE(keyring->refresh(now_s_ + kDay_s));  // Renews the node's own certificate.
+  const Context browser = Context::for_client({.authorities_pem = other_ca_.credential().chain_pem});
+  EXPECT_TRUE(TlsPair(keyring->for_clients(), browser, "Chat.Example.com").handshake_succeeded);
+  for (const char* host : {"192.0.2.1", "node4.example.org"}) {
+    EXPECT_TRUE(TlsPair(keyring->for_clients(), client_context_, host).handshake_succeeded) << host;
+  }
+  ASSERT_TRUE(keyring->refresh(now_s_ + 90 * kDay_s));
+  EXPECT_TRUE(keyring->problem().text.starts_with("the public certificate for chat.example.com has expired"));
+}
+
+TEST_F(KeyringTest, TokenWithPayloadCanBeRedeemedAgainOnlyByTheSameMachine) {
+  const auto keyring = open_keyring();
+  const std::string first(kJoinClaimBytes, '1');
+  const std::string second(kJoinClaimBytes, '2');
+  const std::string secret = create_join_token(folder_, now_s_, "settings")->secret;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(keyring->redeem_join_token(secret + first, now_s_),
+              ca_.to_pem_with_key() + "PAYLOAD 8\nsettings");
+  }
+  EXPECT_FALSE(keyring->redeem_join_token(secret + second, now_s_));
+  EXPECT_FALSE(keyring->redeem_join_token(secret, now_s_));
+  EXPECT_FALSE(keyring->redeem_join_token(secret + first, now_s_ + 2 * kJoinTokenLifetime_s));
+  EXPECT_FALSE(create_join_token(folder_, now_s_, std::string(kMaxJoinPayloadBytes + 1, 'x')));
+}
+
+TEST_F(KeyringTest, RequestWithoutClaimOrTokenWithoutPayloadGetsOnlyTheCaOnce) {
+  const auto keyring = open_keyring();
+  for (const std::string& request :
+       {create_join_token(folder_, now_s_, "settings")->secret,
+        create_join_token(folder_, now_s_)->secret + std::string(kJoinClaimBytes, '1')}) {
+    EXPECT_EQ(keyring->redeem_join_token(request, now_s_), ca_.to_pem_with_key());
+    EXPECT_FALSE(keyring->redeem_join_token(request, now_s_));
+  }
+}
+
+TEST_F(KeyringTest, NodesConnectIfTheyAreAtMostOneStepOfARotationApart) {
+  const auto keyring = open_keyring();
+  const std::string& fingerprint = other_ca_.fingerprint();
+  ASSERT_TRUE(keyring->store_offered_ca(other_ca_, now_s_));
+  std::vector<Context> steps = {keyring->for_peers()};
+  for (const auto& step : std::initializer_list<std::function<Result<void>(CaSet&)>>{
+           [&](CaSet& cas) { return cas.trust_offer(fingerprint); },
+           [&](CaSet& cas) { return cas.switch_to(fingerprint); }, &CaSet::drop_other}) {
+    EXPECT_TRUE(keyring->refuses_joins(now_s_));
+    ASSERT_TRUE(keyring->change_cas(step, now_s_));
+    steps.push_back(keyring->for_peers());
+  }
+  EXPECT_FALSE(keyring->refuses_joins(now_s_));
+  for (std::size_t server = 0; server < steps.size(); ++server) {
+    for (std::size_t client = 0; client < steps.size(); ++client) {
+      EXPECT_EQ(TlsPair(steps[server], steps[client]).handshake_succeeded,
+                server <= client + 1 && client <= server + 1)
+          << server << " " << client;
+    }
+  }
+  const TlsPair mixed(steps[1], steps[2]);
+  EXPECT_EQ(mixed.server.own_ca_fingerprint(), ca_.fingerprint());
+  EXPECT_EQ(mixed.server.peer_ca_fingerprint(), fingerprint);
+  EXPECT_EQ(mixed.client.own_ca_fingerprint(), fingerprint);
+  EXPECT_EQ(mixed.client.peer_ca_fingerprint(), ca_.fingerprint());
+}
+
+// Each round builds the folder as a crash leaves it after that many of the switch's three writes.
+TEST_F(KeyringTest, SwitchCanBeCompletedAfterACrashBetweenItsWrites) {
+  const std::vector<std::pair<std::string, std::string>> writes = {
+      {folder_ + "/previous-authority.pem", ca_.to_pem_with_key()},
+      {ca_key_file(folder_), other_ca_.credential().key_pem},
+      {ca_certificate_file(folder_), other_ca_.credential().chain_pem}};
+  for (std::size_t completed = 0; completed <= writes.size(); ++completed) {
+    SCOPED_TRACE(completed);
+    std::filesystem::remove_all(folder_);
+    ASSERT_TRUE(store_ca(folder_, [this] { return ca_; }));
+    ASSERT_TRUE(create_join_token(folder_, now_s_));
+    ASSERT_TRUE(CaSet::load(folder_)->store_offer(other_ca_));
+    ASSERT_TRUE(CaSet::load(folder_)->trust_offer(other_ca_.fingerprint()));
+    EXPECT_EQ(file_names(), (std::set<std::string>{"authority.crt", "authority.key", "next-authority.pem"}));
+    for (std::size_t i = 0; i < completed; ++i) {
+      ASSERT_TRUE(write_tls_file(writes[i].first, writes[i].second));
+    }
+    ASSERT_TRUE(write_tls_file(ca_key_file(folder_) + ".part-abcdef", "half a key"));
+
+    auto cas = CaSet::load(folder_);
+    ASSERT_TRUE(cas) << cas.error();
+    EXPECT_TRUE(cas->trusts(ca_.fingerprint()) && cas->trusts(other_ca_.fingerprint()));
+    EXPECT_FALSE(create_join_token(folder_, now_s_));
+    ASSERT_TRUE(cas->switch_to(other_ca_.fingerprint()));
+    EXPECT_EQ(load_ca(folder_)->fingerprint(), other_ca_.fingerprint());
+    ASSERT_TRUE(CaSet::load(folder_)->drop_other());
+    EXPECT_EQ(file_names(), (std::set<std::string>{"authority.crt", "authority.key"}));
+  }
 }
 
 }  // namespace

@@ -11,6 +11,8 @@
 namespace parley::gateway {
 namespace {
 
+constexpr std::chrono::seconds kJoinResponseTimeout{60};  // Enough for the largest payload on a slow line.
+
 class JoinTokenHandler final : public ClientConnection,
                                public std::enable_shared_from_this<JoinTokenHandler> {
  public:
@@ -37,37 +39,60 @@ class JoinTokenHandler final : public ClientConnection,
 
  private:
   void read_secret() {
-    const auto got = accepted_.socket->read(std::span(secret_).subspan(received_bytes_));
+    const auto got = accepted_.socket->read(std::span(request_).subspan(received_bytes_));
     received_bytes_ += got.bytes;
-    if (received_bytes_ == secret_.size()) {
+    if (received_bytes_ >= tls::kJoinTokenHalfBytes) {
       redeem_token();
-    } else if (!got.has_ended) {
+    } else if (got.has_ended) {
+      close();
+    } else {
       wait_for_secret();
-      return;
     }
-    close();
   }
 
   void redeem_token() {
     const std::string host = accepted_.socket->remote_host();
-    const auto ca_pem = keyring_.redeem_join_token({secret_.data(), secret_.size()}, std::time(nullptr));
-    if (!ca_pem) {
-      tls_acceptor_.log_rejection(host, ca_pem.error());
+    auto response = keyring_.redeem_join_token({request_.data(), received_bytes_}, std::time(nullptr));
+    if (!response) {
+      tls_acceptor_.log_rejection(host, response.error());
+      close();
       return;
     }
     spdlog::info("{} presented a valid join token; sending it the cluster's CA", host);
-    const std::array<std::string_view, 1> pieces = {*ca_pem};
-    // One small TLS record always fits into the send buffer of a new socket.
-    (void)accepted_.socket->write(pieces);
+    response_ = *std::move(response);
+    deadline_ = std::chrono::steady_clock::now() + kJoinResponseTimeout;
+    write_response();
+  }
+
+  void write_response() {
+    while (sent_bytes_ < response_.size()) {
+      const std::array<std::string_view, 1> rest = {std::string_view(response_).substr(sent_bytes_)};
+      const auto written = accepted_.socket->write(rest);
+      if (written.has_ended) {
+        break;
+      }
+      if (written.bytes == 0) {
+        accepted_.socket->when_writable([weak = weak_from_this()] {
+          if (const auto self = weak.lock()) {
+            self->write_response();
+          }
+        });
+        return;
+      }
+      sent_bytes_ += written.bytes;
+    }
+    close();
   }
 
   ConnectionContext& context_;
   TlsAcceptor& tls_acceptor_;
   const tls::Keyring& keyring_;
   AcceptedSocket accepted_;
-  const Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
-  std::array<char, tls::kJoinTokenHalfBytes> secret_{};
+  Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
+  std::array<char, tls::kJoinTokenHalfBytes + tls::kJoinClaimBytes> request_{};
   std::size_t received_bytes_ = 0;
+  std::string response_;
+  std::size_t sent_bytes_ = 0;
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 // The node's side of redeeming a join token (see tls/join_token.h). A machine that connects to the peer port
 // without a certificate may send the token's secret. If the secret is valid, the node responds with the CA's
-// certificate and key. Otherwise the node closes the connection without a response. Used only on the network
-// thread.
+// certificate and key, and with the token's payload. Otherwise the node closes the connection without a
+// response. Used only on the network thread.
 #pragma once
 
 #include <memory>
