@@ -1,0 +1,32 @@
+// An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
+// stores the offer, but trusts that CA only once the rotation record names it. An offer is a peer request, so
+// the key never enters the log. A request goes out on the connection that the sender has dialled to the
+// member's address, and never on a connection that another machine has opened.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "operations/cluster/cluster_access.h"
+#include "tls/keyring.h"
+
+namespace parley::operations {
+
+inline constexpr std::string_view kCaOfferTopic = "ca_offer";
+
+// Fails with NO_TLS if a node with these settings cannot take part in a rotation. `keyring` may be null.
+[[nodiscard]] base::Result<void> check_uses_only_tls(const tls::Keyring* keyring, bool allows_plaintext);
+
+// Asks all `members` whether they can replace `old_ca`, and only then sends `new_ca` to each of them. The
+// caller must have passed check_uses_only_tls(). Blocks.
+[[nodiscard]] base::Result<void> offer_ca(ClusterAccess& cluster, const std::set<base::NodeId>& members,
+                                          const tls::CertificateAuthority& old_ca,
+                                          const tls::CertificateAuthority& new_ca);
+
+// The member's side of both requests of offer_ca().
+[[nodiscard]] base::Result<void> receive_ca_offer(tls::Keyring& keyring, std::string_view request,
+                                                  std::int64_t now_unix_s);
+
+}  // namespace parley::operations

@@ -1,0 +1,244 @@
+#include "operations/ca_rotation/ca_rotation.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hex.h"
+#include "operations/ca_rotation/ca_offer.h"
+#include "operations/secrets/secret_records.h"
+#include "tls/keyring.h"
+
+namespace parley::operations {
+namespace {
+
+constexpr std::chrono::milliseconds kRotationIdlePoll{1'000};
+constexpr std::chrono::milliseconds kRotationActivePoll{100};
+constexpr std::chrono::milliseconds kRotationRetry{500};
+
+std::set<base::NodeId> rotation_members(const node::NodeStatus& status) {
+  std::set<base::NodeId> ids;
+  for (const node::MemberStatus& member : status.nodes) {
+    ids.insert(member.id);
+  }
+  return ids;
+}
+
+bool was_recipient_removed(const RotationRecord& rotation, const std::set<base::NodeId>& members) {
+  return !std::ranges::includes(members, rotation.recipients);
+}
+
+// Returns the members that keep the current phase from ending. After a recipient was removed, a member that
+// is not a recipient may be the removed machine under a new id. The next key must not go to that member.
+std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
+                                          const std::set<base::NodeId>& members) {
+  std::vector<base::NodeId> awaited;
+  for (const base::NodeId member : members) {
+    if (!rotation.done.contains(member) ||
+        (!rotation.recipients.contains(member) && was_recipient_removed(rotation, members))) {
+      awaited.push_back(member);
+    }
+  }
+  return awaited;
+}
+
+base::Result<void> change_trusted_cas(tls::Keyring& keyring, std::int64_t now_unix_s,
+                                      const std::function<tls::Result<void>(tls::CaSet&)>& step) {
+  if (const auto changed = keyring.change_cas(step, now_unix_s); !changed) {
+    return std::unexpected(base::refused(base::Code::failed_precondition, "CANNOT_ROTATE", changed.error()));
+  }
+  return {};
+}
+
+base::Result<void> store_progress(ClusterAccess& cluster, const RotationRecord& rotation) {
+  const auto written = write_rotation(cluster, rotation);
+  return written ? base::Result<void>() : std::unexpected(written.error());
+}
+
+}  // namespace
+
+CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
+    : cluster_(cluster), settings_(std::move(settings)) {
+  // The handler does not refer to this object, because `cluster` may call it after this object is gone.
+  cluster.set_handler(std::string(kCaOfferTopic),
+                      [&cluster, keyring = settings_.keyring, allows_plaintext = settings_.allows_plaintext](
+                          base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
+                        auto done = check_uses_only_tls(keyring.get(), allows_plaintext);
+                        if (done) {
+                          done = receive_ca_offer(*keyring, request, cluster.now_unix_s());
+                        }
+                        return done ? base::Result<std::string>() : std::unexpected(done.error());
+                      });
+}
+
+base::Result<RotationStatus> CaRotation::start() {
+  if (const auto usable = check_uses_only_tls(settings_.keyring.get(), settings_.allows_plaintext); !usable) {
+    return std::unexpected(usable.error());
+  }
+  const auto earlier = read_rotation(cluster_, node::ReadMode::linearizable);
+  if (!earlier) {
+    return std::unexpected(earlier.error());
+  }
+  const auto begun = is_active(*earlier) ? earlier : begin_after(*earlier);
+  if (begun) {
+    return describe(*begun);
+  }
+  // Another call may have begun a rotation meanwhile, or this call's write may have succeeded after all.
+  const auto latest = read_rotation(cluster_, node::ReadMode::linearizable);
+  if (latest && latest->version != earlier->version) {
+    return describe(*latest);
+  }
+  return std::unexpected(begun.error());
+}
+
+base::Result<RotationStatus> CaRotation::status(node::ReadMode mode) const {
+  if (!settings_.keyring) {
+    return std::unexpected(check_uses_only_tls(nullptr, settings_.allows_plaintext).error());
+  }
+  const auto rotation = read_rotation(cluster_, mode);
+  if (!rotation) {
+    return std::unexpected(rotation.error());
+  }
+  return describe(*rotation);
+}
+
+bool CaRotation::is_active(const RotationRecord& rotation) const {
+  if (!settings_.keyring || !rotation.is_in_progress() ||
+      rotation.cluster_id != base::to_string(cluster_.status().cluster_id)) {
+    return false;
+  }
+  const std::string current = settings_.keyring->cas().current().fingerprint();
+  return current == rotation.old_ca || current == rotation.new_ca;
+}
+
+RotationStatus CaRotation::describe(const RotationRecord& rotation) const {
+  if (rotation.is_in_progress() && !is_active(rotation)) {
+    return {};
+  }
+  return {.phase = rotation.phase,
+          .waiting_for = rotation.is_in_progress()
+                             ? awaited_members(rotation, rotation_members(cluster_.status()))
+                             : std::vector<base::NodeId>(),
+          .fingerprint_hex = base::to_hex(rotation.new_ca)};
+}
+
+base::Result<RotationRecord> CaRotation::begin_after(const RotationRecord& earlier) {
+  const node::NodeStatus status = cluster_.status();
+  const tls::CertificateAuthority old_ca = settings_.keyring->cas().current();
+  const tls::CertificateAuthority new_ca = old_ca.create_successor(cluster_.now_unix_s());
+  RotationRecord rotation{.phase = RotationPhase::distributing,
+                          .cluster_id = base::to_string(status.cluster_id),
+                          .old_ca = old_ca.fingerprint(),
+                          .new_ca = new_ca.fingerprint(),
+                          .recipients = rotation_members(status),
+                          .finished_rotations = earlier.finished_rotations,
+                          .version = earlier.version};
+  if (const auto offered = offer_ca(cluster_, rotation.recipients, old_ca, new_ca); !offered) {
+    return std::unexpected(offered.error());
+  }
+  if (rotation_members(cluster_.status()) != rotation.recipients) {
+    return std::unexpected(base::refused(base::Code::aborted, "CANNOT_ROTATE",
+                                         "A node has just joined or left the cluster. Try again."));
+  }
+  if (const auto stored = store_progress(cluster_, rotation); !stored) {
+    return std::unexpected(stored.error());
+  }
+  spdlog::info("began a CA rotation; the new CA has the SHA-256 hash {}", base::to_hex(rotation.new_ca));
+  return rotation;
+}
+
+std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) {
+  if (!settings_.keyring) {
+    return std::chrono::hours(1);
+  }
+  // A stale read sends nothing to other nodes, so an idle task uses only that kind.
+  if (!settings_.keyring->cas().is_rotating()) {
+    const auto seen = read_rotation(cluster_, node::ReadMode::stale);
+    if (!seen || !is_active(*seen)) {
+      return kRotationIdlePoll;
+    }
+  }
+  const auto rotation = read_rotation(cluster_, node::ReadMode::linearizable);
+  const auto result = rotation ? advance(*rotation) : std::unexpected(rotation.error());
+  log_failure(result);
+  return result || result.error().reason == kRecordChanged ? kRotationActivePoll : kRotationRetry;
+}
+
+base::Result<void> CaRotation::advance(RotationRecord rotation) {
+  if (!is_active(rotation)) {
+    if (!settings_.keyring->cas().is_rotating()) {
+      return {};
+    }
+    // The cluster was restored or recovered during a rotation, so the other members of that rotation are
+    // gone.
+    auto dropped = drop_other_ca();
+    if (dropped) {
+      spdlog::warn("abandoned an unfinished CA rotation; run `parley cluster rotate-ca` again");
+    }
+    return dropped;
+  }
+  const node::NodeStatus status = cluster_.status();
+  if (!rotation.done.contains(status.self)) {
+    if (auto performed = perform_step(rotation); !performed || !settings_.renew_peer_connections()) {
+      return performed;
+    }
+    rotation.done.insert(status.self);
+    return store_progress(cluster_, rotation);
+  }
+  // Only the leader is sure to know the newest list of members.
+  if (status.is_leader && awaited_members(rotation, rotation_members(status)).empty()) {
+    return begin_next_phase(std::move(rotation));
+  }
+  return {};
+}
+
+base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
+  const bool is_last_phase = rotation.phase == RotationPhase::retiring;
+  if (is_last_phase && was_recipient_removed(rotation, rotation_members(cluster_.status()))) {
+    if (auto usable = check_uses_only_tls(settings_.keyring.get(), settings_.allows_plaintext); !usable) {
+      return usable;
+    }
+    const auto begun = begin_after(rotation);
+    return begun ? base::Result<void>() : std::unexpected(begun.error());
+  }
+  rotation.phase = static_cast<RotationPhase>(std::to_underlying(rotation.phase) + 1);
+  rotation.done.clear();
+  rotation.finished_rotations += is_last_phase ? 1 : 0;
+  auto stored = store_progress(cluster_, rotation);
+  if (stored && is_last_phase) {
+    spdlog::info("the CA rotation has finished; every member refuses the old CA");
+  }
+  return stored;
+}
+
+// Each phase repeats the steps of the earlier phases, which then change nothing. So a node that has somehow
+// missed a phase either catches up or reports why it cannot.
+base::Result<void> CaRotation::perform_step(const RotationRecord& rotation) {
+  auto changed = change_trusted_cas(*settings_.keyring, cluster_.now_unix_s(), [&rotation](tls::CaSet& cas) {
+    const auto trusted = cas.trust_offer(rotation.new_ca);
+    return trusted && rotation.phase >= RotationPhase::switching ? cas.switch_to(rotation.new_ca) : trusted;
+  });
+  return changed && rotation.phase == RotationPhase::retiring ? drop_other_ca() : changed;
+}
+
+base::Result<void> CaRotation::drop_other_ca() {
+  if (auto resealed = SecretRecords(cluster_, settings_.keyring).reseal_all(); !resealed) {
+    return resealed;
+  }
+  return change_trusted_cas(*settings_.keyring, cluster_.now_unix_s(),
+                            [](tls::CaSet& cas) { return cas.drop_other(); });
+}
+
+void CaRotation::log_failure(const base::Result<void>& result) {
+  // Losing a compare-and-set to another member is normal, and the node reports a missing leader itself.
+  if (result || result.error().reason == kRecordChanged ||
+      result.error().node_problem != base::NodeProblem::none) {
+    return;
+  }
+  if (std::exchange(last_warning_, result.error().message) != result.error().message) {
+    spdlog::warn("the CA rotation cannot continue on this node, and will be retried: {}", last_warning_);
+  }
+}
+
+}  // namespace parley::operations

@@ -1,0 +1,72 @@
+// CaRotation replaces the cluster's CA while the cluster keeps working (docs/operate/rotate-ca.md).
+//
+// start() creates the new CA and offers it to every member (see ca_offer.h). Only when all members have
+// stored the offer does it write the rotation record. The new key is never sent again, so a machine that
+// impersonates a member with the old key later cannot obtain it.
+//
+// From then on, each node's task performs the step of the recorded phase, and adds the node to the record.
+// The leader begins the next phase once the record lists all members. Any two members are therefore at most
+// one step apart, and always accept each other's certificates. If a member that has the new
+// key is removed meanwhile, the leader rotates once more before it records the rotation as finished.
+//
+// run_once() runs on the task's thread. The other methods are thread-safe, and block.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "operations/ca_rotation/rotation_record.h"
+#include "operations/cluster/cluster_access.h"
+#include "operations/cluster/task.h"
+
+namespace parley::tls {
+class Keyring;
+}
+
+namespace parley::operations {
+
+struct CaRotationSettings {
+  std::shared_ptr<tls::Keyring> keyring;  // Null if the node runs without TLS.
+  bool allows_plaintext = false;          // The `insecure` setting.
+  // Calls gateway::PeerTransport::renew_connections(). Only run_once() uses it.
+  std::function<bool()> renew_peer_connections = [] { return true; };
+};
+
+// Corresponds to CaRotation in api.proto.
+struct RotationStatus {
+  RotationPhase phase = RotationPhase::none;
+  std::vector<base::NodeId> waiting_for;
+  std::string fingerprint_hex;
+};
+
+class CaRotation final : public Task {
+ public:
+  // Sets a request handler on `cluster`, so construct it on every node before the tasks start.
+  CaRotation(ClusterAccess& cluster, CaRotationSettings settings);
+
+  // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA.
+  [[nodiscard]] base::Result<RotationStatus> start();
+  [[nodiscard]] base::Result<RotationStatus> status(node::ReadMode mode = node::ReadMode::linearizable) const;
+
+  [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
+
+ private:
+  // Returns true if `rotation` is in progress in this cluster, and concerns this node's CA.
+  [[nodiscard]] bool is_active(const RotationRecord& rotation) const;
+  [[nodiscard]] RotationStatus describe(const RotationRecord& rotation) const;
+  // Offers a new CA to all members, and replaces the record `earlier` with one for that CA.
+  [[nodiscard]] base::Result<RotationRecord> begin_after(const RotationRecord& earlier);
+  [[nodiscard]] base::Result<void> advance(RotationRecord rotation);
+  [[nodiscard]] base::Result<void> begin_next_phase(RotationRecord rotation);
+  [[nodiscard]] base::Result<void> perform_step(const RotationRecord& rotation);
+  [[nodiscard]] base::Result<void> drop_other_ca();
+  void log_failure(const base::Result<void>& result);
+
+  ClusterAccess& cluster_;
+  const CaRotationSettings settings_;
+  std::string last_warning_;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,3 @@
+parley_library(parley_operations_ca_rotation
+  SOURCES ca_rotation/ca_offer.cc ca_rotation/ca_rotation.cc ca_rotation/rotation_record.cc
+  DEPENDS parley_operations_cluster parley_operations_secrets parley_tls)

@@ -1,0 +1,60 @@
+// SecretRecords stores secrets, such as the public certificate's private key, in cluster records. It seals
+// (encrypts and authenticates) each value with the cluster key. That key is derived from the CA's private
+// key, so a data folder or a backup does not reveal the secrets, and every machine that joins can read them.
+// A sealed value is bound to its record's name, and cannot be moved to another record.
+//
+// Thread-safe, and without state of its own. The methods block like those of ClusterAccess.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "operations/cluster/cluster_access.h"
+
+namespace parley::tls {
+class Keyring;
+}
+
+namespace parley::operations {
+
+// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix.
+inline constexpr std::string_view kSecretRecordPrefix = "secret/";
+inline constexpr std::size_t kMaxSecretBytes = 63UL * 1024;
+
+struct Secret {
+  enum class State : std::uint8_t {
+    absent,
+    present,
+    // The record exists, but this node's cluster key does not open it. That happens after a backup was
+    // restored with another CA. The owner of the secret should overwrite it.
+    unreadable,
+  };
+  std::string name;
+  std::string value;       // Empty unless the secret is present.
+  base::Position version;  // As in Record.
+  State state = State::absent;
+};
+
+class SecretRecords {
+ public:
+  // If `keyring` is null, all methods fail with NO_TLS.
+  SecretRecords(ClusterAccess& cluster, std::shared_ptr<const tls::Keyring> keyring)
+      : cluster_(cluster), keyring_(std::move(keyring)) {}
+
+  [[nodiscard]] base::Result<Secret> read(std::string_view name, node::ReadMode mode) const;
+  // A compare-and-set, like ClusterAccess::write(). `secret.state` is ignored, and an empty value makes the
+  // secret absent. A CA rotation changes the version of every secret without changing its value.
+  [[nodiscard]] base::Result<base::Position> write(const Secret& secret) const;
+
+  // Seals every readable secret with the key of this node's current CA, unless it is sealed so already.
+  [[nodiscard]] base::Result<void> reseal_all() const;
+
+ private:
+  ClusterAccess& cluster_;
+  std::shared_ptr<const tls::Keyring> keyring_;
+};
+
+}  // namespace parley::operations

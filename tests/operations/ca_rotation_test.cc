@@ -1,0 +1,307 @@
+// Tests CA rotation and secret records on an in-memory cluster whose nodes have real TLS folders.
+#include "operations/ca_rotation/ca_rotation.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include "base/hex.h"
+#include "operations/secrets/secret_records.h"
+#include "tests/operations/fake_cluster.h"
+#include "tests/support/test_folder.h"
+#include "tls/certificate_files.h"
+#include "tls/join_token.h"
+#include "tls/keyring.h"
+
+namespace parley::operations {
+namespace {
+
+// Three nodes that share a CA, and have stored the secret "key".
+class RotatingCluster {
+ public:
+  RotatingCluster() {
+    for (std::uint32_t id = 1; id <= 3; ++id) {
+      add_machine(id);
+    }
+    EXPECT_TRUE(secrets(1).write({.name = "key", .value = "hidden"}));
+  }
+
+  [[nodiscard]] std::string folder(std::uint32_t id) const { return root_.path() + "/" + std::to_string(id); }
+  void add_machine(std::uint32_t id) {
+    EXPECT_TRUE(tls::store_ca(folder(id), [this] { return old_ca; }));
+    restart(id);
+  }
+  // Discards everything that the node holds in memory.
+  void restart(std::uint32_t id, bool allows_plaintext = false) {
+    keyrings[id] = *tls::Keyring::open({.node = base::NodeId(id), .folder = folder(id)}, fake.now_unix_s());
+    tasks[id] = std::make_unique<CaRotation>(
+        fake.node(id),
+        CaRotationSettings{.keyring = keyrings[id],
+                           .allows_plaintext = allows_plaintext,
+                           .renew_peer_connections = [this] { return are_connections_renewed; }});
+  }
+  void remove(std::uint32_t id) {
+    fake.remove_member(id);
+    tasks.erase(id);
+  }
+  [[nodiscard]] SecretRecords secrets(std::uint32_t id) { return {fake.node(id), keyrings[id]}; }
+  [[nodiscard]] Secret secret_at(std::uint32_t id, std::string_view name = "key") {
+    return *secrets(id).read(name, node::ReadMode::stale);
+  }
+  [[nodiscard]] RotationRecord record() { return *read_rotation(fake.node(1), node::ReadMode::stale); }
+
+  // Runs the tasks in turn until the rotation has reached `phase`, or clearly cannot. Calls `after` each
+  // time.
+  void run(RotationPhase phase = RotationPhase::finished,
+           const std::function<void(std::uint32_t)>& after = {}) {
+    for (int round = 0; round < 20; ++round) {
+      for (const auto& [id, task] : tasks) {
+        if (record().phase == phase) {
+          return;
+        }
+        (void)task->run_once({});
+        if (after) {
+          after(id);
+        }
+      }
+    }
+  }
+
+  void expect_members_trust_each_other() {
+    for (const auto& [id, task] : tasks) {
+      for (const auto& [other, other_task] : tasks) {
+        EXPECT_TRUE(keyrings[id]->cas().trusts(keyrings[other]->cas().current().fingerprint()));
+      }
+      EXPECT_EQ(secret_at(id).value, "hidden");
+    }
+  }
+
+  void expect_finished() {
+    ASSERT_EQ(record().phase, RotationPhase::finished);
+    EXPECT_EQ(record().finished_rotations, 1);
+    for (const auto& [id, task] : tasks) {
+      EXPECT_FALSE(keyrings[id]->cas().trusts(old_ca.fingerprint()));
+      EXPECT_EQ(tls::load_ca(folder(id))->fingerprint(), record().new_ca);
+      EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder(id)), {}), 2);
+    }
+    expect_members_trust_each_other();
+  }
+
+  FakeCluster fake{3};
+  const tls::CertificateAuthority old_ca = *tls::CertificateAuthority::create({}, FakeCluster::kStartTime_s);
+  std::map<std::uint32_t, std::shared_ptr<tls::Keyring>> keyrings;
+  std::map<std::uint32_t, std::unique_ptr<CaRotation>> tasks;
+  bool are_connections_renewed = true;
+
+ private:
+  // A folder in memory is preferred, because the tests sync thousands of files.
+  test::TestFolder root_{::access("/dev/shm", W_OK) == 0 ? "/dev/shm" : ""};
+};
+
+TEST(CaRotationTest, SendsTheKeyOnlyAtTheStartAndNeverWritesItToTheLog) {
+  RotatingCluster cluster;
+  cluster.run();
+  EXPECT_EQ(cluster.fake.writes().size(), 1) << "an idle task writes nothing";
+  const auto token = *tls::create_join_token(cluster.folder(3), std::time(nullptr));
+  const auto started = cluster.tasks[2]->start();
+  ASSERT_TRUE(started);
+  cluster.fake.on_ask([](base::NodeId, base::NodeId, std::string_view) {
+    ADD_FAILURE() << "a peer request after the start";
+    return true;
+  });
+  EXPECT_EQ(cluster.tasks[3]->start()->fingerprint_hex, started->fingerprint_hex);
+  cluster.run();
+  cluster.expect_finished();
+  EXPECT_FALSE(cluster.keyrings[3]->redeem_join_token(token.secret, std::time(nullptr)));
+  for (const Record& written : cluster.fake.writes()) {
+    EXPECT_FALSE(written.value.contains("PRIVATE KEY") || written.value.contains("hidden")) << written.name;
+  }
+}
+
+TEST(CaRotationTest, SurvivesARestartAndALeaderChangeAfterEveryStep) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  std::uint32_t steps = 0;
+  cluster.run(RotationPhase::finished, [&](std::uint32_t id) {
+    cluster.restart(id);
+    cluster.fake.set_leader(++steps / 2 % 3 + 1);
+    cluster.expect_members_trust_each_other();
+  });
+  cluster.expect_finished();
+}
+
+// Every write fails once, in the given way, and its writer then restarts.
+TEST(CaRotationTest, SurvivesACrashAtEveryWrite) {
+  for (const WriteFault fault :
+       {WriteFault::refused, WriteFault::unknown_lost, WriteFault::unknown_applied}) {
+    RotatingCluster cluster;
+    std::set<std::pair<base::NodeId, base::Position>> failed;
+    bool has_crashed = false;
+    cluster.fake.on_write([&](base::NodeId writer, const Record& record) {
+      has_crashed = failed.emplace(writer, record.version).second;
+      return has_crashed ? fault : WriteFault::none;
+    });
+    EXPECT_EQ(cluster.tasks[1]->start().has_value(), fault == WriteFault::unknown_applied);
+    ASSERT_TRUE(cluster.tasks[1]->start());
+    for (int round = 0; round < 60 && cluster.record().phase != RotationPhase::finished; ++round) {
+      const auto id = static_cast<std::uint32_t>(round / 3 % 3 + 1);
+      (void)cluster.tasks[id]->run_once({});
+      if (std::exchange(has_crashed, false)) {
+        cluster.restart(id);
+        cluster.expect_members_trust_each_other();
+      }
+    }
+    cluster.expect_finished();
+  }
+}
+
+TEST(CaRotationTest, StartsOnlyIfEveryMemberCanTakePart) {
+  RotatingCluster cluster;
+  const auto refusal = [&cluster] { return cluster.tasks[1]->start().error().reason; };
+  cluster.fake.kill(3);
+  EXPECT_EQ(refusal(), "NOT_REACHED");
+  cluster.fake.revive(3);
+  cluster.fake.set_older_release(3);
+  EXPECT_EQ(refusal(), "UPGRADE_UNFINISHED");
+  cluster.fake.set_older_release(3, false);
+  for (const std::uint32_t insecure : {3U, 1U}) {
+    cluster.restart(insecure, true);
+    EXPECT_EQ(refusal(), "NO_TLS");
+    cluster.restart(insecure);
+  }
+  std::filesystem::remove_all(cluster.folder(3));
+  EXPECT_EQ(refusal(), "CANNOT_ROTATE");
+  EXPECT_EQ(cluster.record().phase, RotationPhase::none);
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(cluster.folder(2)), {}), 2)
+      << "no key was sent";
+  EXPECT_EQ(CaRotation(cluster.fake.node(1), {}).start().error().reason, "NO_TLS");
+}
+
+TEST(CaRotationTest, TwoSimultaneousStartsAgreeOnOneCa) {
+  RotatingCluster cluster;
+  int requests = 0;
+  std::string winner;
+  cluster.fake.on_ask([&](base::NodeId from, base::NodeId, std::string_view) {
+    if (from == base::NodeId(1) && ++requests == 5) {  // Node 1 has delivered its first offer.
+      winner = cluster.tasks[2]->start()->fingerprint_hex;
+    }
+    return true;
+  });
+  const auto started = cluster.tasks[1]->start();
+  EXPECT_EQ(started->fingerprint_hex, winner);
+  cluster.run();
+  cluster.expect_finished();
+}
+
+TEST(CaRotationTest, WaitsUntilOldConnectionsAreClosed) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.run(RotationPhase::retiring);
+  cluster.are_connections_renewed = false;
+  cluster.run();
+  EXPECT_EQ(cluster.record().phase, RotationPhase::retiring);
+  cluster.are_connections_renewed = true;
+  cluster.run();
+  cluster.expect_finished();
+}
+
+TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
+  for (const auto phase : {RotationPhase::distributing, RotationPhase::switching, RotationPhase::retiring}) {
+    for (const bool is_removed : {false, true}) {
+      RotatingCluster cluster;
+      const std::string first_ca = cluster.tasks[1]->start()->fingerprint_hex;
+      cluster.run(phase);
+      cluster.fake.kill(3);
+      cluster.run();
+      EXPECT_EQ(cluster.record().phase, phase);
+      EXPECT_THAT(cluster.tasks[2]->status()->waiting_for, ::testing::ElementsAre(base::NodeId(3)));
+      if (is_removed) {
+        cluster.remove(3);
+      } else {
+        cluster.fake.revive(3);
+        cluster.restart(3);
+      }
+      cluster.run();
+      cluster.expect_finished();
+      // The removed machine has the first new key, so that CA must not remain.
+      EXPECT_EQ(base::to_hex(cluster.record().new_ca) != first_ca, is_removed);
+    }
+  }
+}
+
+TEST(CaRotationTest, MemberThatJoinedAfterTheStartNeverGetsTheKey) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.fake.add_member(4);
+  cluster.add_machine(4);
+  cluster.run();
+  EXPECT_THAT(cluster.tasks[1]->status()->waiting_for, ::testing::ElementsAre(base::NodeId(4)));
+  EXPECT_FALSE(cluster.keyrings[4]->cas().is_rotating());
+  cluster.remove(4);
+  cluster.run();
+  cluster.expect_finished();
+}
+
+TEST(CaRotationTest, RestoredClusterAbandonsTheRotationAndKeepsItsSecrets) {
+  for (const auto phase : {RotationPhase::switching, RotationPhase::retiring}) {
+    RotatingCluster cluster;
+    ASSERT_TRUE(cluster.tasks[1]->start());
+    cluster.run(phase);
+    cluster.remove(2);
+    cluster.remove(3);
+    cluster.fake.restore();
+    cluster.run();
+    EXPECT_EQ(cluster.tasks[1]->status()->phase, RotationPhase::none);
+    EXPECT_FALSE(cluster.keyrings[1]->refuses_joins(cluster.fake.now_unix_s()));
+    ASSERT_TRUE(cluster.tasks[1]->start());
+    cluster.run();
+    cluster.expect_finished();
+  }
+}
+
+TEST(SecretRecordsTest, DistinguishesAbsentFromUnreadable) {
+  RotatingCluster cluster;
+  EXPECT_EQ(cluster.secret_at(2).state, Secret::State::present);
+  EXPECT_EQ(cluster.secret_at(2, "other").state, Secret::State::absent);
+  const std::string sealed = cluster.fake.record("secret/key").value;
+  cluster.fake.put("secret/moved", sealed);
+  cluster.fake.put("secret/short", sealed.substr(0, 9));
+  cluster.fake.put("secret/key", sealed.substr(0, sealed.size() - 1) + static_cast<char>(sealed.back() ^ 1));
+  for (const char* name : {"moved", "short", "key"}) {
+    EXPECT_EQ(cluster.secret_at(2, name).state, Secret::State::unreadable) << name;
+  }
+  EXPECT_EQ(cluster.secrets(2).write({.name = "key", .value = "x"}).error().reason, kRecordChanged);
+  EXPECT_TRUE(
+      cluster.secrets(2).write({.name = "key", .value = "hidden", .version = cluster.secret_at(2).version}));
+
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.run();
+  cluster.expect_finished();
+  cluster.fake.add_member(4);
+  cluster.add_machine(4);
+  EXPECT_EQ(cluster.secret_at(4).state, Secret::State::unreadable) << "node 4 has only the old CA";
+}
+
+TEST(SecretRecordsTest, WriteThatOverlapsAWholeRotationStaysReadable) {
+  RotatingCluster cluster;
+  bool has_rotated = false;
+  cluster.fake.on_write([&](base::NodeId, const Record&) {
+    if (!std::exchange(has_rotated, true)) {
+      EXPECT_TRUE(cluster.tasks[1]->start());
+      cluster.run();
+    }
+    return WriteFault::none;
+  });
+  const auto version = cluster.secrets(2).write({.name = "slow", .value = "late"});
+  cluster.expect_finished();
+  EXPECT_EQ(cluster.secret_at(3, "slow").value, "late");
+  EXPECT_EQ(cluster.secret_at(3, "slow").version, version);
+}
+
+}  // namespace
+}  // namespace parley::operations
