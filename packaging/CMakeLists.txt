@@ -35,8 +35,8 @@ set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "Parley's maintainers <maintainers@parley.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "chat that survives the loss of machines")
-set(CPACK_PACKAGE_DESCRIPTION "A team chat that runs on one to nine machines. Any minority of them can fail while
-users keep chatting, in a browser or with the command parley.")
+set(CPACK_PACKAGE_DESCRIPTION "A team chat that runs on one to nine machines. Any minority of them can
+fail while users keep chatting, in a browser or with the command parley.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)

@@ -16,7 +16,8 @@ Rows = list[tuple[str, str]]  # The rows of a section of --help: what the user t
 OPTION_TITLES = r"Options|\w+ options"  # parleyd groups its options by task, as in "TLS options".
 PATHS = ("FILE", "DIR", "PATH")
 FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's certificate authority"),
-         ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles")]
+         ("/var/lib/parley", "The node's data"), ("/var/backups/parley", "The backups, unless parley setup was given another place"),
+         ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles")]
 CHECK_CONFIG = ("check-config", "Check the settings and certificates without starting the node")
 
 

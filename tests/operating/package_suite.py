@@ -17,7 +17,7 @@ ZSH_STUBS = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _fi
 class Package(ProgramTest):
     def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
         package = self.build_package()
-        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser.*libssl3")
+        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates.*libssl3")
         self.command("dpkg-deb", "--raw-extract", package, "root")
         version = self.command("root/usr/bin/parleyd", "--version").split()[1]
         self.assertEqual(self.command("dpkg-deb", "--field", package, "Version").strip(), version)
@@ -52,7 +52,7 @@ class Package(ProgramTest):
 
         packaged = (ROOT / "packaging/parleyd.toml").read_text()
         known = check("zzzzzzzzzz = 1", 2).split("valid keys are ")[1].splitlines()[0].split(", ")
-        self.assertCountEqual(re.findall(r"^#?([a-z-]+) = ", packaged, re.MULTILINE), known)
+        self.assertCountEqual(re.findall(r"^#?([a-z0-9-]+) = ", packaged, re.MULTILINE), known)
         defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in packaged.split("\n\n") if "Default:" not in part]
         self.assertEqual(check("\n".join(defaults)), check(packaged))
         self.assertIn("parley cluster init-tls", check(packaged + 'tls = "none"', 1))
