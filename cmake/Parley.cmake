@@ -39,6 +39,8 @@ set(parley_test_environment
   "LSAN_OPTIONS=suppressions=${parley_root}/cmake/lsan.supp:print_suppressions=0"
   "UBSAN_OPTIONS=print_stacktrace=1"
   "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1"
+  # Without this, a command could find and use a Parley node that is installed on the developer's machine.
+  "PARLEYD_CONFIG=/nonexistent"
   "PARLEY_SOURCE_DIR=${parley_root}"
   "PARLEY_BINARY_DIR=${PROJECT_BINARY_DIR}")
 
