@@ -1,0 +1,28 @@
+// Signs ACME requests as JSON Web Signatures (RFC 8555, section 6.2), and computes the other values that
+// derive from a key or a certificate.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "acme/types.h"
+#include "tls/acme_certificates.h"
+
+namespace parley::acme {
+
+[[nodiscard]] std::string base64url(std::string_view bytes);  // Without padding.
+
+// Returns the body of a request to `url`. The request names its signer by the account's URL, or by its public
+// key if that URL is empty. An empty `payload` makes it a read ("POST-as-GET").
+[[nodiscard]] tls::Result<std::string> sign_request(const Account& signer, const std::string& url,
+                                                    const std::string& nonce, std::string_view payload);
+
+// Returns the answer to a challenge: its token and the hash of the account's public key (section 8.1).
+[[nodiscard]] tls::Result<std::string> key_authorization(const std::string& token,
+                                                         std::string_view account_key_pem);
+
+// Returns the id by which renewal information refers to a certificate (RFC 9773, section 4.1). Returns an
+// empty string if the certificate lacks the extension that the id needs.
+[[nodiscard]] std::string renewal_id(const tls::IssuedCertificate& certificate);
+
+}  // namespace parley::acme

@@ -1,0 +1,12 @@
+// The OpenSSL helper that acme_keys.cc and acme_certificates.cc share.
+#pragma once
+
+#include <string_view>
+
+#include "tls/openssl.h"
+
+namespace parley::tls {
+
+[[nodiscard]] Result<Key> read_p256_key(std::string_view key_pem);
+
+}  // namespace parley::tls

@@ -1,0 +1,70 @@
+// FakeServer is an ACME server in memory, which takes the place of the outgoing HTTP client. It checks nonces
+// and the order of the steps, and issues real certificates on a clock that the test controls. It does not
+// check signatures, which the suites against pebble do. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "outbound/sender.h"
+
+namespace parley::acme {
+
+class FakeServer final : public outbound::Sender {
+ public:
+  static constexpr const char* kDirectory = "https://ca.test/directory";
+
+  struct Account {
+    std::string public_key;
+    std::string contact;
+    bool is_deactivated = false;
+  };
+  struct Order {
+    std::string account_url;
+    std::string domain;
+    std::string replaces;
+    std::string status = "pending";
+    std::string attempted_challenge;
+    std::string chain_pem;
+  };
+
+  explicit FakeServer(std::function<std::int64_t()> now_unix_s) : now_unix_s_(std::move(now_unix_s)) {}
+  [[nodiscard]] outbound::Result send(const outbound::Request& request, const std::stop_token& stop) override;
+
+  [[nodiscard]] static outbound::Response problem(unsigned status, const std::string& type);
+  [[nodiscard]] static outbound::Result unreachable();
+
+  // Both hooks receive the first part of the URL's path, such as "finalize". A result replaces the response.
+  // If `before` returns one, the server does not see the request.
+  std::function<std::optional<outbound::Result>(const std::string& resource)> before;
+  std::function<std::optional<outbound::Result>(const std::string& resource)> after;
+  // Returns true if the domain gives the expected answer to a challenge.
+  std::function<bool(const std::string& type, const std::string& token, const std::string& expected)>
+      validate;
+  std::int64_t lifetime_s = 90 * 86'400;
+  std::optional<std::string> renewal_info;  // The response to an ARI request. If unset, ARI is not offered.
+
+  std::map<std::string, Account> accounts;  // By URL.
+  std::vector<Order> orders;
+  std::vector<std::string> requests;  // The resources of all requests, including those that a hook replaced.
+  std::vector<std::int64_t> issued;   // The time at which each certificate was issued.
+  std::vector<std::string> revoked;   // The revoked certificates in DER.
+
+ private:
+  struct Signed;
+  [[nodiscard]] outbound::Response respond(const outbound::Request& request, const std::string& origin,
+                                           const std::string& resource);
+  [[nodiscard]] outbound::Response respond_to_account(const Signed& request);
+  [[nodiscard]] outbound::Response respond_to_order(const Signed& request, Order& order);
+
+  std::function<std::int64_t()> now_unix_s_;
+  std::set<std::string> nonces_;
+  int next_id_ = 0;
+};
+
+}  // namespace parley::acme
