@@ -1,6 +1,7 @@
 #include "gateway/gateway.h"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <future>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "gateway/net/event_loop.h"
 #include "gateway/router.h"
 #include "gateway/server/listener.h"
+#include "gateway/server/redirect_port.h"
 
 namespace parley::gateway {
 namespace {
@@ -18,6 +20,19 @@ namespace {
 constexpr auto kHealthPollInterval = std::chrono::milliseconds(250);
 // The budget for unread responses until serve() installs the service's budget.
 constexpr std::size_t kStartupResponseBudgetBytes = 16UL * 1024 * 1024;
+
+// The redirect port serves only short requests without a body. Its low limits keep it from using up the
+// memory and the file descriptors that the other ports need.
+GatewayLimits redirect_port_limits(GatewayLimits limits) {
+  limits.max_connections = 128;
+  limits.max_refused_connections = 16;
+  limits.max_http2_streams = 16;
+  limits.max_body_bytes = limits.small_body_bytes;
+  limits.max_incoming_body_bytes = 16 * limits.small_body_bytes;
+  limits.body_timeout = limits.header_timeout;
+  limits.idle_timeout = limits.header_timeout;
+  return limits;
+}
 
 }  // namespace
 
@@ -28,6 +43,7 @@ struct Gateway::State : std::enable_shared_from_this<State> {
         loop(owns_loop ? std::make_shared<EventLoop>() : std::move(the_loop)) {}
 
   [[nodiscard]] std::expected<void, std::string> listen(base::Address& at, const char* purpose) const;
+  [[nodiscard]] std::expected<void, std::string> open_redirect_port();
   [[nodiscard]] std::vector<base::WebAddress> own_addresses() const;
   void poll_health();
 
@@ -36,6 +52,9 @@ struct Gateway::State : std::enable_shared_from_this<State> {
   const std::shared_ptr<EventLoop> loop;
   std::unique_ptr<Router> router;
   std::unique_ptr<Listener> listener;
+  // These two are null if the redirect port is off.
+  std::unique_ptr<RedirectPort> redirect_handler;
+  std::unique_ptr<Listener> redirect_listener;
   bool is_stopped = false;
 };
 
@@ -46,6 +65,32 @@ std::expected<void, std::string> Gateway::State::listen(base::Address& at, const
         fmt::format("cannot listen for {} on {}: {}", purpose, base::to_string(at), port.error()));
   }
   at.port = *port;
+  return {};
+}
+
+std::expected<void, std::string> Gateway::State::open_redirect_port() {
+  if (!options.redirect || !options.encryption.keyring) {
+    return {};
+  }
+  redirect_handler = std::make_unique<RedirectPort>(options.encryption.keyring, options.advertise);
+  auto opened = std::make_unique<Listener>(
+      *loop, *redirect_handler,
+      Listener::Options{
+          .limits = redirect_port_limits(options.limits),
+          .response_budget = std::make_shared<service::ResponseBudget>(kStartupResponseBudgetBytes)});
+  const auto port = opened->listen(*options.redirect);
+  if (port) {
+    options.redirect->port = *port;
+    redirect_listener = std::move(opened);
+    return {};
+  }
+  const std::string error = fmt::format(
+      "cannot listen for redirects to https on {}: {}; free that port, or set redirect-http to off",
+      base::to_string(*options.redirect), port.error());
+  if (!options.is_redirect_optional) {
+    return std::unexpected(error);
+  }
+  spdlog::warn("{}", error);
   return {};
 }
 
@@ -95,11 +140,17 @@ std::expected<std::unique_ptr<Gateway>, std::string> Gateway::listen(GatewayOpti
   } else if (advertised.port == 0) {
     advertised.port = effective.listen.port;
   }
+  if (auto opened = state->open_redirect_port(); !opened) {
+    return std::unexpected(std::move(opened).error());
+  }
   if (state->owns_loop) {
     state->loop->start();
   }
   state->loop->run_and_wait([&state] {
     state->listener->start();
+    if (state->redirect_listener) {
+      state->redirect_listener->start();
+    }
     state->poll_health();
   });
   return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
@@ -113,6 +164,10 @@ std::uint16_t Gateway::port() const { return state_->options.listen.port; }
 
 std::uint16_t Gateway::client_port() const {
   return state_->options.clients ? state_->options.clients->port : port();
+}
+
+std::optional<std::uint16_t> Gateway::redirect_port() const {
+  return state_->redirect_listener ? std::optional(state_->options.redirect->port) : std::nullopt;
 }
 
 void Gateway::serve(service::Service& service, const node::ChatNode& node, Metrics& metrics) {
@@ -142,6 +197,10 @@ void Gateway::stop(std::chrono::milliseconds grace) {
   std::promise<void> drained;
   state_->loop->run_and_wait([this, &drained] {
     state_->router->health().shut_down();
+    if (state_->redirect_listener) {
+      state_->redirect_listener->drain([] {});
+      state_->redirect_listener->close_all();
+    }
     state_->listener->drain([&drained] { drained.set_value(); });
   });
   (void)drained.get_future().wait_for(grace);

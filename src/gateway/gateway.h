@@ -33,6 +33,9 @@ struct GatewayOptions {
   std::optional<base::Address> clients;  // An optional second address, advertised to API clients.
   base::WebAddress advertise;  // The address that browsers use. An empty host means the same as `listen`.
   std::vector<base::IpNetwork> proxies;  // Proxies whose X-Forwarded-For header is trusted.
+  // The plaintext port that redirects browsers to `advertise` and answers HTTP-01 challenges. Requires TLS.
+  std::optional<base::Address> redirect;
+  bool is_redirect_optional = false;  // If true, a failure to bind `redirect` only causes a warning.
   GatewayLimits limits;
   Encryption encryption;
 };
@@ -50,6 +53,8 @@ class Gateway {
 
   [[nodiscard]] std::uint16_t port() const;
   [[nodiscard]] std::uint16_t client_port() const;
+  // Returns nullopt if the redirect port is off, or could not be bound.
+  [[nodiscard]] std::optional<std::uint16_t> redirect_port() const;
 
   // Starts serving the API. Must be called only once. The arguments must stay valid until stop() returns.
   void serve(service::Service& service, const node::ChatNode& node, Metrics& metrics);

@@ -10,21 +10,22 @@
 namespace parley::gateway {
 namespace {
 
-// Returns true if the request seems to come directly from a browser's address bar. Programs must get the
-// error instead of a redirect: health checks treat a redirect as success, and a client that follows one would
-// keep sending its token in plaintext. Behind a proxy that forwards https:// as plaintext, the redirect would
-// loop. nginx adds no header by default, but is recognized by its use of HTTP/1.0.
+// Returns true if the request seems to come directly from a browser's address bar. Behind a proxy that
+// forwards https:// as plaintext, the redirect would loop. nginx adds no header by default, but is recognized
+// by its use of HTTP/1.0.
 bool is_navigation(const Request& request) {
-  const std::string& path = request.path;
-  const bool is_from_program = path == "/healthz" || path == "/readyz" || path == "/metrics" ||
-                               path.starts_with("/parley.v1.") || path.starts_with("/grpc.") ||
-                               request.has_header("authorization");
   const bool is_proxied = request.version == HttpVersion::http_1_0 || request.has_header("forwarded") ||
                           request.has_header("x-forwarded-for") || request.has_header("x-forwarded-proto");
-  return !is_from_program && !is_proxied;
+  return !is_from_program(request) && !is_proxied;
 }
 
 }  // namespace
+
+bool is_from_program(const Request& request) {
+  const std::string& path = request.path;
+  return path == "/healthz" || path == "/readyz" || path == "/metrics" || path.starts_with("/parley.v1.") ||
+         path.starts_with("/grpc.") || request.has_header("authorization");
+}
 
 void HttpsRedirect::handle(const std::shared_ptr<Exchange>& exchange, Request request) {
   auto location = is_navigation(request) ? https_url(request) : std::nullopt;

@@ -15,6 +15,10 @@
 
 namespace parley::gateway {
 
+// Returns true for a plaintext request that must get an error instead of a redirect. Health checks treat a
+// redirect as success, and an API client that follows one would keep sending its token in plaintext.
+[[nodiscard]] bool is_from_program(const Request& request);
+
 class HttpsRedirect final : public RequestHandler {
  public:
   // `on_refused` receives the client's address for each request that is not redirected.

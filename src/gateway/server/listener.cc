@@ -70,7 +70,7 @@ std::size_t effective_connection_limit(std::size_t wanted) {
   const std::size_t allowed = files.rlim_cur;
   const std::size_t available =
       allowed > 2 * kReservedDescriptors ? allowed - kReservedDescriptors : allowed / 2;
-  if (allowed < kLowDescriptorLimit) {
+  if (allowed < kLowDescriptorLimit && available < wanted) {
     spdlog::warn(
         "the limit of {} open files (RLIMIT_NOFILE) allows at most {} client connections; raise it with "
         "ulimit -n or LimitNOFILE=",
@@ -234,7 +234,10 @@ void Listener::State::reject_http(AcceptedSocket accepted, unsigned status, cons
 // redeem a join token.
 void Listener::State::on_tls_established(AcceptedSocket accepted) {
   const auto id = accepted.id;
-  if (!on_peer) {
+  if (accepted.socket->tls()->protocol() == tls::kAcmeProtocol) {
+    (void)accepted.socket->shutdown_send();  // The handshake was the whole answer to an ACME challenge.
+    remove_connection(id);
+  } else if (!on_peer) {
     serve_http(std::move(accepted), context.handler);
   } else if (accepted.socket->tls()->peer_certificate()) {
     switch_protocol(std::move(accepted), ConnectionProtocol::peer, {});

@@ -1,6 +1,7 @@
 // Listener accepts connections on a set of addresses and owns the accepted connections. It limits their
 // number, passes them through the TLS handshake, selects the protocol from their first bytes, and checks
-// their timeouts. A node has one Listener for clients and one for the peer port.
+// their timeouts. A node has one Listener for clients, one for the peer port, and one for the redirect port
+// if that is on.
 //
 // Used only on the network thread, except that listen() may be called from another thread before start().
 #pragma once
