@@ -37,6 +37,8 @@ Faults on real processes
 Operations
   upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
+  ca_rotation [N]           rotate the CA N times under load; fail on any loss or a pause of a second (default 20)
+  acme [TEST…]              issue and renew certificates from pebble on three nodes, while the leader or pebble fails
   manual                    run the commands of the operator's manual on bare Debian 12 machines (needs root)
   containers [IMAGE]        run the compose file with podman, with IMAGE or a newly built image (needs root)
 
@@ -171,6 +173,8 @@ soak_upgrade() {
   PARLEY_RELEASED=$folder/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
+soak_ca_rotation() { run_python_soak ca_rotation "$@"; }
+soak_acme() { run_python_soak acme "$@"; }
 soak_manual() { require_packages manual && run_python_soak manual; }
 soak_containers() { require_packages containers && run_python_soak containers "$@"; }
 

@@ -1,4 +1,4 @@
 # `./dev soak fuzz` builds this program with the CMake preset "fuzz".
 add_executable(parsers_fuzz EXCLUDE_FROM_ALL parsers_fuzz.cc)
-target_link_libraries(parsers_fuzz PRIVATE parley_gateway parley_parleyd parley_lab_simulation)
+target_link_libraries(parsers_fuzz PRIVATE parley_gateway parley_parleyd parley_lab_simulation parley_operations_public_certificate)
 target_link_options(parsers_fuzz PRIVATE -fsanitize=fuzzer)

@@ -50,6 +50,10 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout for backup in backups],
         "backup": backups,
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
+        "acme": [b'{"status":"pending","authorizations":["u"],"finalize":"u","error":{"type":"t","subproblems":[{"detail":"d"}]},'
+                 b'"challenges":[{"type":"http-01","url":"u","token":"t"}],"newNonce":"u","newAccount":"u","newOrder":"u",'
+                 b'"suggestedWindow":{"start":"2027-01-15T08:00:00Z","end":"2027-01-15T10:00:00.5+01:00"}}',
+                 b"Fri, 15 Jan 2027 09:00:00 GMT", b"https://[::1]:14000/dir", b"mailto:ann@example.org"],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
         "glob": [b"a*[!b-d]?\nannex"],

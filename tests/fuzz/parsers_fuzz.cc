@@ -13,6 +13,8 @@
 #include <random>
 #include <tuple>
 
+#include "acme/messages.h"
+#include "acme/times.h"
 #include "backup/backup_format.h"
 #include "base/ensure.h"
 #include "base/os/file_descriptor.h"
@@ -35,6 +37,7 @@
 #include "gateway/web/download_headers.h"
 #include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
+#include "operations/public_certificate/settings.h"
 #include "parleyd/options.h"
 #include "service/auth/download_tickets.h"
 #include "service/handlers/media_types.h"
@@ -273,22 +276,28 @@ void fuzz_lab_trace(std::string_view bytes) {
   }
 }
 
+void fuzz_acme(std::string_view bytes) {
+  std::ignore = acme::parse_directory(bytes);
+  std::ignore = acme::parse_order(bytes);
+  std::ignore = acme::parse_authorization(bytes);
+  std::ignore = acme::parse_renewal_window(bytes);
+  std::ignore = acme::parse_problem(bytes);
+  std::ignore = acme::parse_timestamp(std::string(bytes));
+  base::ensure(acme::parse_retry_after(std::string(bytes), 1'800'000'000) >= 0, "a wait is not negative");
+  for (const auto normalize :
+       {operations::acme_directory_url, operations::certificate_domain, operations::acme_email}) {
+    std::ignore = normalize(bytes);
+  }
+}
+
 auto select_parser() {
   google::protobuf::SetLogHandler(nullptr);
-  const std::map<std::string_view, void (*)(std::string_view)> parsers = {{"http", fuzz_http},
-                                                                          {"connect", fuzz_connect},
-                                                                          {"peer_frame", fuzz_peer_frame},
-                                                                          {"log", fuzz_log},
-                                                                          {"command", fuzz_command},
-                                                                          {"snapshot", fuzz_snapshot},
-                                                                          {"backup", fuzz_backup},
-                                                                          {"config", fuzz_config},
-                                                                          {"page_token", fuzz_page_token},
-                                                                          {"glob", fuzz_glob},
-                                                                          {"text", fuzz_text},
-                                                                          {"http2", fuzz_http2},
-                                                                          {"peer_wire", fuzz_peer_wire},
-                                                                          {"lab_trace", fuzz_lab_trace}};
+  const std::map<std::string_view, void (*)(std::string_view)> parsers = {
+      {"http", fuzz_http},     {"connect", fuzz_connect},     {"peer_frame", fuzz_peer_frame},
+      {"log", fuzz_log},       {"command", fuzz_command},     {"snapshot", fuzz_snapshot},
+      {"backup", fuzz_backup}, {"config", fuzz_config},       {"page_token", fuzz_page_token},
+      {"acme", fuzz_acme},     {"glob", fuzz_glob},           {"text", fuzz_text},
+      {"http2", fuzz_http2},   {"peer_wire", fuzz_peer_wire}, {"lab_trace", fuzz_lab_trace}};
   const char* const name = std::getenv("PARLEY_PARSER");
   base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
   return parsers.at(name);

@@ -1,9 +1,9 @@
 # Python suites that use the programs of this build as an operator would.
-set(suites activity_suite backup_suite file_membership_suite files_suite membership_suite monitoring_suite people_suite rooms_suite starvation_suite tls_suite)
+set(suites acme_suite activity_suite backup_suite file_membership_suite files_suite health_suite membership_suite monitoring_suite people_suite rooms_suite starvation_suite tls_suite)
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
-list(APPEND suites certificates_suite safeguards_suite tutorial_suite version_suite)
+list(APPEND suites ca_rotation_suite certificates_suite safeguards_suite setup_suite tutorial_suite version_suite)
 foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)

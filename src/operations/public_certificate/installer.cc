@@ -1,0 +1,60 @@
+#include "operations/public_certificate/installer.h"
+
+#include <spdlog/spdlog.h>
+
+#include "operations/public_certificate/advice.h"
+#include "tls/acme_certificates.h"
+#include "tls/keyring.h"
+
+namespace parley::operations::public_certificate {
+
+base::Result<VersionedState> Installer::refresh() {
+  const std::scoped_lock lock(mutex_);
+  // Reading only the version costs much less than unsealing the record.
+  const auto sealed =
+      cluster_.read(std::string(kSecretRecordPrefix) + secret_name(domain_), node::ReadMode::stale);
+  if (sealed && sealed->version == installed_.version && !installed_.is_unreadable) {
+    return installed_;
+  }
+  auto stored = read_state(secrets_, domain_, node::ReadMode::stale);
+  if (!stored) {
+    return stored;
+  }
+  const State& state = stored->state;
+  if (!state.certificate.chain_pem.empty() &&
+      state.certificate.chain_pem != installed_.state.certificate.chain_pem) {
+    install_certificate(state.certificate, cluster_.now_unix_s());
+  }
+  if (state.order.key_authorization != installed_.state.order.key_authorization) {
+    install_challenge(state.order, cluster_.now_unix_s());
+  }
+  installed_ = *stored;
+  return stored;
+}
+
+void Installer::install_certificate(const StoredCertificate& certificate, std::int64_t now_unix_s) {
+  const auto installed =
+      keyring_.set_public_certificate(domain_, {certificate.chain_pem, certificate.key_pem}, now_unix_s);
+  if (installed) {
+    spdlog::info("using the public certificate for {}, which expires at {}", domain_,
+                 format_utc(certificate.not_after_unix_s));
+  } else {
+    spdlog::error("cannot use the public certificate for {}: {}", domain_, installed.error());
+  }
+}
+
+// Both kinds of answer are installed, because they contain no secret and the server asks for only one.
+void Installer::install_challenge(const StoredOrder& order, std::int64_t now_unix_s) {
+  keyring_.set_http_challenge(order.token, order.key_authorization);
+  if (order.key_authorization.empty()) {
+    keyring_.clear_challenge_certificate();
+    return;
+  }
+  const auto installed = keyring_.set_challenge_certificate(
+      domain_, tls::create_challenge_certificate(domain_, order.key_authorization, now_unix_s));
+  if (!installed) {
+    spdlog::error("cannot answer the ACME challenge for {}: {}", domain_, installed.error());
+  }
+}
+
+}  // namespace parley::operations::public_certificate

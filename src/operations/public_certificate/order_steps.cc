@@ -1,0 +1,323 @@
+#include "operations/public_certificate/order_steps.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+
+#include "acme/jws.h"
+#include "operations/public_certificate/advice.h"
+#include "operations/public_certificate/key_retirement.h"
+#include "tls/acme_certificates.h"
+#include "tls/acme_keys.h"
+
+namespace parley::operations::public_certificate {
+namespace {
+
+// The time for which an order's errors and delays are tolerated, and the longest wait between two polls.
+constexpr std::int64_t kOrderPatience_s = 3'600;
+
+acme::Account account_of(const StepContext& context) {
+  return {.key_pem = context.state.account.key_pem, .url = context.state.account.url};
+}
+
+std::int64_t order_age_s(const StepContext& context) {
+  return context.situation.now_unix_s - context.state.order.started_unix_s;
+}
+
+// Returns an empty string if the certificate has no id for renewal information.
+std::string renewal_id_of(const StepContext& context) {
+  const StoredCertificate& certificate = context.state.certificate;
+  const auto issued =
+      tls::inspect_issued_certificate({certificate.chain_pem, certificate.key_pem}, context.domain());
+  return issued ? acme::renewal_id(*issued) : "";
+}
+
+void back_off(StepContext& context, std::string_view action, const acme::Error& error) {
+  record_failed_request(context.state, context.situation, explain_failed_request(action, error),
+                        error.retry_after_s);
+}
+
+void abandon_order(StepContext& context, const acme::Error& error) {
+  context.state.order = {};
+  back_off(context, "complete the order", error);
+}
+
+// Handles the error of a request that any valid account may send. If the server does not know the account or
+// has deactivated it, the next attempt registers a new one.
+void back_off_or_forget_account(StepContext& context, std::string_view action, const acme::Error& error) {
+  if (error.problem_type == "accountDoesNotExist" || error.problem_type == "unauthorized") {
+    context.state.account = {};
+    context.state.order = {};
+  }
+  back_off(context, action, error);
+}
+
+// Polls often at first, and then less often. An order that may have been finalized gets more time, because
+// replacing it could yield a second certificate.
+void poll_later(StepContext& context, std::int64_t retry_after_s) {
+  if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderPatience_s : tls::kDay_s)) {
+    abandon_order(context, {.message = "the ACME server has stopped working on it"});
+  }
+  context.wait_s =
+      std::clamp<std::int64_t>(std::max(retry_after_s, context.stalled_s / 10), 1, kOrderPatience_s);
+}
+
+void update_email(StepContext& context) {
+  const std::string& email = context.situation.settings.email;
+  const auto updated = context.client.set_email(account_of(context), email);
+  if (!updated && !updated.error().is_refusal()) {
+    back_off(context, "change the ACME account's e-mail address", updated.error());
+    return;
+  }
+  if (!updated) {  // A refused address must not prevent the renewal.
+    spdlog::warn("cannot change the ACME account's e-mail address: {}", updated.error().message);
+  }
+  context.state.account.email = email;
+}
+
+void register_account(StepContext& context) {
+  StoredAccount& account = context.state.account;
+  const auto url = context.client.register_account(account.key_pem, context.situation.settings.email);
+  if (!url) {
+    back_off_or_forget_account(context, "register an ACME account", url.error());
+    return;
+  }
+  account.url = *url;
+  account.email = context.situation.settings.email;
+}
+
+void create_order(StepContext& context) {
+  State& state = context.state;
+  const bool is_renewal = state.certificate.account_url == state.account.url;
+  const auto url = context.client.create_order(account_of(context), context.domain(),
+                                               is_renewal ? renewal_id_of(context) : "");
+  if (!url) {
+    back_off_or_forget_account(context, "order a certificate", url.error());
+    return;
+  }
+  spdlog::info("ordering a public certificate for {}", context.domain());
+  state.order = {.url = *url, .started_unix_s = context.situation.now_unix_s};
+}
+
+const acme::Challenge* find_challenge(const acme::Authorization& authorization, std::string_view type) {
+  const auto found = std::ranges::find(authorization.challenges, type, &acme::Challenge::type);
+  return found == authorization.challenges.end() ? nullptr : &*found;
+}
+
+void choose_challenge(StepContext& context, const acme::Authorization& authorization) {
+  const acme::Challenge* chosen = find_challenge(authorization, acme::kTlsAlpnChallenge);
+  const acme::Challenge* const http = find_challenge(authorization, acme::kHttpChallenge);
+  if (http != nullptr && (chosen == nullptr || context.state.prefers_http) &&
+      context.survey().all_answer_http()) {
+    chosen = http;
+  }
+  if (chosen == nullptr) {
+    abandon_order(context, {.message = "the ACME server does not offer TLS-ALPN-01, and HTTP-01 needs its "
+                                       "support and the setting `redirect-http` on every node"});
+    return;
+  }
+  auto answer = acme::key_authorization(chosen->token, context.state.account.key_pem);
+  if (!answer) {
+    abandon_order(context, {.message = answer.error()});
+    return;
+  }
+  StoredOrder& order = context.state.order;
+  order.challenge_type = chosen->type;
+  order.token = chosen->token;
+  order.key_authorization = *std::move(answer);
+  order.is_validation_requested = false;
+}
+
+// The server may connect to any node, so validation is requested only when all live nodes can answer.
+void request_validation(StepContext& context, const acme::Challenge& challenge) {
+  if (!context.are_nodes_ready()) {
+    return;
+  }
+  const auto requested = context.client.request_validation(account_of(context), challenge.url);
+  if (requested) {
+    context.state.order.is_validation_requested = true;
+  } else {
+    back_off(context, "request the domain's validation", requested.error());
+  }
+}
+
+void authorize(StepContext& context, const acme::Order& order) {
+  const auto authorization =
+      context.client.fetch_authorization(account_of(context), order.authorization_urls.front());
+  if (!authorization) {
+    back_off(context, "fetch the order's challenges", authorization.error());
+    return;
+  }
+  const StoredOrder& stored = context.state.order;
+  const acme::Challenge* const challenge = find_challenge(*authorization, stored.challenge_type);
+  const bool is_pending = authorization->status == acme::Status::pending;
+  if (is_pending && (challenge == nullptr || challenge->token != stored.token)) {
+    choose_challenge(context, *authorization);
+  } else if (is_pending && challenge->status == acme::Status::pending && !stored.is_validation_requested) {
+    request_validation(context, *challenge);
+  } else {
+    poll_later(context, authorization->retry_after_s);
+  }
+}
+
+void finalize_order(StepContext& context, const acme::Order& order) {
+  StoredOrder& stored = context.state.order;
+  if (stored.key_pem.empty()) {
+    stored.key_pem = tls::generate_p256_key();
+    stored.generation = context.situation.generation;
+    return;
+  }
+  const auto request = tls::create_signing_request(stored.key_pem, context.domain());
+  if (!request) {
+    abandon_order(context, {.message = request.error()});
+    return;
+  }
+  const auto finalized = context.client.finalize(account_of(context), order.finalize_url, *request);
+  if (finalized) {
+    poll_later(context, finalized->retry_after_s);
+    return;
+  }
+  const std::string& type = finalized.error().problem_type;
+  if (type == "badCSR" || type == "badPublicKey") {
+    abandon_order(context, finalized.error());
+  } else {  // The next fetch of the order shows whether the certificate was issued nevertheless.
+    back_off(context, "finalize the order", finalized.error());
+  }
+}
+
+void store_certificate(StepContext& context, const tls::Credential& credential,
+                       const tls::IssuedCertificate& issued) {
+  State& state = context.state;
+  remember_former_certificate(context);
+  state.certificate = {.chain_pem = credential.chain_pem,
+                       .key_pem = credential.key_pem,
+                       .generation = state.order.generation,
+                       .directory_url = state.directory_url,
+                       .account_url = state.account.url,
+                       .not_before_unix_s = issued.not_before_unix_s,
+                       .not_after_unix_s = issued.not_after_unix_s,
+                       .obtained_unix_s = context.situation.now_unix_s};
+  state.history.last_lifetime_s = state.certificate.lifetime_s();
+  state.order = {};
+  state.backoff = {};
+}
+
+void download_certificate(StepContext& context, const acme::Order& order) {
+  const auto chain = context.client.download_chain(account_of(context), order.certificate_url);
+  const tls::Credential credential{.chain_pem = chain.value_or(""), .key_pem = context.state.order.key_pem};
+  const auto issued = tls::inspect_issued_certificate(credential, context.domain());
+  if (issued) {
+    record_issuance(context.state.history, context.situation.now_unix_s);
+    store_certificate(context, credential, *issued);
+    return;
+  }
+  const acme::Error error =
+      chain ? acme::Error{.message = "the ACME server sent an unusable certificate: " + issued.error()}
+            : chain.error();
+  // Without the key, which a restore of an older backup can cause, no download can succeed. Otherwise the
+  // download may only have been damaged, and is repeated for a while.
+  const bool has_server_answered = chain || error.is_refusal() || error.http_status == 404;
+  if (credential.key_pem.empty() || (has_server_answered && order_age_s(context) > kOrderPatience_s)) {
+    record_issuance(context.state.history, context.situation.now_unix_s);
+    abandon_order(context, error);
+  } else {
+    back_off(context, "download the certificate", error);
+  }
+}
+
+void handle_invalid_order(StepContext& context, const acme::Order& order) {
+  State& state = context.state;
+  // An order with a key has passed validation, and one without a challenge has not attempted it.
+  if (state.order.key_pem.empty() && !state.order.challenge_type.empty() &&
+      !order.authorization_urls.empty()) {
+    const auto authorization =
+        context.client.fetch_authorization(account_of(context), order.authorization_urls.front());
+    const acme::Challenge* const found =
+        authorization ? find_challenge(*authorization, state.order.challenge_type) : nullptr;
+    // If the authorization cannot be fetched, a failed validation is assumed, to stay within the rate limit.
+    acme::Challenge challenge =
+        found != nullptr ? *found : acme::Challenge{.type = state.order.challenge_type};
+    if (challenge.status == acme::Status::invalid) {
+      challenge.problem = challenge.problem ? challenge.problem : order.problem;
+      record_failed_validation(state, context.situation,
+                               explain_failed_validation(context.domain(), challenge, context.survey()));
+      state.prefers_http = challenge.type == acme::kTlsAlpnChallenge;
+      state.order = {};
+      return;
+    }
+  }
+  abandon_order(context,
+                {.message = order.problem ? order.problem->detail : "it has expired or was cancelled",
+                 .problem_type = order.problem ? order.problem->type : ""});
+}
+
+}  // namespace
+
+void switch_server(StepContext& context) {
+  State& state = context.state;
+  const std::string& directory_url = context.situation.settings.directory_url;
+  // While the operator changes the setting node by node, each failover would switch the server again.
+  const bool can_wait = renewal_time(state, context.situation) > context.situation.now_unix_s;
+  if (can_wait && !context.survey().all_use(directory_url)) {
+    context.wait_s = 10;
+    return;
+  }
+  state = {.directory_url = directory_url, .certificate = state.certificate};
+}
+
+void start_order(StepContext& context) {
+  StoredAccount& account = context.state.account;
+  if (account.key_pem.empty()) {
+    account = {.key_pem = tls::generate_p256_key(), .generation = context.situation.generation};
+  } else if (account.url.empty()) {
+    register_account(context);
+  } else if (account.email != context.situation.settings.email) {
+    update_email(context);
+  } else {
+    create_order(context);
+  }
+}
+
+void advance_order(StepContext& context) {
+  const auto order = context.client.fetch_order(account_of(context), context.state.order.url);
+  if (!order) {
+    // A 404 without a problem document may come from a proxy, so it is believed only after a while.
+    const acme::Error& error = order.error();
+    const bool is_gone = error.is_refusal() ||
+                         (error.http_status == 404 &&
+                          (context.state.order.key_pem.empty() || order_age_s(context) > kOrderPatience_s));
+    if (is_gone) {
+      context.state.order = {};
+    }
+    back_off_or_forget_account(context, "fetch the order", error);
+    return;
+  }
+  switch (order->status) {
+    case acme::Status::pending:
+      authorize(context, *order);
+      break;
+    case acme::Status::ready:
+      finalize_order(context, *order);
+      break;
+    case acme::Status::processing:
+      poll_later(context, order->retry_after_s);
+      break;
+    case acme::Status::valid:
+      download_certificate(context, *order);
+      break;
+    case acme::Status::invalid:
+      handle_invalid_order(context, *order);
+      break;
+  }
+}
+
+void check_renewal_window(StepContext& context) {
+  const auto window = context.client.fetch_renewal_window(renewal_id_of(context));
+  if (!window) {
+    spdlog::info("cannot ask the ACME server when to renew the public certificate: {}",
+                 window.error().message);
+  }
+  apply_renewal_window(context.state.certificate, window, context.situation.now_unix_s);
+}
+
+}  // namespace parley::operations::public_certificate

@@ -1,0 +1,22 @@
+// The steps that obtain a certificate. Each call makes at most one change to the State.
+//
+// Two rules ensure that a renewal yields only one certificate, even if two nodes act at once. First, an order
+// is finalized only after its URL and the certificate's key are stored, and the server finalizes an order
+// only once. Second, such an order is never abandoned because the server is unreachable or has an internal
+// error.
+#pragma once
+
+#include "operations/public_certificate/step_context.h"
+
+namespace parley::operations::public_certificate {
+
+// Forgets everything about the previous ACME server except the certificate, which stays in use until it is
+// replaced.
+void switch_server(StepContext& context);
+// Creates the account's key, registers the account, or creates the order, whichever is next.
+void start_order(StepContext& context);
+// Asks the server for the order's status, and does what that status calls for.
+void advance_order(StepContext& context);
+void check_renewal_window(StepContext& context);
+
+}  // namespace parley::operations::public_certificate

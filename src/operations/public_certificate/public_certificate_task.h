@@ -1,0 +1,75 @@
+// PublicCertificateTask obtains and renews the cluster's public certificate through ACME. On every node, it
+// installs the certificate and the answer to the current challenge. On the leader, it also performs the step
+// that is due, and saves the result. See README.md in this folder.
+//
+// One thread calls run_once(). status() is thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "acme/client.h"
+#include "operations/cluster/cluster_access.h"
+#include "operations/cluster/restore_guard.h"
+#include "operations/cluster/task.h"
+#include "operations/public_certificate/installer.h"
+#include "operations/public_certificate/schedule.h"
+#include "operations/public_certificate/settings.h"
+#include "operations/secrets/secret_records.h"
+#include "outbound/sender.h"
+
+namespace parley::operations {
+
+class PublicCertificateTask final : public Task {
+ public:
+  // Sets a handler on `cluster`, which must stop calling it before the task is destroyed.
+  PublicCertificateTask(PublicCertificateSettings settings, ClusterAccess& cluster,
+                        const SecretRecords& secrets, const RestoreGuard& restore_guard,
+                        tls::Keyring& keyring, outbound::Sender& sender);
+
+  [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
+  // Returns the status as of the last run_once().
+  [[nodiscard]] PublicCertificateStatus status() const;
+
+ private:
+  using State = public_certificate::State;
+  using Situation = public_certificate::Situation;
+
+  // Answers a NodeSurvey. Runs on a thread of the ClusterAccess.
+  [[nodiscard]] base::Result<std::string> install_and_report();
+  // Reads the newest State, and performs its due step. Returns true if the next step can follow at once.
+  [[nodiscard]] bool advance(const std::stop_token& stop);
+  [[nodiscard]] bool save(const State& state, const public_certificate::VersionedState& before);
+  void pause(std::int64_t wait_s);
+  [[nodiscard]] bool is_paused() const;
+  // Returns for how long a step has been due without any change of the State.
+  [[nodiscard]] std::int64_t stalled_s() const;
+  // Says what prevents this node's cluster from performing a step that is due. Empty if nothing does.
+  [[nodiscard]] std::string obstacle(const State& state) const;
+  void publish_status(const State& state, const Situation& situation, std::string error);
+
+  const PublicCertificateSettings settings_;
+  ClusterAccess& cluster_;
+  const SecretRecords& secrets_;
+  const RestoreGuard& restore_guard_;
+  outbound::Sender& sender_;
+  public_certificate::Installer installer_;
+
+  // These fields only pace this node's requests. A failover may lose them.
+  acme::Session session_;
+  std::int64_t paused_unix_s_ = 0;
+  std::int64_t pause_end_unix_s_ = 0;
+  base::Position seen_version_;
+  std::optional<std::int64_t> due_since_unix_s_;
+  unsigned failed_saves_ = 0;
+  std::string save_error_;
+
+  mutable std::mutex status_mutex_;
+  PublicCertificateStatus status_;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,190 @@
+#include "operations/public_certificate/schedule.h"
+
+#include <algorithm>
+#include <array>
+#include <random>
+
+#include "base/hex.h"
+#include "tls/openssl.h"
+
+namespace parley::operations::public_certificate {
+namespace {
+
+constexpr std::int64_t kMinute_s = 60;
+constexpr std::int64_t kHour_s = 60 * kMinute_s;
+constexpr std::int64_t kWeek_s = 7 * tls::kDay_s;
+// Let's Encrypt allows this many failed validations an hour, and this many certificates a week.
+constexpr std::size_t kRateLimit = 5;
+
+// Returns true if a node with a wrong clock must have recorded this time. Such a time is ignored, because it
+// could otherwise delay a renewal until the certificate has expired.
+bool is_from_the_future(std::int64_t recorded_unix_s, std::int64_t now_unix_s) {
+  return recorded_unix_s > now_unix_s + kHour_s;
+}
+
+// Returns true if a wait of at most one day has ended, or was recorded with a wrong clock.
+bool has_wait_ended(std::int64_t end_unix_s, std::int64_t now_unix_s) {
+  return end_unix_s <= now_unix_s || is_from_the_future(end_unix_s - tls::kDay_s, now_unix_s);
+}
+
+std::string settings_hash(const PublicCertificateSettings& settings) {
+  return base::to_hex(tls::sha256(settings.email + "\n" + settings.trusted_cas_pem).substr(0, 8));
+}
+
+void remember_event(std::vector<std::int64_t>& times_unix_s, std::int64_t now_unix_s) {
+  times_unix_s.push_back(now_unix_s);
+  if (times_unix_s.size() > kRateLimit) {
+    times_unix_s.erase(times_unix_s.begin());
+  }
+}
+
+// Returns the time from which one more event keeps the events of any `period_s` within kRateLimit.
+std::int64_t rate_limit_end(const std::vector<std::int64_t>& times_unix_s, std::int64_t period_s,
+                            std::int64_t now_unix_s) {
+  return times_unix_s.size() < kRateLimit || is_from_the_future(times_unix_s.front(), now_unix_s)
+             ? 0
+             : times_unix_s.front() + period_s;
+}
+
+// The first retries come quickly, because a validation also fails when the server happens to pick a dead
+// node's address. The middle ones suit an operator who is still correcting DNS or a firewall. The last ones
+// are rare, because Let's Encrypt pauses a domain after about 1,000 failures in a row.
+std::int64_t wait_after_failed_validations(std::uint32_t failures) {
+  constexpr std::array<std::int64_t, 3> kFirstWaits = {5, 30, 3 * kMinute_s};
+  if (failures <= kFirstWaits.size()) {
+    return kFirstWaits.at(failures - 1);
+  }
+  if (failures <= 30) {
+    return 15 * kMinute_s;
+  }
+  return failures <= 200 ? kHour_s : 6 * kHour_s;
+}
+
+void begin_backoff(Backoff& backoff, const Situation& situation, std::int64_t wait_s, std::string error) {
+  backoff.failed_unix_s = situation.now_unix_s;
+  backoff.retry_unix_s = situation.now_unix_s + wait_s;
+  backoff.settings_hash = settings_hash(situation.settings);
+  backoff.error = std::move(error);
+}
+
+std::int64_t backoff_end(const Backoff& backoff, const Situation& situation) {
+  if (backoff.error.empty() || is_from_the_future(backoff.failed_unix_s, situation.now_unix_s)) {
+    return 0;
+  }
+  // An operator who has corrected a setting need not wait, unless the server asked for the wait.
+  const bool are_settings_new = backoff.settings_hash != settings_hash(situation.settings);
+  return std::max(are_settings_new ? 0 : backoff.retry_unix_s, backoff.server_retry_unix_s);
+}
+
+bool has_keys_to_distrust(const State& state, const Situation& situation) {
+  const auto is_exposed = [&situation](const StoredCertificate& certificate) {
+    return certificate.generation != situation.generation;
+  };
+  return !state.former.exposed_accounts.empty() || std::ranges::any_of(state.former.certificates, is_exposed);
+}
+
+}  // namespace
+
+Step due_step(const State& state, const Situation& situation) {
+  const std::int64_t now_unix_s = situation.now_unix_s;
+  if (state.directory_url != situation.settings.directory_url) {
+    return Step::switch_server;
+  }
+  // An order that may have been finalized is completed first. Otherwise its certificate could not be revoked.
+  if (!state.account.key_pem.empty() && state.account.generation != situation.generation &&
+      state.order.key_pem.empty()) {
+    return Step::retire_account;
+  }
+  if (next_attempt_time(state, situation) <= now_unix_s) {
+    return state.order.url.empty() ? Step::start_order : Step::advance_order;
+  }
+  if (has_keys_to_distrust(state, situation) && has_wait_ended(state.former.retry_unix_s, now_unix_s)) {
+    return Step::distrust_former_keys;
+  }
+  if (renewal_time(state, situation) > now_unix_s &&
+      has_wait_ended(state.certificate.next_window_check_unix_s, now_unix_s)) {
+    return Step::check_renewal_window;
+  }
+  return Step::none;
+}
+
+std::int64_t renewal_time(const State& state, const Situation& situation) {
+  const StoredCertificate& certificate = state.certificate;
+  if (certificate.chain_pem.empty() || certificate.directory_url != state.directory_url ||
+      certificate.generation != situation.generation) {
+    return 0;
+  }
+  const std::int64_t lifetime_s = certificate.lifetime_s();
+  const bool is_suggested = certificate.suggested_renewal_unix_s != 0;
+  // A late suggestion is overruled, because failed validations need time for their retries.
+  const std::int64_t due_unix_s = is_suggested ? std::min(certificate.suggested_renewal_unix_s,
+                                                          certificate.not_after_unix_s - lifetime_s / 6)
+                                               : certificate.not_after_unix_s - lifetime_s / 3;
+  if (is_from_the_future(certificate.obtained_unix_s, situation.now_unix_s)) {
+    return due_unix_s;
+  }
+  // If this cluster's clock is far ahead, every new certificate seems due. A minimum age slows that loop.
+  const std::int64_t minimum_age_s = std::min(lifetime_s / 10, is_suggested ? kHour_s : 2 * tls::kDay_s);
+  return std::max(due_unix_s, certificate.obtained_unix_s + minimum_age_s);
+}
+
+std::int64_t next_attempt_time(const State& state, const Situation& situation) {
+  const std::int64_t retry_unix_s = backoff_end(state.backoff, situation);
+  if (!state.order.url.empty()) {
+    return retry_unix_s;
+  }
+  return std::max({retry_unix_s, renewal_time(state, situation),
+                   rate_limit_end(state.history.failed_validations_unix_s, kHour_s, situation.now_unix_s),
+                   certificate_limit_end(state.history, situation.now_unix_s)});
+}
+
+// A server whose certificates last less than a week cannot have a weekly limit that low, so the period
+// shrinks to the certificates' lifetime.
+std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s) {
+  const std::int64_t period_s =
+      history.last_lifetime_s > 0 ? std::min(history.last_lifetime_s, kWeek_s) : kWeek_s;
+  return rate_limit_end(history.certificates_unix_s, period_s, now_unix_s);
+}
+
+void record_failed_request(State& state, const Situation& situation, std::string error,
+                           std::int64_t retry_after_s) {
+  state.backoff.failed_requests += 1;
+  const std::int64_t doubled_s = std::int64_t{1} << std::min(state.backoff.failed_requests, 20U);
+  begin_backoff(state.backoff, situation, std::min(doubled_s, kHour_s), std::move(error));
+  state.backoff.server_retry_unix_s = situation.now_unix_s + retry_after_s;
+}
+
+void record_failed_validation(State& state, const Situation& situation, std::string error) {
+  state.backoff.failed_requests = 0;  // The server is evidently reachable.
+  state.backoff.failed_validations += 1;
+  begin_backoff(state.backoff, situation, wait_after_failed_validations(state.backoff.failed_validations),
+                std::move(error));
+  state.backoff.server_retry_unix_s = 0;
+  remember_event(state.history.failed_validations_unix_s, situation.now_unix_s);
+}
+
+void record_issuance(RateHistory& history, std::int64_t now_unix_s) {
+  remember_event(history.certificates_unix_s, now_unix_s);
+}
+
+void apply_renewal_window(StoredCertificate& certificate,
+                          const acme::Result<std::optional<acme::RenewalWindow>>& window,
+                          std::int64_t now_unix_s) {
+  constexpr std::int64_t kUsualInterval_s = 6 * kHour_s;  // RFC 9773, section 4.3.3.
+  if (!window || !*window) {
+    certificate.next_window_check_unix_s = now_unix_s + (window ? tls::kDay_s : kUsualInterval_s);
+    return;
+  }
+  const auto& [start_unix_s, end_unix_s, retry_after_s] = **window;
+  certificate.next_window_check_unix_s =
+      now_unix_s + (retry_after_s > 0 ? std::clamp(retry_after_s, kMinute_s, tls::kDay_s) : kUsualInterval_s);
+  // A random time spreads the load of all the server's clients.
+  std::int64_t& chosen_unix_s = certificate.suggested_renewal_unix_s;
+  if (chosen_unix_s < start_unix_s || chosen_unix_s > end_unix_s || chosen_unix_s == 0) {
+    std::random_device random;
+    chosen_unix_s =
+        std::max<std::int64_t>(std::uniform_int_distribution(start_unix_s, end_unix_s)(random), 1);
+  }
+}
+
+}  // namespace parley::operations::public_certificate

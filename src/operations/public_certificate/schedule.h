@@ -1,0 +1,50 @@
+// Decides what is due when: the time of a renewal, the waits after failures, and the rate limits. These
+// functions depend only on their arguments, so every node reaches the same decision.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "acme/types.h"
+#include "operations/public_certificate/settings.h"
+#include "operations/public_certificate/state.h"
+
+namespace parley::operations::public_certificate {
+
+// The facts outside the State on which the schedule depends.
+struct Situation {
+  const PublicCertificateSettings& settings;
+  std::uint64_t generation = 0;  // The number of finished CA rotations.
+  std::int64_t now_unix_s = 0;
+};
+
+enum class Step : std::uint8_t {
+  none,
+  switch_server,         // The settings name another ACME server than the State.
+  retire_account,        // The account's key is exposed.
+  start_order,           // Includes creating and registering an account.
+  advance_order,         // An order is in progress.
+  distrust_former_keys,  // Exposed keys are no longer in use, but the server still trusts them.
+  check_renewal_window,
+};
+[[nodiscard]] Step due_step(const State& state, const Situation& situation);
+
+// Returns when the certificate must be replaced, which is 0 if there is none or it must be replaced at once.
+[[nodiscard]] std::int64_t renewal_time(const State& state, const Situation& situation);
+// Returns the earliest time for the next order, or for the next request of the order in progress.
+[[nodiscard]] std::int64_t next_attempt_time(const State& state, const Situation& situation);
+// Returns the time until which the limit on certificates forbids another order, or 0.
+[[nodiscard]] std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s);
+
+// These functions update the backoff and the rate history. `error` is a message for the operator.
+void record_failed_request(State& state, const Situation& situation, std::string error,
+                           std::int64_t retry_after_s = 0);
+void record_failed_validation(State& state, const Situation& situation, std::string error);
+void record_issuance(RateHistory& history, std::int64_t now_unix_s);
+
+// Schedules the renewal inside the server's window, and schedules the next check of that window.
+void apply_renewal_window(StoredCertificate& certificate,
+                          const acme::Result<std::optional<acme::RenewalWindow>>& window,
+                          std::int64_t now_unix_s);
+
+}  // namespace parley::operations::public_certificate

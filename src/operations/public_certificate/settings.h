@@ -1,0 +1,40 @@
+// The settings and the status of the public certificate, which the cluster obtains through ACME.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace parley::operations {
+
+struct PublicCertificateSettings {
+  std::string directory_url;    // The ACME server, as acme_directory_url() returns it.
+  std::string domain;           // The certificate's name, as certificate_domain() returns it.
+  std::string email;            // The contact address of the ACME account. May be empty.
+  std::string trusted_cas_pem;  // The CAs of the ACME server's own certificate. If empty, the system's CAs.
+  bool answers_http = false;    // True if this node listens on the redirect port, which HTTP-01 needs.
+};
+
+struct PublicCertificateStatus {
+  std::string domain;
+  std::optional<std::int64_t> issued_unix_s;   // Unset while the cluster has no certificate.
+  std::optional<std::int64_t> expires_unix_s;  // Unset while the cluster has no certificate.
+  // When the next order starts, or a failed step is retried. Unset while an order is making progress.
+  std::optional<std::int64_t> next_attempt_unix_s;
+  // Says why the last attempt failed or why none can be made, and what the operator can do about it. Empty
+  // if nothing is wrong.
+  std::string last_error;
+};
+
+// These functions check and normalize what the operator wrote. An error is a message for the operator.
+
+// Accepts "letsencrypt", "letsencrypt-staging" or the URL of an ACME directory.
+[[nodiscard]] std::expected<std::string, std::string> acme_directory_url(std::string_view setting);
+// Returns the host of --advertise-http in lower case and without a final dot. Rejects IP addresses.
+[[nodiscard]] std::expected<std::string, std::string> certificate_domain(std::string_view host);
+// Accepts an e-mail address, with or without "mailto:", or an empty text.
+[[nodiscard]] std::expected<std::string, std::string> acme_email(std::string_view setting);
+
+}  // namespace parley::operations

@@ -1,0 +1,38 @@
+// StepContext holds what one step of the work may use. A step sends a few requests to the ACME server and
+// edits `state`, which the task then saves. The task may be killed between the two, so every step is safe to
+// repeat, and no step sends a request that relies on an edit of its own.
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+
+#include "acme/client.h"
+#include "operations/cluster/cluster_access.h"
+#include "operations/public_certificate/node_survey.h"
+#include "operations/public_certificate/schedule.h"
+
+namespace parley::operations::public_certificate {
+
+// How long a step waits for live nodes to install a change. A node that takes longer is treated as dead.
+inline constexpr std::int64_t kInstallTimeout_s = 30;
+
+struct StepContext {
+  State& state;
+  base::Position version;      // The version of the record from which `state` was read.
+  std::int64_t stalled_s = 0;  // How long this step has been due without changing `state`.
+  const Situation& situation;
+  acme::Client& client;
+  ClusterAccess& cluster;
+  const std::stop_token& stop;
+  // Set by a step that has to wait without changing `state`: the seconds until it should run again.
+  std::int64_t wait_s = 1;
+
+  [[nodiscard]] const std::string& domain() const { return situation.settings.domain; }
+  [[nodiscard]] NodeSurvey survey() const { return survey_nodes(cluster, domain(), stop); }
+  // Returns true once the live nodes have installed `version`, or have had enough time to do so.
+  [[nodiscard]] bool are_nodes_ready() const {
+    return survey().have_installed(version) || stalled_s >= kInstallTimeout_s;
+  }
+};
+
+}  // namespace parley::operations::public_certificate

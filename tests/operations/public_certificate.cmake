@@ -1,0 +1,2 @@
+list(APPEND operations_test_sources public_certificate_test.cc)
+list(APPEND operations_test_depends parley_operations_public_certificate acme_fake_server)
