@@ -94,9 +94,15 @@ CertificateBuilder begin_ca_certificate(std::int64_t now_unix_s) {
 
 }  // namespace
 
-CertificateAuthority::CertificateAuthority(Credential credential)
-    : credential_(std::move(credential)),
-      fingerprint_(fingerprint_of(*read_certificates(credential_.chain_pem)->front())) {}
+CertificateAuthority::CertificateAuthority(Credential credential) : credential_(std::move(credential)) {
+  const auto parsed = read_credential(credential_);
+  fingerprint_ = fingerprint_of(*parsed->chain.front());
+  BIGNUM* number = nullptr;
+  ensure_openssl(EVP_PKEY_get_bn_param(parsed->key.get(), OSSL_PKEY_PARAM_PRIV_KEY, &number) == 1);
+  const Owned<BIGNUM, BN_clear_free> owned_number(number);
+  private_number_.resize(static_cast<std::size_t>(BN_num_bytes(number)));
+  BN_bn2bin(number, reinterpret_cast<unsigned char*>(private_number_.data()));
+}
 
 Result<CertificateAuthority> CertificateAuthority::create(const std::vector<std::string>& domains,
                                                           std::int64_t now_unix_s) {
@@ -133,17 +139,10 @@ CertificateAuthority CertificateAuthority::create_successor(std::int64_t now_uni
   return CertificateAuthority(builder.sign(nullptr));
 }
 
-// The input is the private number itself, because the same key has several encodings in PEM.
 std::string CertificateAuthority::derive_key(std::string_view purpose) const {
-  BIGNUM* number = nullptr;
-  ensure_openssl(
-      EVP_PKEY_get_bn_param(read_credential(credential_)->key.get(), OSSL_PKEY_PARAM_PRIV_KEY, &number) == 1);
-  const Owned<BIGNUM, BN_clear_free> private_number(number);
-  std::vector<unsigned char> secret(static_cast<std::size_t>(BN_num_bytes(number)));
-  const int secret_bytes = BN_bn2bin(number, secret.data());
   std::array<unsigned char, SHA256_DIGEST_LENGTH> key{};
-  ensure_openssl(HMAC(EVP_sha256(), secret.data(), secret_bytes, as_unsigned_bytes(purpose), purpose.size(),
-                      key.data(), nullptr) != nullptr);
+  ensure_openssl(HMAC(EVP_sha256(), private_number_.data(), static_cast<int>(private_number_.size()),
+                      as_unsigned_bytes(purpose), purpose.size(), key.data(), nullptr) != nullptr);
   return std::string(view_of(key.data(), key.size()));
 }
 

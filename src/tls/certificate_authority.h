@@ -41,6 +41,7 @@ class CertificateAuthority {
   explicit CertificateAuthority(Credential credential);
   Credential credential_;
   std::string fingerprint_;
+  std::string private_number_;  // Keys are derived from this, because one key has several encodings in PEM.
 };
 
 }  // namespace parley::tls
