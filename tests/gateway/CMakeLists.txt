@@ -11,7 +11,9 @@ parley_test(gateway_test
 parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc readiness_test.cc
   DEPENDS parley_client parley_gateway parley_proto_grpc parley_test_service)
-parley_test(gateway_peer_test SOURCES core_on_event_loop_test.cc peer_transport_test.cc DEPENDS parley_gateway gRPC::grpc++)
+parley_test(gateway_peer_test
+  SOURCES core_on_event_loop_test.cc peer_ca_rotation_test.cc peer_transport_test.cc
+  DEPENDS parley_gateway gRPC::grpc++)
 # UBSan opens a pipe to check an object's dynamic type, and reports a false error if no file descriptor is
 # free. So the test that exhausts the descriptors runs only in builds without sanitizers.
 if(NOT PARLEY_SANITIZER STREQUAL "")

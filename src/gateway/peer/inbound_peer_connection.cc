@@ -1,5 +1,6 @@
 #include "gateway/peer/inbound_peer_connection.h"
 
+#include <ctime>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -30,6 +31,13 @@ InboundPeerConnection::~InboundPeerConnection() {
 void InboundPeerConnection::send_hello() {
   if (sender_ && wire_) {
     wire_->send(context_.encoded_hello());
+  }
+}
+
+void InboundPeerConnection::close_if_ca_is_retired() {
+  if (wire_ && context_.is_retired_ca(peer_ca_)) {
+    std::exchange(wire_, nullptr)->close();
+    on_closed_();
   }
 }
 
@@ -93,6 +101,16 @@ std::optional<std::string> InboundPeerConnection::process_hello(const node::Hell
   }
   if (!wire_->certificate_allows(hello.self.id)) {
     return "the certificate does not belong to node " + std::to_string(hello.self.id.value());
+  }
+  // A node without a cluster id asks to join, unless it is a member that has lost its data.
+  if (const auto& keyring = context_.options.encryption.keyring;
+      keyring && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
+      keyring->refuses_joins(std::time(nullptr))) {
+    const std::string reason =
+        "the cluster's CA is being rotated; wait until that has finished, and then fetch the new CA with a "
+        "new join token";
+    log_.report(context_, context_.describe_rejection(hello, hello.peer_address, reason));
+    return reason;
   }
   if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
     log_.report(context_, context_.describe_rejection(hello, hello.peer_address, admitted.error()));

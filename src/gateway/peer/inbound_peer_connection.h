@@ -39,7 +39,10 @@ class InboundPeerConnection final : public PeerWire::Owner {
 
   // Must be called before the wire delivers its first frame.
   void set_wire(std::shared_ptr<PeerWire> wire) { wire_ = std::move(wire); }
+  // Records the fingerprint of the CA that issued the peer's certificate.
+  void set_peer_ca(std::string fingerprint) { peer_ca_ = std::move(fingerprint); }
   void send_hello();
+  void close_if_ca_is_retired();
   // Closes the connection if the peer has not sent an acceptable Hello by now.
   void on_handshake_timeout();
 
@@ -58,6 +61,7 @@ class InboundPeerConnection final : public PeerWire::Owner {
   InboundProblemLog& log_;
   const std::function<void()> on_closed_;
   std::shared_ptr<PeerWire> wire_;
+  std::string peer_ca_;                       // Empty without TLS.
   std::optional<node::PeerIdentity> sender_;  // The peer, as named by its first Hello. Nullopt until then.
 };
 

@@ -60,6 +60,7 @@ void OutboundPeerConnection::on_connected() {
   }
   if (uses_tls_) {
     connecting_->connect_tls(context_.options.encryption.keyring->for_peers());
+    own_ca_ = connecting_->tls()->own_ca_fingerprint();
     continue_tls_handshake();
   } else {
     open_wire();
@@ -74,7 +75,9 @@ void OutboundPeerConnection::continue_tls_handshake() {
   };
   switch (connecting_->tls()->handshake()) {
     case tls::Handshake::done:
-      return open_wire();
+      // The CA may have been retired during the handshake.
+      peer_ca_ = connecting_->tls()->peer_ca_fingerprint();
+      return context_.is_retired_ca(peer_ca_) ? end({}) : open_wire();
     case tls::Handshake::wants_to_read:
       return connecting_->when_readable(resume);
     case tls::Handshake::wants_to_write:
@@ -109,8 +112,41 @@ void OutboundPeerConnection::cancel() {
   }
 }
 
+void OutboundPeerConnection::abort() {
+  const auto self = shared_from_this();
+  end({});
+}
+
+bool OutboundPeerConnection::has_outdated_certificates() const {
+  return !own_ca_.empty() && (own_ca_ != context_.options.encryption.keyring->cas().current().fingerprint() ||
+                              context_.is_retired_ca(peer_ca_));
+}
+
+std::shared_ptr<OutboundPeerConnection> OutboundPeerConnection::create_replacement() const {
+  auto replacement = std::make_shared<OutboundPeerConnection>(context_, link_, address_, host_, port_);
+  replacement->role_ = Role::replacement;
+  return replacement;
+}
+
+void OutboundPeerConnection::take_over() {
+  role_ = Role::active;
+  send_hello();  // This node's Hello may have changed during the handshake.
+  send_queued();
+}
+
+void OutboundPeerConnection::finish() {
+  role_ = Role::finishing;
+  wire_->finish();
+  // The link sends nothing until this connection has ended, so the wait must be limited.
+  context_.loop->post_after(context_.options.handshake_timeout, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) {
+      self->end({});
+    }
+  });
+}
+
 void OutboundPeerConnection::send_queued() {
-  while (is_established_ && wire_ && !wire_->is_full()) {
+  while (role_ == Role::active && is_established_ && wire_ && !wire_->is_full()) {
     const auto messages = link_->queue()->take_frame();
     if (messages.empty()) {
       return;
@@ -140,7 +176,9 @@ void OutboundPeerConnection::on_frame(std::string_view frame) {
       end({});
       return;
     }
-    is_established_ = true;
+    if (!std::exchange(is_established_, true) && role_ == Role::replacement) {
+      link_->on_replacement_established();
+    }
   }
   send_queued();
 }
@@ -180,7 +218,11 @@ void OutboundPeerConnection::end(const WireEndReason& end) {
     log_client_port_mistake(*link);
   }
   cancel();
-  link->on_connection_ended(is_established_ && end.refusal.empty(), end.timed_out, end.refusal);
+  if (role_ == Role::replacement) {
+    link->on_replacement_failed();
+  } else {
+    link->on_connection_ended(is_established_ && end.refusal.empty(), end.timed_out, end.refusal);
+  }
 }
 
 }  // namespace parley::gateway

@@ -6,6 +6,7 @@
 // second try uses TLS, or the gRPC wire of releases 0.1.1 and 0.1.2. Used only on the network thread.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -34,6 +35,18 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   void send_hello();
   // Closes the connection without notifying the link.
   void cancel();
+  // Closes the connection, and notifies the link as if the peer had closed it.
+  void abort();
+
+  [[nodiscard]] bool is_established() const { return is_established_; }
+  // Returns true if this node's certificate is not from its current CA, or if the peer's is from a retired
+  // CA.
+  [[nodiscard]] bool has_outdated_certificates() const;
+  // Returns a new attempt at the same address, which sends no queued messages before take_over().
+  [[nodiscard]] std::shared_ptr<OutboundPeerConnection> create_replacement() const;
+  void take_over();
+  // Stops sending, and ends the connection once the peer has read what was sent.
+  void finish();
 
   // PeerWire::Owner
   void on_frame(std::string_view frame) override;
@@ -41,6 +54,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   void on_end(const WireEndReason& end) override;
 
  private:
+  enum class Role : std::uint8_t { active, replacement, finishing };
+
   void connect();
   void on_connected();
   void continue_tls_handshake();
@@ -60,6 +75,10 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   bool uses_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
   bool uses_tls_;           // A node that also allows plaintext uses TLS only if the peer requires TLS.
   bool is_established_ = false;
+  Role role_ = Role::active;
+  // The fingerprints of the CAs that issued the two certificates. Empty while unknown, and without TLS.
+  std::string own_ca_;
+  std::string peer_ca_;
 };
 
 }  // namespace parley::gateway

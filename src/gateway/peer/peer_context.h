@@ -32,12 +32,16 @@ struct PeerContext {
   bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
   std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
   std::set<std::string> logged_lines;    // The lines that log_once() has already logged.
+  std::set<base::NodeId> listed_peers;   // The ids from the last call of set_peers().
   base::HostResolver host_resolver;
 
   [[nodiscard]] KeepaliveOptions keepalive_options() const {
     return {.ping_after = options.keepalive_interval, .ping_timeout = options.keepalive_timeout};
   }
   [[nodiscard]] std::string encoded_hello() const;
+  // Returns true if this node has stopped trusting the CA with this fingerprint. The empty fingerprint of a
+  // plaintext connection is never retired.
+  [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
   // These log a line unless the same line has been logged before.
   void warn_once(const std::string& message) { log_once({.text = message}); }
   void log_once(const PeerLogLine& line);

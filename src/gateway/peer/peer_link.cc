@@ -108,6 +108,9 @@ void PeerLink::send_hello() {
   if (connection_) {
     connection_->send_hello();
   }
+  if (replacement_) {
+    replacement_->send_hello();
+  }
 }
 
 void PeerLink::send_queued() {
@@ -116,7 +119,33 @@ void PeerLink::send_queued() {
   }
 }
 
+bool PeerLink::renew_connection() {
+  if (!connection_ || !connection_->has_outdated_certificates()) {
+    return true;
+  }
+  if (connection_->is_established() && !replacement_) {
+    replacement_ = connection_->create_replacement();
+    replacement_->start();
+  }
+  return false;
+}
+
+void PeerLink::on_replacement_established() { connection_->finish(); }
+
+// The old connection must not stay, because its other end may be a machine that has only the old CA's key.
+void PeerLink::on_replacement_failed() {
+  replacement_.reset();
+  connection_->abort();
+}
+
+void PeerLink::cancel_replacement() {
+  if (const auto replacement = std::exchange(replacement_, nullptr)) {
+    replacement->cancel();
+  }
+}
+
 void PeerLink::yield_to_other_link() {
+  cancel_replacement();
   if (const auto connection = std::exchange(connection_, nullptr)) {
     connection->cancel();
     established_at_.reset();
@@ -128,6 +157,7 @@ void PeerLink::yield_to_other_link() {
 
 void PeerLink::close() {
   is_closed_ = true;
+  cancel_replacement();
   if (connection_) {
     connection_->cancel();
   }
@@ -216,6 +246,12 @@ bool PeerLink::on_peer_hello(const node::Hello& hello) {
 }
 
 void PeerLink::on_connection_ended(bool was_established, bool timed_out, const std::string& refusal) {
+  if (replacement_ && replacement_->is_established()) {
+    connection_ = std::exchange(replacement_, nullptr);
+    connection_->take_over();
+    return;
+  }
+  cancel_replacement();
   connection_.reset();
   if (context_.stopping || is_closed_) {
     return;

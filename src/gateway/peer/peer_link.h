@@ -77,6 +77,11 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Disconnects because another link to the same peer replaces this one. This link dials again once the other
   // link is down.
   void yield_to_other_link();
+  // Returns true unless the connection uses certificates that a CA rotation has outdated. In that case, it
+  // begins to replace the connection. The old connection carries the messages until the new one is
+  // established. Messages then wait in the queue until the peer has read the old connection to its end, so
+  // none is lost or reordered.
+  [[nodiscard]] bool renew_connection();
   // Closes the link permanently.
   void close();
 
@@ -100,6 +105,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Called when the connection or connection attempt has ended. `was_established` is true if the peer's Hello
   // had been accepted and the peer did not reject this node.
   void on_connection_ended(bool was_established, bool timed_out, const std::string& refusal);
+  void on_replacement_established();
+  void on_replacement_failed();
+  void cancel_replacement();
   // After a failed attempt, marks the link as down and schedules an attempt at the next address.
   void try_next_address(node::LinkLoss cause);
   void mark_down(node::LinkLoss cause);
@@ -113,6 +121,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::size_t address_index_ = 0;  // Modulo the number of addresses, the index of the next one to dial.
   std::shared_ptr<PeerQueue> queue_;
   std::shared_ptr<OutboundPeerConnection> connection_;
+  std::shared_ptr<OutboundPeerConnection> replacement_;  // Set only while `connection_` is being replaced.
   // The peer that was reported to on_link_up(). Nullopt while the link is down.
   std::optional<node::PeerIdentity> connected_peer_;
   base::NodeId last_responder_;  // The node that responded last. Needed only if the link has no id.

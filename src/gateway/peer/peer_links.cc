@@ -131,6 +131,17 @@ void PeerLinks::send_queued(const std::vector<base::NodeId>& to) {
   }
 }
 
+bool PeerLinks::renew_connections() {
+  bool is_done = true;
+  for (const auto& [id, link] : links_by_id_) {
+    is_done = link->renew_connection() && is_done;
+  }
+  for (const LinkPtr& link : links_by_address_) {
+    is_done = link->renew_connection() && is_done;
+  }
+  return is_done;
+}
+
 void PeerLinks::close() {
   for (const auto& [id, link] : links_by_id_) {
     link->close();

@@ -29,6 +29,8 @@ class PeerLinks {
   void set_peers(std::vector<node::PeerAddresses> peers);
   void send_hello();
   void send_queued(const std::vector<base::NodeId>& to);
+  // Calls PeerLink::renew_connection() on every link, and returns true if all calls did.
+  [[nodiscard]] bool renew_connections();
   void close();
 
   // Makes `link` the link that carries messages to `peer`. Returns false if `link` has no configured id and

@@ -27,22 +27,29 @@ base::Error peer_port_error() {
 
 PeerPort::PeerPort(PeerContext& context)
     : context_(context),
-      listener_(*context.loop, *this,
-                {.limits = {},
-                 .response_budget = std::make_shared<service::ResponseBudget>(kPeerPortResponseBudgetBytes),
-                 .on_peer =
-                     [this](std::unique_ptr<Socket> socket, std::string_view first_bytes) {
-                       if (const auto peer = add_connection()) {
-                         const auto wire =
-                             std::make_shared<FrameWire>(*context_.loop, std::move(socket), context_.scratch,
-                                                         context_.keepalive_options(), *peer);
-                         peer->set_wire(wire);
-                         wire->start(first_bytes);
-                       }
-                     },
-                 .encryption = context.options.encryption}) {}
+      listener_(
+          *context.loop, *this,
+          {.limits = {},
+           .response_budget = std::make_shared<service::ResponseBudget>(kPeerPortResponseBudgetBytes),
+           .on_peer = [this](std::unique_ptr<Socket> socket,
+                             std::string_view first_bytes) { accept_peer(std::move(socket), first_bytes); },
+           .encryption = context.options.encryption}) {}
 
 PeerPort::~PeerPort() = default;
+
+void PeerPort::accept_peer(std::unique_ptr<Socket> socket, std::string_view first_bytes) {
+  // The CA may have been retired during the handshake.
+  std::string peer_ca = socket->tls() != nullptr ? socket->tls()->peer_ca_fingerprint() : std::string();
+  const auto peer = context_.is_retired_ca(peer_ca) ? nullptr : add_connection();
+  if (!peer) {
+    return;
+  }
+  const auto wire = std::make_shared<FrameWire>(*context_.loop, std::move(socket), context_.scratch,
+                                                context_.keepalive_options(), *peer);
+  peer->set_peer_ca(std::move(peer_ca));
+  peer->set_wire(wire);
+  wire->start(first_bytes);
+}
 
 std::shared_ptr<InboundPeerConnection> PeerPort::add_connection() {
   if (connections_.size() >= kMaxInboundConnections) {
@@ -63,6 +70,12 @@ std::shared_ptr<InboundPeerConnection> PeerPort::add_connection() {
 void PeerPort::send_hello() {
   for (const auto& [id, peer] : connections_) {
     peer->send_hello();
+  }
+}
+
+void PeerPort::close_connections_of_retired_ca() {
+  for (const auto& [id, peer] : connections_) {
+    peer->close_if_ca_is_retired();
   }
 }
 

@@ -29,6 +29,7 @@ class PeerPort final : public RequestHandler {
   }
   void start() { listener_.start(); }
   void send_hello();
+  void close_connections_of_retired_ca();
   void close();
 
   // RequestHandler. These accept the gRPC peer stream of releases 0.1.1 and 0.1.2, and reject all other HTTP
@@ -40,6 +41,7 @@ class PeerPort final : public RequestHandler {
                                         const base::Error& error) override;
 
  private:
+  void accept_peer(std::unique_ptr<Socket> socket, std::string_view first_bytes);
   // Returns null if the limit for inbound connections has been reached.
   [[nodiscard]] std::shared_ptr<InboundPeerConnection> add_connection();
 

@@ -55,6 +55,10 @@ std::string PeerContext::encoded_hello() const {
   return node::encode_frame(messages);
 }
 
+bool PeerContext::is_retired_ca(const std::string& fingerprint) const {
+  return !fingerprint.empty() && !options.encryption.keyring->cas().trusts(fingerprint);
+}
+
 struct PeerTransport::State {
   explicit State(PeerTransportOptions options, std::shared_ptr<EventLoop> loop) {
     context.options = std::move(options);
@@ -99,6 +103,15 @@ PeerTransport::~PeerTransport() {
 
 std::uint16_t PeerTransport::port() const { return state_->port; }
 
+bool PeerTransport::renew_connections() {
+  bool is_done = false;
+  state_->context.loop->run_and_wait([state = state_.get(), &is_done] {
+    state->peer_port->close_connections_of_retired_ca();
+    is_done = state->links.renew_connections();
+  });
+  return is_done;
+}
+
 void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
   base::ensure(!state_->started, "a transport must be started only once");
   state_->started = true;
@@ -142,6 +155,10 @@ void PeerTransport::set_peers(std::vector<node::PeerAddresses> peers) {
   state_->context.loop->post([state = state_.get(), peers = std::move(peers)]() mutable {
     if (!state->context.stopping) {
       std::erase_if(peers, [&](const auto& peer) { return peer.id == state->context.hello.self.id; });
+      state->context.listed_peers.clear();
+      for (const node::PeerAddresses& peer : peers) {
+        state->context.listed_peers.insert(peer.id);
+      }
       state->links.set_peers(std::move(peers));
     }
   });

@@ -52,6 +52,11 @@ class PeerTransport : public node::Transport {
 
   [[nodiscard]] std::uint16_t port() const;
 
+  // Applies a change of the keyring's CAs to the open connections. Closes those whose other end has a
+  // certificate from a CA that is no longer trusted. Replaces outgoing connections without losing a message.
+  // Returns true if no connection is left to replace; call it again until then. Waits for the network thread.
+  [[nodiscard]] bool renew_connections();
+
   void start(node::Hello hello, node::PeerHandler& handler) override;
   void stop() override;
   void set_hello(node::Hello hello) override;

@@ -67,6 +67,10 @@ void FrameWire::start(std::string_view first_bytes) {
 // ---- Sending ----
 
 void FrameWire::queue_frame(std::uint8_t kind, std::string_view content) {
+  if (close_after_flush_) {
+    return;  // A write after the shutdown would fail, and end the connection before the other end has read
+             // it.
+  }
   append_frame(out_, kind, content);
   schedule_flush();
 }
@@ -91,6 +95,11 @@ void FrameWire::refuse(const std::string& reason) {
       self->end({});
     }
   });
+}
+
+void FrameWire::finish() {
+  close_after_flush_ = true;
+  schedule_flush();
 }
 
 void FrameWire::close() {

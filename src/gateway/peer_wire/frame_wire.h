@@ -76,6 +76,7 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   void allow_large_frames() override { allows_large_frames_ = true; }
   [[nodiscard]] bool certificate_allows(base::NodeId node) const override;
   void refuse(const std::string& reason) override;
+  void finish() override;
   void close() override;
 
  private:

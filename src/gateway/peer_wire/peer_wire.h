@@ -47,6 +47,10 @@ class PeerWire {
   // Sends `reason` to the other end and ends the connection soon. The owner receives no further frames, only
   // on_end().
   virtual void refuse(const std::string& reason) = 0;
+  // Sends the queued frames and then ends the connection. The owner must send no more frames. on_end()
+  // follows when the other end has read everything. Only FrameWire implements this, because only it uses TLS
+  // between nodes.
+  virtual void finish() {}
   // Closes the connection. The owner receives no further callbacks, not even on_end().
   virtual void close() = 0;
 };
