@@ -20,6 +20,7 @@ parley_library(parley_cli
     commands/people_commands.cc commands/preference_commands.cc commands/program.cc commands/room_commands.cc
     commands/tls_commands.cc commands/watch_command.cc
     commands/invite_command.cc commands/setup_command.cc commands/setup_options.cc
+    cluster/stored_backups.cc commands/scheduled_backup_commands.cc
     context/node_settings.cc context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/conversation_lookup.cc
     context/password_prompt.cc context/profile.cc context/rpc_helper.cc context/web_app_probe.cc
     demo/ack_times.cc demo/action_runner.cc demo/auto_script.cc demo/dashboard.cc
@@ -34,5 +35,5 @@ parley_library(parley_cli
     setup/chat_address.cc setup/completion.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
     setup/invitation.cc setup/join_line.cc setup/local_node.cc setup/network_probes.cc setup/node_service.cc
     setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc setup/undo_log.cc
-  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
+  DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

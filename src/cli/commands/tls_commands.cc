@@ -1,5 +1,5 @@
 // The subcommands of `cluster` that set up the cluster's CA. `init-tls` creates the CA, `code` prints a join
-// token, and `join-tls` uses the token to fetch the CA on a new machine.
+// token, `join-tls` uses the token to fetch the CA on a new machine, and `rotate-ca` replaces the CA.
 #include <fmt/format.h>
 
 #include <ctime>
@@ -10,7 +10,9 @@
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
+#include "cli/cluster/ca_rotation_flow.h"
 #include "cli/commands/program.h"
+#include "cli/context/admin_socket.h"
 #include "tls/certificate_files.h"
 #include "tls/join_token.h"
 
@@ -22,6 +24,8 @@ struct TlsArgs {
   std::vector<std::string> domains;
   base::Address peer;
   tls::JoinToken join_token;
+  std::string data;
+  bool only_waits = false;
 };
 
 ExitCode fail_tls(const CliContext& context, const std::string& message,
@@ -110,6 +114,20 @@ ParseStatus store_parsed(T& into, const std::expected<T, std::string>& parsed) {
   return parsed ? ParseStatus() : std::unexpected(parsed.error());
 }
 
+void add_rotate_ca_command(Command& cluster, const std::shared_ptr<TlsArgs>& args) {
+  Command& command =
+      add_command(cluster, "rotate-ca",
+                  "Replace the cluster's CA while it runs, so that a lost machine cannot join again",
+                  "parley cluster rotate-ca");
+  command.options = {{.name = "--wait",
+                      .value_name = {},
+                      .help = "Only wait for a rotation that is in progress, and start none",
+                      .parse = flag_into(args->only_waits)},
+                     data_option(args->data)};
+  set_handler(command,
+              [args](CliContext& context) { return rotate_ca(context, args->data, args->only_waits); });
+}
+
 }  // namespace
 
 void add_tls_commands(Command& cluster) {
@@ -154,6 +172,7 @@ void add_tls_commands(Command& cluster) {
                                return store_parsed(args->join_token, tls::parse_join_token(value));
                              }}};
   set_handler(join_command, [args](CliContext& context) { return join_tls(context, *args); });
+  add_rotate_ca_command(cluster, args);
 }
 
 }  // namespace parley::cli

@@ -9,7 +9,7 @@ namespace {
 
 // A request is the fingerprint of the old CA. In the second request, the new CA follows in PEM.
 constexpr std::size_t kOfferFingerprintBytes = 32;
-constexpr std::chrono::seconds kOfferTimeout{3};
+constexpr std::chrono::seconds kOfferTimeout{5};
 constexpr std::string_view kCannotRotate = "CANNOT_ROTATE";
 
 std::unexpected<base::Error> cannot_rotate(std::string message) {

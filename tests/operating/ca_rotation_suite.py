@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""Tests CA rotation on real nodes: under load, with crashes and joins meanwhile, and as part of removing a node."""
+import json
+import os
+import pty
+import shutil
+import signal
+import ssl
+import subprocess
+import unittest
+
+from ca_rotation_fixture import RotationTest
+from fixtures import BUILD, TIMEOUT_S, register, send, wait_until
+
+
+class CaRotation(RotationTest):
+    def test_rotation_under_load_loses_nothing_and_refuses_the_old_key(self) -> None:
+        cluster, load = self.rotate_under_load(nodes=3, senders=3, interval_s=0.02, rotations=1)
+        # A busy machine can stall for seconds by itself. `./dev soak ca_rotation` checks the limit of one second.
+        self.assertLess(load.longest_pause_s, 20)
+        cluster.tls = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
+        self.assertRaises(ssl.SSLCertVerificationError, cluster.request, 2, "GET", "/healthz")
+        cluster.tls = ssl.create_default_context(cafile=self.folder / "tls1/authority.crt")
+        self.assertEqual(cluster.request(2, "GET", "/healthz")[0], 200)
+        self.assertIn("DNS:example.org", self.command("openssl", "x509", "-in", "tls3/authority.crt", "-noout", "-text"))
+        cluster.stop()
+        key_line = (self.folder / "tls1/authority.key").read_bytes().splitlines()[2]
+        for file in [*self.folder.glob("n?.log"), *self.folder.glob("n?/**/*")]:
+            self.assertFalse(file.is_file() and key_line in file.read_bytes(), file)
+
+    def test_rotation_resumes_after_crashes_and_new_machines_wait_for_it(self) -> None:
+        cluster = self.start_cluster(3)
+        register(cluster)
+        unused_token = self.parley("cluster", "code", "tls1")
+        obstacle = self.folder / "tls3/next-authority.pem"
+        obstacle.mkdir()  # Keeps node 3 from completing the first step.
+        with subprocess.Popen([BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
+                              stderr=subprocess.PIPE, text=True) as interrupted:
+            self.assertIn("step 1 of 3", interrupted.stderr.readline())
+            interrupted.terminate()
+            self.assertIn("rotate-ca --wait", interrupted.stderr.read())
+        self.assertEqual(interrupted.returncode, 4)
+        wait_until((self.folder / "tls1/next-authority.pem").exists, "node 1 trusts the new CA")
+        cluster.wait_for_log(3, "the CA rotation cannot continue on this node")
+        cluster.stop(signal.SIGKILL)
+        for node in (1, 2):
+            cluster.launch(node)
+        cluster.flags[4] = ["--tls", shutil.copytree(self.folder / "tls", self.folder / "early")]
+        cluster.launch(4)
+        cluster.wait_for_log(4, "the cluster's CA is being rotated; wait")
+        cluster.kill_node(4)
+        self.assertIn("is being rotated", self.parley("cluster", "code", "tls1", code=1))
+
+        obstacle.rmdir()
+        cluster.start_node(3)
+        result = json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", "n3"))
+        self.assertEqual(result["phase"], "CA_ROTATION_PHASE_FINISHED")
+        self.expect_only_new_ca(cluster, [1, 2, 3])
+        # The old token's secret is refused even together with the new CA's fingerprint.
+        peer = f"127.0.0.1:{cluster.peer[1]}"
+        self.assertIn("rejected this join token", self.parley(
+            "cluster", "join-tls", "tls4", peer, result["fingerprint"][:32] + unused_token[32:], code=1))
+        self.parley("cluster", "join-tls", "tls4", peer, self.parley("cluster", "code", "tls1"))
+        cluster.flags[4] = ["--tls", self.folder / "tls4"]
+        cluster.start_node(4)
+
+    def test_remove_offers_the_rotation(self) -> None:
+        cluster = self.start_cluster(4)
+        token = register(cluster)
+        remove = [BUILD / "parley", "--timeout", "60", "cluster", "remove", "--force", "--data", self.folder / "n1"]
+        self.assertIn("on another machine", self.command(*remove, 1, "--rotate-ca", code=1))
+        hinted = subprocess.run([*remove, "4"], input="y\n", capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
+        self.assertRegex(hinted.stdout, r"^removed node 4; [^\n]*\n$")
+        self.assertIn("parley cluster rotate-ca", hinted.stderr)
+        self.assertTrue(self.accepts_peer_from(cluster, 1, "tls"))
+
+        send(cluster, token, ["waits for a leader, in case node 4 was the leader"])
+        self.assertIn("every node refuses the old key", self.command(*remove, 3, "--rotate-ca"))
+        self.expect_only_new_ca(cluster, [1, 2])
+        self.assertEqual((self.folder / "tls3/authority.key").read_text(), (self.folder / "tls/authority.key").read_text())
+
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b" Yes\n")
+        subprocess.run([*remove, "2"], stdin=terminal, stdout=terminal, stderr=terminal, timeout=TIMEOUT_S, check=True)
+        self.assertIn(b"Replace the CA now? [y/N]", os.read(keyboard, 65_536))
+        self.assertFalse(self.accepts_peer_from(cluster, 1, "tls2"))
+
+
+if __name__ == "__main__":
+    unittest.main()
