@@ -26,7 +26,7 @@ and the certificates without starting the node, run `parleyd check-config` with 
 def example_lines() -> dict[str, str]:
     """Maps each flag to its line in the package's settings file, which lists every key, mostly as a comment."""
     text = (ROOT / "packaging/parleyd.toml").read_text(encoding="utf-8")
-    return {f"--{key}": f"`{line}`" for line, key in re.findall(r"^#?(([a-z-]+) = .*)$", text, re.MULTILINE)}
+    return {f"--{key}": f"`{line}`" for line, key in re.findall(r"^#?(([a-z0-9-]+) = .*)$", text, re.MULTILINE)}
 
 
 def page(build: Path) -> Iterator[str]:

@@ -21,6 +21,8 @@ constexpr const char* kGeneralGroup = "";
 constexpr const char* kClusterGroup = "Cluster options";
 constexpr const char* kNetworkGroup = "Network options";
 constexpr const char* kTlsGroup = "TLS options";
+constexpr const char* kOutgoingGroup = "Outgoing options";
+constexpr const char* kBackupGroup = "Backup options";
 constexpr const char* kRecoveryGroup = "Recovery options";
 
 struct Flag {
@@ -62,15 +64,46 @@ constexpr Flag kFlags[] = {
     {kTlsGroup, "--certificate", "FILE",
      "Present this PEM certificate chain to clients and browsers; reloaded when it changes"},
     {kTlsGroup, "--certificate-key", "FILE", "The private key for --certificate"},
+    {kTlsGroup, "--acme", "letsencrypt|URL",
+     "Obtain and renew a certificate for the host of --advertise-http from this ACME server (default: off)"},
+    {kTlsGroup, "--acme-email", "ADDRESS",
+     "The contact address for the ACME server's operator (default: none)"},
+    {kTlsGroup, "--acme-ca", "FILE",
+     "Check the ACME server's own certificate against the CAs in this PEM file (default: the system's CAs)"},
+    {kTlsGroup, "--redirect-http", "HOST:PORT|off",
+     "Redirect http:// to https:// on this address (default: *:80 with --acme, otherwise off)"},
     {kTlsGroup, "--insecure", nullptr,
      "Allow unencrypted traffic on non-loopback addresses; with --tls, accept both kinds"},
 
-    {kRecoveryGroup, "--restore", "FILE",
+    {kOutgoingGroup, "--outgoing-proxy", "URL",
+     "Send requests to other services, such as ACME and S3, through this HTTP proxy (default: none)"},
+    {kOutgoingGroup, "--outgoing-allow", "ADDRESS[/BITS],...",
+     "Let URLs that are set through the API reach these private networks (default: none)"},
+
+    {kBackupGroup, "--backup-to", "DIR|s3://BUCKET/PREFIX",
+     "Write scheduled backups to this location (default: off)"},
+    {kBackupGroup, "--backup-every", "DURATION",
+     "The time between backups, such as 30m, 6h or 1d (default: 1d)"},
+    {kBackupGroup, "--backup-keep", "RULE=N,...",
+     "Which backups to keep; also hourly and yearly (default: recent=3,daily=7,weekly=4,monthly=6)"},
+    {kBackupGroup, "--backup-key-file", "FILE",
+     "Encrypt and decrypt backups with the secret in FILE, of at least 16 characters (default: none)"},
+    {kBackupGroup, "--s3-endpoint", "URL", "The S3 server; required for an s3:// location"},
+    {kBackupGroup, "--s3-region", "REGION",
+     "The bucket's region (default: the region in the name of the endpoint, or us-east-1)"},
+    {kBackupGroup, "--s3-credentials-file", "FILE",
+     "An AWS credentials file (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)"},
+    {kBackupGroup, "--s3-ca", "FILE",
+     "Check the S3 server's certificate against the CAs in this PEM file (default: the system's CAs)"},
+
+    {kRecoveryGroup, "--restore", "FILE|DIR|s3://BUCKET/PREFIX",
      "Restore a backup (- for stdin) into an empty --data as a single-node cluster, and exit"},
+    {kRecoveryGroup, "--restore-name", "NAME",
+     "With --restore of a folder or bucket: restore this backup instead of the newest"},
     {kRecoveryGroup, "--recover-alone", nullptr,
      "After losing a majority for good: report what is lost, become a single-node cluster, and exit"},
     {kRecoveryGroup, "--force", nullptr,
-     "With --recover-alone: continue even if a majority of the nodes responds"},
+     "Let --recover-alone continue although a majority responds, or --restore although files are damaged"},
     {kRecoveryGroup, "--reset", nullptr,
      "Empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
     {kRecoveryGroup, "--set-aside", nullptr,
@@ -129,14 +162,18 @@ std::expected<std::string, EarlyExit> last_value(const std::string& flag,
                                                  const std::vector<std::string>& given) {
   // Using only the last of several values could create a single-node cluster or leave a host name unserved.
   const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
-  if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
-    return usage_error(flag + " is given " + std::to_string(given.size()) +
-                       " times; give it once, with commas between the " +
-                       (flag == "--proxies" ? "proxies" : "nodes"));
+  const std::string repeated = flag + " is given " + std::to_string(given.size()) + " times; ";
+  for (const auto& [list_flag, items] : {std::pair("--cluster", "nodes"),
+                                         {"--join", "nodes"},
+                                         {"--proxies", "proxies"},
+                                         {"--outgoing-allow", "networks"},
+                                         {"--backup-keep", "rules"}}) {
+    if (differs && flag == list_flag) {
+      return usage_error(repeated + "give it once, with commas between the " + items);
+    }
   }
-  if (differs && flag == "--advertise-http") {
-    return usage_error("--advertise-http is given " + std::to_string(given.size()) +
-                       " times; it accepts only one address");
+  if (differs && (flag == "--advertise-http" || flag == "--backup-to")) {
+    return usage_error(repeated + "it accepts only one address");
   }
   // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
   // flag, which has a different meaning.

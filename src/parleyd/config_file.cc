@@ -18,7 +18,7 @@
 namespace parley::parleyd {
 namespace {
 
-enum class Kind : std::uint8_t { text, number, boolean };
+enum class Kind : std::uint8_t { text, number, text_or_number, boolean };
 
 struct Key {
   std::string_view name;
@@ -26,9 +26,16 @@ struct Key {
 };
 
 constexpr Key kKeys[] = {
+    {"acme", Kind::text},
+    {"acme-ca", Kind::text},
+    {"acme-email", Kind::text},
     {"advertise-client", Kind::text},
     {"advertise-http", Kind::text},
     {"advertise-peer", Kind::text},
+    {"backup-every", Kind::text},
+    {"backup-keep", Kind::text_or_number},
+    {"backup-key-file", Kind::text},
+    {"backup-to", Kind::text},
     {"certificate", Kind::text},
     {"certificate-key", Kind::text},
     {"client", Kind::text},
@@ -38,11 +45,20 @@ constexpr Key kKeys[] = {
     {"id", Kind::number},
     {"insecure", Kind::boolean},
     {"join", Kind::text},
+    {"outgoing-allow", Kind::text},
+    {"outgoing-proxy", Kind::text},
     {"peer", Kind::text},
     {"priority", Kind::number},
     {"proxies", Kind::text},
+    {"redirect-http", Kind::text},
+    {"s3-ca", Kind::text},
+    {"s3-credentials-file", Kind::text},
+    {"s3-endpoint", Kind::text},
+    {"s3-region", Kind::text},
     {"tls", Kind::text},
 };
+
+bool accepts_text(const Key& key) { return key.kind == Kind::text || key.kind == Kind::text_or_number; }
 
 const Key* find_key(std::string_view name) {
   const auto* key = std::ranges::find(kKeys, name, &Key::name);
@@ -106,6 +122,8 @@ std::string type_error_message(const Key& key) {
       return name + " must be a string in quotes";
     case Kind::number:
       return name + " must be a number, such as 2";
+    case Kind::text_or_number:
+      return name + " must be a string in quotes, or a number";
     case Kind::boolean:
       return name + " must be true or false";
   }
@@ -129,7 +147,7 @@ std::string explain_syntax_error(const std::vector<std::string_view>& lines,
   }
   const std::string_view value = base::trimmed(line.substr(end + 1));
   const bool is_in_quotes = value.starts_with('"') || value.starts_with('\'');
-  if (key != nullptr && is_in_quotes != (key->kind == Kind::text)) {
+  if (key != nullptr && is_in_quotes != accepts_text(*key)) {
     return type_error_message(*key);
   }
   if (is_in_quotes && value.find(value.front(), 1) == std::string_view::npos) {
@@ -141,12 +159,12 @@ std::string explain_syntax_error(const std::vector<std::string_view>& lines,
   if (key != nullptr && std::ranges::count(lines, key->name, key_of_line) > 1) {
     return quoted(key->name) + " is set more than once";
   }
-  return key != nullptr && key->kind != Kind::text ? type_error_message(*key) : std::string(parser_message);
+  return key != nullptr && !accepts_text(*key) ? type_error_message(*key) : std::string(parser_message);
 }
 
 std::string unknown_key_message(std::string_view key) {
-  if (key == "reset" || key == "restore" || key == "recover-alone" || key == "force" || key == "set-aside" ||
-      key == "bootstrap" || key == "config") {
+  if (key == "reset" || key == "restore" || key == "restore-name" || key == "recover-alone" ||
+      key == "force" || key == "set-aside" || key == "bootstrap" || key == "config") {
     return quoted(key) + " can only be given on the command line";
   }
   std::vector<std::string_view> names;
@@ -164,7 +182,7 @@ std::string unknown_key_message(std::string_view key) {
 // error says what kind of value the key needs.
 std::expected<std::optional<std::string>, std::string> value_as_text(const Key& key,
                                                                      const toml::node& value) {
-  if (key.kind == Kind::text && value.is_string()) {
+  if (accepts_text(key) && value.is_string()) {
     if (value.as_string()->get().empty()) {
       return std::unexpected(quoted(key.name) + " is empty");
     }
@@ -172,7 +190,7 @@ std::expected<std::optional<std::string>, std::string> value_as_text(const Key& 
   }
   // Accept only decimal integers. TOML also allows forms such as 0x10, which are unlikely to be intended
   // here.
-  if (key.kind == Kind::number && value.is_integer() &&
+  if ((key.kind == Kind::number || key.kind == Kind::text_or_number) && value.is_integer() &&
       value.as_integer()->flags() == toml::value_flags::none) {
     return std::to_string(value.as_integer()->get());
   }

@@ -4,11 +4,12 @@
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,7 +19,6 @@
 
 #include "base/net/address.h"
 #include "base/net/grpc_dns_resolver.h"
-#include "base/net/host_resolver.h"
 #include "base/os/standard_descriptors.h"
 #include "base/version.h"
 #include "chat/state_machine.h"
@@ -30,7 +30,9 @@
 #include "gateway/peer/peer_transport.h"
 #include "node/api/readiness.h"
 #include "node/replica.h"
+#include "operations/operations.h"
 #include "parleyd/certificates.h"
+#include "parleyd/config_check.h"
 #include "parleyd/data_folder.h"
 #include "parleyd/folder_owner.h"
 #include "parleyd/logging.h"
@@ -49,6 +51,7 @@ namespace {
 constexpr int kCannotStart = 1;
 // How long calls in progress may continue when the node stops.
 constexpr auto kShutdownGracePeriod = std::chrono::milliseconds(2'000);
+constexpr auto kTaskStopTimeout = std::chrono::seconds(10);
 
 node::ReplicaOptions replica_options(const Options& options, const MembershipRecorder& recorder,
                                      std::shared_ptr<gateway::EventLoop> loop) {
@@ -72,8 +75,9 @@ node::ReplicaOptions replica_options(const Options& options, const MembershipRec
   return replica;
 }
 
-service::ServiceOptions service_options(gateway::Metrics& metrics) {
+service::ServiceOptions service_options(gateway::Metrics& metrics, operations::Operations& tasks) {
   service::ServiceOptions options;
+  options.operations = &tasks.api();
   options.version = base::version();
   // Use at most half of the cores, so that password hashing cannot starve message traffic.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);
@@ -170,16 +174,6 @@ std::string describe_stop_reason(std::optional<int> signal, const node::NodeStat
                              "discard its data and rejoin";
 }
 
-// Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
-// second.
-bool resolves_to_loopback(const std::string& host) {
-  constexpr std::chrono::seconds kLookupTimeout(1);
-  const auto found = base::HostResolver().resolve(host, std::chrono::steady_clock::now() + kLookupTimeout);
-  return found && std::ranges::all_of(*found, [](const std::string& address) {
-           return base::Address{.host = address}.is_loopback();
-         });
-}
-
 // Returns null if the socket cannot be created, for example because the data folder's file system does not
 // support sockets. The node can run without it.
 std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, gateway::Gateway& gateway) {
@@ -191,56 +185,6 @@ std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, 
   return *std::move(admin);
 }
 
-std::vector<std::string> collect_warnings(const Options& options) {
-  std::vector<std::string> warnings;
-  for (const base::Address& address : exposed_addresses(options)) {
-    if (resolves_to_loopback(address.host)) {
-      warnings.push_back(base::to_string(address) +
-                         " resolves to a loopback address, so other machines cannot connect to it; use this "
-                         "machine's network address");
-    } else if (options.accepts_plaintext()) {
-      warnings.push_back(base::to_string(address) +
-                         " can be reached from other machines, and its traffic is not encrypted");
-    }
-  }
-  if (!options.tls_folder.empty() && options.insecure) {
-    warnings.emplace_back(
-        "--insecure also admits nodes without a certificate; remove it once all nodes use --tls");
-  }
-  if (::access(options.tls_folder.c_str(), W_OK) != 0 && (errno == EACCES || errno == EROFS)) {
-    warnings.push_back(options.tls_folder +
-                       " is not writable, so this node cannot accept join tokens (one-time codes)");
-  }
-  if (const auto other = find_peer_port_mismatch(options)) {
-    warnings.push_back("--peer: " + *other);
-  }
-  if (const auto wrong_port = find_wrong_port_in_cluster(options)) {
-    warnings.push_back("--cluster: " + *wrong_port);
-  }
-  if (!options.accepts_plaintext() && options.advertise_http.scheme == base::WebScheme::http) {
-    warnings.emplace_back(
-        "--advertise-http: links will begin with http://, but this node accepts only https://; correct the "
-        "address unless a proxy is in front of this node");
-  }
-  return warnings;
-}
-
-int check_config(const Options& options) {
-  const auto warnings = check_certificates(options);
-  if (!warnings) {
-    fmt::print(stderr, "parleyd: {}\n", warnings.error());
-    return kCannotStart;
-  }
-  for (const std::string& warning : *warnings) {
-    fmt::print(stderr, "warning: {}\n", warning);
-  }
-  for (const std::string& warning : collect_warnings(options)) {
-    fmt::print(stderr, "warning: {}\n", warning);
-  }
-  fmt::print("good: {}\n", describe_node(options));
-  return 0;
-}
-
 // If a cluster's node cannot bind its peer port, the likely cause is a missing --id, or that --cluster lists
 // another machine for this id.
 std::string peer_port_hint(const Options& options) {
@@ -249,9 +193,71 @@ std::string peer_port_hint(const Options& options) {
              : std::string();
 }
 
-// Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
-// Shutdown goes from the outside in: first client calls end, then the replica stops, then the peer
+// The parts of a node that exist before its data folder is opened.
+struct Network {
+  gateway::EventLoop& loop;
+  gateway::Gateway& gateway;
+  gateway::PeerTransport& transport;
+  Certificates& certificates;
+  gateway::Metrics& metrics;
+};
+
+operations::OperationsSettings operations_settings(const Options& options, const Network& network) {
+  operations::OperationsSettings settings{
+      .version = base::version(),
+      .data_folder = options.data_folder,
+      .accepts_plaintext = options.accepts_plaintext(),
+      .outgoing = options.outgoing,
+      .acme = options.acme,
+      .backups = options.backups,
+      .renew_peer_connections = [&transport = network.transport] { return transport.renew_connections(); }};
+  if (settings.acme) {
+    settings.acme->answers_http = network.gateway.redirect_port().has_value();
+  }
+  return settings;
+}
+
+// A task cannot react to a stop while it is blocked in a system call, for example on a backup folder whose
+// file server is down. The process then exits without cleaning up, which is as safe as a crash.
+void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
+  std::promise<void> stopped;
+  const std::jthread timer([is_stopped = stopped.get_future(), exit_code] {
+    if (is_stopped.wait_for(kTaskStopTimeout) == std::future_status::timeout) {
+      spdlog::error("a background task did not stop in time, so the node exits without waiting for it");
+      spdlog::default_logger()->flush();
+      std::_Exit(exit_code);
+    }
+  });
+  tasks.stop();
+  stopped.set_value();
+}
+
+// Serves clients until the node stops, and returns whether the process must restart itself. Shutdown goes
+// from the outside in: first the background tasks and client calls end, then the replica stops, then the peer
 // connections close.
+bool serve(const Options& options, const Network& network, node::Replica& replica,
+           MembershipRecorder& recorder) {
+  operations::Operations tasks(replica, network.certificates.keyring(),
+                               operations_settings(options, network));
+  service::Service service(replica, service_options(network.metrics, tasks));
+  network.gateway.serve(service, replica, network.metrics);
+  tasks.start();
+  auto admin = open_admin_socket(options, network.gateway);
+  const std::optional<int> signal =
+      run_until_stopped(replica, options, recorder, {replica, network.loop, network.certificates});
+  const bool must_restart = !signal && !replica.status().is_removed;
+  spdlog::info("stopping: {}", describe_stop_reason(signal, replica.status()));
+  admin.reset();
+  service.begin_shutdown();
+  stop_tasks_or_exit(tasks, must_restart ? EXIT_FAILURE : EXIT_SUCCESS);
+  network.gateway.stop(kShutdownGracePeriod);
+  replica.stop();
+  network.transport.stop();
+  network.loop.stop();  // Work that is queued on the loop refers to the service, which is destroyed next.
+  return must_restart;
+}
+
+// Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
 std::optional<int> run(const Options& options) {
   for (const std::string& warning : collect_warnings(options)) {
     spdlog::warn("{}", warning);
@@ -272,6 +278,8 @@ std::optional<int> run(const Options& options) {
                                            .clients = options.client,
                                            .advertise = options.advertise_http,
                                            .proxies = options.proxies,
+                                           .redirect = options.redirect,
+                                           .is_redirect_optional = options.is_redirect_default,
                                            .encryption = encryption},
                                           loop);
   if (!gateway) {
@@ -301,20 +309,8 @@ std::optional<int> run(const Options& options) {
   if (const auto shared = shared_folder_warning(options.data_folder, file_system_type(options.data_folder))) {
     spdlog::warn("{}", *shared);
   }
-  auto service = std::make_unique<service::Service>(**replica, service_options(*metrics));
-  (*gateway)->serve(*service, **replica, *metrics);
-  auto admin = open_admin_socket(options, **gateway);
-  const std::optional<int> signal =
-      run_until_stopped(**replica, options, recorder, {**replica, *loop, *certificates});
-  const bool must_restart = !signal && !(*replica)->status().is_removed;
-  spdlog::info("stopping: {}", describe_stop_reason(signal, (*replica)->status()));
-  admin.reset();
-  service->begin_shutdown();
-  (*gateway)->stop(kShutdownGracePeriod);
-  (*replica)->stop();
-  (*transport)->stop();
-  loop->stop();  // The loop must stop first, because its queued tasks refer to the node and the service.
-  service.reset();
+  const bool must_restart =
+      serve(options, {*loop, **gateway, **transport, *certificates, *metrics}, **replica, recorder);
   spdlog::info("stopped");
   return must_restart ? std::nullopt : std::optional(0);
 }

@@ -7,6 +7,8 @@
 
 #include "base/net/listen_address.h"
 #include "base/text/trim_and_split.h"
+#include "parleyd/operations_options.h"
+#include "parleyd/setting_values.h"
 
 namespace parley::parleyd {
 namespace {
@@ -14,35 +16,6 @@ namespace {
 constexpr std::size_t kMaxNodes = 9;
 constexpr std::uint32_t kMaxNodeId = 1'000'000;
 constexpr std::uint32_t kMaxPriority = 1'000;
-
-template <class T>
-using Parsed = std::expected<T, std::string>;  // The error is a message for the operator.
-
-struct Default {
-  std::string_view key;
-  std::string_view text;
-};
-
-constexpr Default kDefaults[] = {{"id", "1"},
-                                 {"data", "parley-data"},
-                                 {"client", "127.0.0.1:7700"},
-                                 {"http", "127.0.0.1:8080"},
-                                 {"priority", "0"}};
-
-// Returns the setting `key`. If it is not set, the result holds its default, or empty text if it has no
-// default.
-Setting find_setting(const Settings& settings, std::string_view key) {
-  if (const auto found = settings.find(key); found != settings.end()) {
-    return found->second;
-  }
-  const auto* fallback = std::ranges::find(kDefaults, key, &Default::key);
-  return {.text = fallback == std::end(kDefaults) ? std::string() : std::string(fallback->text),
-          .location = "--" + std::string(key)};
-}
-
-std::unexpected<std::string> setting_error(const Setting& setting, const std::string& reason) {
-  return std::unexpected(setting.location + ": " + reason);
-}
 
 // Always parses in base 10, so "010" is ten and "0x10" is invalid.
 std::optional<std::uint32_t> parse_number(std::string_view text, std::uint32_t max) {
@@ -130,23 +103,6 @@ Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
     return std::unexpected(std::move(checked).error());
   }
   return peers;
-}
-
-// Returns the address in the setting `key`, or `fallback` if it is not set. Like other programs, parleyd
-// accepts *:8080 and :8080 for all addresses of the machine.
-Parsed<base::Address> address_of(const Settings& settings, std::string_view key,
-                                 const base::Address& fallback) {
-  const Setting setting = find_setting(settings, key);
-  if (setting.text.empty()) {
-    return fallback;
-  }
-  const std::string text(base::trimmed(setting.text));
-  const bool is_wildcard = text.starts_with("*:") || (text.starts_with(':') && text.rfind(':') == 0);
-  auto address = base::parse_address(is_wildcard ? "[::]" + text.substr(text.find(':')) : text);
-  if (!address) {
-    return setting_error(setting, address.error());
-  }
-  return address;
 }
 
 bool is_same_endpoint(const base::Address& one, const base::Address& other) {
@@ -325,17 +281,11 @@ std::string_view listen_setting_key(const base::Address& address, const Options&
 }
 
 Parsed<void> fill_proxies(const Settings& settings, Options& options) {
-  const Setting proxies = find_setting(settings, "proxies");
-  for (const std::string_view text : base::split_list(proxies.text)) {
-    const auto network = base::IpNetwork::parse(text);
-    if (!network) {
-      return setting_error(
-          proxies,
-          std::string(text) +
-              " is not an IP address or network; use the form 192.0.2.9 or 192.0.2.0/24, without a port");
-    }
-    options.proxies.push_back(*network);
+  auto proxies = networks_of(settings, "proxies");
+  if (!proxies) {
+    return std::unexpected(std::move(proxies).error());
   }
+  options.proxies = *std::move(proxies);
   return {};
 }
 
@@ -345,19 +295,22 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
                                     {"certificate", &options.certificate_file},
                                     {"certificate-key", &options.key_file},
                                     {"restore", &options.restore_file}}) {
-    const Setting path = find_setting(settings, key);
-    if (path.text == "~" || path.text.starts_with("~/")) {
-      return setting_error(path, "~ is expanded only by a shell; use the full path");
+    auto path = path_of(settings, key);
+    if (!path) {
+      return std::unexpected(std::move(path).error());
     }
-    *target = path.text;
+    *target = *std::move(path);
   }
   for (const auto& [key, needed] : {std::pair("certificate", "tls"),
                                     {"certificate", "certificate-key"},
                                     {"certificate-key", "certificate"},
-                                    {"force", "recover-alone"}}) {
+                                    {"restore-name", "restore"}}) {
     if (settings.contains(key) && !settings.contains(needed)) {
       return setting_error(find_setting(settings, key), std::string("requires --") + needed);
     }
+  }
+  if (settings.contains("force") && !settings.contains("recover-alone") && !settings.contains("restore")) {
+    return setting_error(find_setting(settings, "force"), "requires --recover-alone or --restore");
   }
   for (const auto& [key, other] : {std::pair("restore", "reset"),
                                    {"restore", "recover-alone"},
@@ -444,6 +397,9 @@ std::expected<Options, EarlyExit> parse_options(const std::vector<std::string>& 
   auto options = read_options(*settings);
   if (!options) {
     return usage_error(options.error());
+  }
+  if (const auto filled = fill_operations_options(*settings, *options); !filled) {
+    return usage_error(filled.error());
   }
   return *std::move(options);
 }

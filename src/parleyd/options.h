@@ -9,10 +9,14 @@
 #include <string>
 #include <vector>
 
+#include "backup_repository/settings.h"
 #include "base/ids.h"
 #include "base/net/address.h"
 #include "base/net/ip_network.h"
 #include "base/net/web_address.h"
+#include "operations/backups/backup_settings.h"
+#include "operations/public_certificate/settings.h"
+#include "outbound/client.h"
 #include "parleyd/command_line.h"
 
 namespace parley::parleyd {
@@ -43,8 +47,19 @@ struct Options {
   // The operator's own certificate. If empty, the node presents one from the cluster's CA.
   std::string certificate_file;
   std::string key_file;
-  std::string restore_file;
-  std::string config_file;  // Empty without --config.
+  // Unset without --acme. `answers_http` is not filled in, because it depends on whether `redirect` can be
+  // bound.
+  std::optional<operations::PublicCertificateSettings> acme;
+  std::optional<base::Address> redirect;  // The plaintext port that redirects browsers to HTTPS.
+  bool is_redirect_default = false;       // True if only --acme has turned `redirect` on.
+  outbound::ClientOptions outgoing;
+  std::optional<operations::BackupSettings> backups;
+  // The files that the settings of ACME and of the backups name, which the node must be able to read.
+  std::vector<std::string> operations_files;
+  std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
+  std::string restore_name;  // Empty selects the newest backup in the folder or bucket.
+  backup_repository::RepositorySettings restore_repository;  // The key and the S3 settings for --restore.
+  std::string config_file;                                   // Empty without --config.
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.
   bool has_cluster_list = false;
   bool bootstrap = false;
@@ -52,7 +67,7 @@ struct Options {
   bool reset = false;
   bool set_aside = false;
   bool recover_alone = false;
-  bool force = false;  // Applies only to recover_alone.
+  bool force = false;  // Applies only to --recover-alone and --restore.
   bool insecure = false;
 
   [[nodiscard]] bool accepts_plaintext() const { return tls_folder.empty() || insecure; }

@@ -1,0 +1,23 @@
+// Finds the problems of valid settings that only show on this machine, such as a name that resolves to a
+// loopback address or an expired certificate. Call these functions on the main thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "parleyd/options.h"
+
+namespace parley::parleyd {
+
+// Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
+// second.
+[[nodiscard]] bool resolves_to_loopback(const std::string& host);
+
+// Returns the likely mistakes in the settings, with which the node can nevertheless run.
+[[nodiscard]] std::vector<std::string> collect_warnings(const Options& options);
+
+// Implements `parleyd check-config`, and returns its exit code. If root runs it, the process may continue as
+// the owner of the data folder.
+[[nodiscard]] int check_config(const Options& options);
+
+}  // namespace parley::parleyd

@@ -1,0 +1,198 @@
+#include "parleyd/operations_options.h"
+
+#include <string_view>
+#include <utility>
+
+#include "base/net/listen_address.h"
+#include "base/text/trim_and_split.h"
+#include "outbound/destination.h"
+#include "tls/certificate_files.h"
+
+namespace parley::parleyd {
+namespace {
+
+bool is_turned_off(const Setting& setting) { return base::trimmed(setting.text) == "off"; }
+
+// Returns the URL without "USER:PASSWORD@". A proxy may need those, but parse_destination() rejects them.
+std::string without_credentials(std::string url) {
+  const std::size_t start = url.find("://");
+  if (const std::size_t at = url.rfind('@');
+      start != std::string::npos && at != std::string::npos && at > start) {
+    url.erase(start + 3, at - start - 2);
+  }
+  return url;
+}
+
+Parsed<void> fill_outgoing(const Settings& settings, Options& options) {
+  auto allowed = networks_of(settings, "outgoing-allow");
+  if (!allowed) {
+    return std::unexpected(std::move(allowed).error());
+  }
+  options.outgoing.allowed_networks = *std::move(allowed);
+  const Setting proxy = find_setting(settings, "outgoing-proxy");
+  if (proxy.text.empty() || is_turned_off(proxy)) {
+    return {};
+  }
+  options.outgoing.proxy = base::trimmed(proxy.text);
+  // The message does not quote the URL, because the URL may contain a password.
+  if (const auto parsed = outbound::parse_destination(without_credentials(options.outgoing.proxy)); !parsed) {
+    return setting_error(proxy, parsed.error().message + "; use the form http://proxy.example.org:3128");
+  }
+  return {};
+}
+
+Parsed<std::string> read_acme_ca(const Settings& settings, Options& options) {
+  const auto path = path_of(settings, "acme-ca");
+  if (!path || path->empty()) {
+    return path;
+  }
+  const auto trust = tls::load_trust(*path);
+  if (!trust) {
+    return setting_error(find_setting(settings, "acme-ca"), trust.error());
+  }
+  options.operations_files.push_back(*path);
+  return trust->authorities_pem;
+}
+
+// Checks that the other settings leave room for a certificate from an ACME server.
+Parsed<void> check_acme_prerequisites(const Settings& settings, const Options& options) {
+  const Setting acme = find_setting(settings, "acme");
+  if (options.tls_folder.empty()) {
+    return setting_error(acme, "requires --tls; create its folder with parley cluster init-tls");
+  }
+  if (!options.certificate_file.empty()) {
+    return setting_error(acme, "this setting obtains a certificate automatically, but " +
+                                   find_setting(settings, "certificate").location +
+                                   " names a certificate file; use only one of them");
+  }
+  if (!settings.contains("advertise-http")) {
+    return setting_error(
+        acme,
+        "requires --advertise-http, such as https://chat.example.org, whose host is the certificate's name");
+  }
+  if (options.advertise_http.scheme != base::WebScheme::https) {
+    return setting_error(
+        find_setting(settings, "advertise-http"),
+        "must begin with https://, because " + acme.location + " obtains a certificate for it");
+  }
+  return {};
+}
+
+Parsed<void> fill_acme(const Settings& settings, Options& options) {
+  const Setting acme = find_setting(settings, "acme");
+  if (acme.text.empty()) {
+    for (const char* key : {"acme-email", "acme-ca"}) {
+      if (settings.contains(key)) {
+        return setting_error(find_setting(settings, key), "requires --acme");
+      }
+    }
+  }
+  if (acme.text.empty() || is_turned_off(acme)) {
+    return {};
+  }
+  const auto url = operations::acme_directory_url(acme.text);
+  if (!url) {
+    return setting_error(acme, url.error());
+  }
+  if (auto checked = check_acme_prerequisites(settings, options); !checked) {
+    return checked;
+  }
+  const auto domain = operations::certificate_domain(options.advertise_http.host_port.host);
+  if (!domain) {
+    return setting_error(find_setting(settings, "advertise-http"), domain.error());
+  }
+  const Setting contact = find_setting(settings, "acme-email");
+  const auto email = operations::acme_email(contact.text);
+  if (!email) {
+    return setting_error(contact, email.error());
+  }
+  const auto trusted = read_acme_ca(settings, options);
+  if (!trusted) {
+    return std::unexpected(trusted.error());
+  }
+  options.acme = operations::PublicCertificateSettings{
+      .directory_url = *url, .domain = *domain, .email = *email, .trusted_cas_pem = *trusted};
+  return {};
+}
+
+bool is_same_port(const base::Address& one, const base::Address& other) {
+  return one.port == other.port && one.port != 0 &&
+         (one.host == other.host || base::is_wildcard_address(one) || base::is_wildcard_address(other));
+}
+
+Parsed<void> fill_redirect(const Settings& settings, Options& options) {
+  const Setting redirect = find_setting(settings, "redirect-http");
+  options.is_redirect_default = redirect.text.empty();
+  if (is_turned_off(redirect) || (options.is_redirect_default && !options.acme)) {
+    return {};
+  }
+  if (options.tls_folder.empty()) {
+    return setting_error(redirect, "requires --tls, because this port redirects browsers to https://");
+  }
+  const auto address = address_of(settings, "redirect-http", {.host = "::", .port = 80});
+  if (!address) {
+    return std::unexpected(address.error());
+  }
+  if (options.advertise_http.scheme != base::WebScheme::https) {
+    return setting_error(redirect, "requires an --advertise-http address that begins with https://");
+  }
+  for (const auto& [key, other] :
+       {std::pair("client", &options.client), {"peer", &options.peer}, {"http", &options.http}}) {
+    if (is_same_port(*address, *other)) {
+      return setting_error(redirect, base::to_string(*address) + " is also used by " +
+                                         find_setting(settings, key).location +
+                                         "; choose another port, or turn the redirect off with \"off\"");
+    }
+  }
+  options.redirect = *address;
+  return {};
+}
+
+backup_repository::SettingLookup lookup_in(const Settings& settings) {
+  return [&settings](std::string_view key) { return find_setting(settings, key).text; };
+}
+
+Parsed<void> fill_backups(const Settings& settings, Options& options) {
+  std::vector<std::string> files;
+  for (const char* key : {"backup-key-file", "s3-credentials-file", "s3-ca"}) {
+    const auto path = path_of(settings, key);
+    if (!path) {
+      return std::unexpected(path.error());
+    }
+    if (!path->empty()) {
+      files.push_back(*path);
+    }
+  }
+  auto backups = operations::parse_backup_settings(lookup_in(settings));
+  if (!backups) {
+    return setting_error(find_setting(settings, backups.error().key), backups.error().message);
+  }
+  options.backups = *std::move(backups);
+  if (options.backups) {
+    options.operations_files.insert(options.operations_files.end(), files.begin(), files.end());
+  }
+  return {};
+}
+
+}  // namespace
+
+Parsed<void> fill_operations_options(const Settings& settings, Options& options) {
+  if (auto filled = fill_outgoing(settings, options); !filled) {
+    return filled;
+  }
+  options.restore_name = base::trimmed(find_setting(settings, "restore-name").text);
+  options.restore_repository = backup_repository::read_repository_settings(lookup_in(settings));
+  // These modes exit without running the node. A file that was lost in a disaster must not prevent them.
+  if (!options.check_config_only &&
+      (!options.restore_file.empty() || options.recover_alone || options.set_aside)) {
+    return {};
+  }
+  for (const auto fill : {fill_acme, fill_redirect, fill_backups}) {
+    if (auto filled = fill(settings, options); !filled) {
+      return filled;
+    }
+  }
+  return {};
+}
+
+}  // namespace parley::parleyd

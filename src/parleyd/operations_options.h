@@ -1,0 +1,14 @@
+// Validates the settings of a node's background work: automatic certificates, the redirect port, outgoing
+// requests and scheduled backups.
+#pragma once
+
+#include "parleyd/options.h"
+#include "parleyd/setting_values.h"
+
+namespace parley::parleyd {
+
+// All other fields of `options` must be filled in already. Reads the files that the settings name, but
+// contacts no server.
+[[nodiscard]] Parsed<void> fill_operations_options(const Settings& settings, Options& options);
+
+}  // namespace parley::parleyd
