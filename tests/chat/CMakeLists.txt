@@ -9,14 +9,15 @@ parley_test(chat_test
     file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
     search_index_test.cc session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
-    activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
+    activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
   DEPENDS chat_test_harness rapidcheck)
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
   DEPENDS chat_test_harness fmt::fmt)
 parley_test(chat_state_test
   SOURCES
-    checksum_vfs_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc state_inspection_test.cc
+    checksum_vfs_test.cc cluster_records_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc
+    state_inspection_test.cc
   DEPENDS chat_test_harness)
 # The SQL cost tests extract the SQL statements from the source code.
 set_property(SOURCE sql_cost_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")

@@ -110,6 +110,7 @@ TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
   EXPECT_EQ(newest_command_of(StateFormat::files), 32U);
   EXPECT_EQ(newest_command_of(StateFormat::fourth), 34U);
   EXPECT_EQ(newest_command_of(StateFormat::fifth), 44U);
+  EXPECT_EQ(newest_command_of(StateFormat::sixth), 45U);
 }
 
 }  // namespace

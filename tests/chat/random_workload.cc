@@ -165,6 +165,15 @@ void RandomWorkload::change_personal_data(const User& user) {
   }
 }
 
+void RandomWorkload::write_record() {
+  const std::string name = "record" + std::to_string(pick(3));
+  Position& version = record_versions_[name];
+  const bool is_outdated = pick(4) == 0;
+  const CommandResult result = harness_.apply(WriteRecord{
+      harness_.new_request_key(), name, std::string(pick(40), 'v'), is_outdated ? version.next() : version});
+  version = result.verdict == Verdict::done ? result.position : version;
+}
+
 void RandomWorkload::change_team_data(const User& user) {
   const std::uint64_t choice = pick(20);
   if (harness_.machine().has_sweep_work() && choice < 4) {
@@ -173,6 +182,8 @@ void RandomWorkload::change_team_data(const User& user) {
     change_rooms(user);
   } else if (room_messages_.empty() || choice < 14) {
     write_in_room(user);
+  } else if (choice == 14) {
+    write_record();
   } else {
     change_personal_data(user);
   }

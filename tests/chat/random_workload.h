@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <random>
+#include <string>
 #include <vector>
 
 #include "tests/chat/chat_harness.h"
@@ -13,7 +15,7 @@ namespace parley::chat::testing {
 
 enum class WorkloadScope : std::uint8_t {
   direct_messages,  // Only accounts and direct messages, so the state keeps its first format.
-  everything,       // Also rooms, mentions, threads, activity, preferences, groups and default rooms.
+  everything,  // Also rooms, mentions, threads, activity, preferences, groups, default rooms and records.
 };
 
 class RandomWorkload {
@@ -34,6 +36,7 @@ class RandomWorkload {
   void change_rooms(const User& user);
   void write_in_room(const User& user);
   void change_personal_data(const User& user);
+  void write_record();
   [[nodiscard]] Mentions random_mentions();
   [[nodiscard]] RoomId random_room() { return rooms_[pick(rooms_.size())]; }
   // Prefers recent messages, so that several commands concern the same message.
@@ -45,6 +48,7 @@ class RandomWorkload {
   std::vector<User> users_;
   std::vector<RoomId> rooms_;
   std::vector<Message> room_messages_;
+  std::map<std::string, Position> record_versions_;
   std::optional<LinkHash> invitation_;  // If set, the next account is created with this invitation.
   std::uint64_t counter_ = 0;
 };

@@ -418,6 +418,12 @@ void exercise_settling_in(ChatHarness& harness, const User& admin, const std::ve
   EXPECT_TRUE(reader.chat_info() && reader.room(admin.id, {}, "f", {.match_former_name = true}));
 }
 
+void exercise_records(ChatHarness& harness) {
+  harness.apply(WriteRecord{harness.new_request_key(), "name", "value"});
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.record("name") && reader.records("n"));
+}
+
 // Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
 // have small limits, so that the statements that enforce the limits run too.
 QueryArguments exercise_all_commands(ChatHarness& harness) {
@@ -431,6 +437,7 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   exercise_format_4(harness, ada, zoe, eve);
   exercise_activity(harness, ada, eve);
   exercise_settling_in(harness, ada, {eve.id, zoe.id});
+  exercise_records(harness);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = harness.send(ada, bob);
     (void)harness.mark_read(bob, {id});
@@ -500,6 +507,7 @@ const std::map<std::string, const char*> kAllowedScans = {
     {"SELECT * FROM departure ORDER BY account, room", "the next one"},
     {"SELECT * FROM pending_join ORDER BY room, account LIMIT ?", "as many as one sweep may carry out"},
     {"SELECT room FROM default_room ORDER BY room", "at most 20 rows"},
+    {"SELECT id FROM record ORDER BY id DESC LIMIT 1", "the highest"},
 };
 constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 

@@ -160,6 +160,16 @@ TEST(StateHash, StaysValidAfterReassignmentToAnotherCluster) {
   EXPECT_EQ(harness.machine().cluster_id(), another);
 }
 
+TEST(StateHash, CoversClusterRecords) {
+  ChatHarness harness;
+  const Position version = harness.apply(WriteRecord{harness.new_request_key(), "a", "first"}).position;
+  harness.apply(WriteRecord{harness.new_request_key(), "a", "second", version});
+  ASSERT_TRUE(harness.machine().commit());
+  ASSERT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+  run_sql(harness.path(), "UPDATE record SET value = x'00'");
+  EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
+}
+
 TEST(StateHash, RehashDetectsAChangeInAnyTable) {
   for (const char* sql : {
            "UPDATE account SET password_hash = 'mine' WHERE name = 'ada'",

@@ -261,6 +261,7 @@ std::vector<Command> sample_commands() {
       LogOut{key, principal, Origin{.format = StateFormat::fourth}},
   };
   std::ranges::move(samples_of_format_5(key, principal, from), std::back_inserter(samples));
+  samples.emplace_back(WriteRecord{key, "name", "value", Position(3)});
   return samples;
 }
 
@@ -283,6 +284,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::files]), 3906621885U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fifth]), 4285764627U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::sixth]), 1690178315U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {

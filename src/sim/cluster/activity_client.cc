@@ -19,6 +19,7 @@ constexpr Duration kActivityClientTimeout{600'000};
 constexpr std::uint64_t kRepeatedWritesPercent = 25;
 constexpr std::uint64_t kComparisonsPercent = 30;
 constexpr const char* kReaderName = "reader";
+constexpr const char* kActivityRecordName = "simulated";
 
 // Inverts `flag` and returns its new value.
 bool toggle(bool& flag) {
@@ -55,7 +56,8 @@ void ActivityClient::begin() {
     repeat_earlier_write();
   } else {
     constexpr std::array kChanges = {&ActivityClient::change_mentions, &ActivityClient::change_thread,
-                                     &ActivityClient::change_settings, &ActivityClient::change_rooms};
+                                     &ActivityClient::change_settings, &ActivityClient::change_rooms,
+                                     &ActivityClient::change_record};
     (this->*kChanges.at(rng_.below(kChanges.size())))();
   }
 }
@@ -184,6 +186,16 @@ void ActivityClient::change_rooms() {
   }
 }
 
+void ActivityClient::change_record() {
+  const std::string value = fmt::format("record {}", attempt_);
+  const base::Position version = expected_.record ? expected_.record->version : base::Position();
+  write(chat::WriteRecord{new_request(), kActivityRecordName, value, version},
+        [this, value](const chat::CommandResult& result) {
+          cluster_.history.count_event("record_written");
+          expected_.record = chat::ClusterRecord{kActivityRecordName, value, result.position};
+        });
+}
+
 void ActivityClient::write(const chat::Command& command, OnResult on_done) {
   send_until_answered(
       command, [this, command, on_done = std::move(on_done)](const chat::CommandResult& result) {
@@ -274,13 +286,18 @@ base::Result<ActivityClient::View> ActivityClient::read_view(chat::Reader& reade
                            : !rooms       ? rooms.error()
                                           : info.error());
   }
+  const auto record = reader.record(kActivityRecordName);
+  if (!record) {
+    return std::unexpected(record.error());
+  }
   const chat::SharedDetails& details = thread->message.details;
   View view{.replies = details && details->thread ? details->thread->reply_count : 0,
             .follows = thread->is_following,
             .has_saved = !preferences->saved_messages.empty(),
             .is_favorite = !preferences->conversations.empty(),
             .quiet_hours = preferences->quiet_hours,
-            .chat_name = info->name};
+            .chat_name = info->name,
+            .record = *record};
   for (const chat::ActivityItem& item : activity->page.items) {
     if (item.kind == chat::ActivityKind::thread) {
       view.unread_replies = item.unread_replies;

@@ -1,5 +1,5 @@
 // ActivityClient is a simulated client that checks that the commands for activity, threads, preferences,
-// groups and default rooms take effect exactly once.
+// groups, default rooms and cluster records take effect exactly once.
 //
 // It runs one command at a time with accounts of its own, so it always knows what their state must be. Now
 // and then it sends an earlier command again, as a client would after a lost response. Such a retry must
@@ -39,6 +39,7 @@ class ActivityClient {
     bool is_default_room = false;
     std::optional<chat::QuietHours> quiet_hours;
     std::string chat_name;
+    std::optional<chat::ClusterRecord> record;
     bool operator==(const View&) const = default;
   };
   struct CompletedWrite {
@@ -56,6 +57,7 @@ class ActivityClient {
   void change_thread();
   void change_settings();
   void change_rooms();
+  void change_record();
   [[nodiscard]] chat::SendMessage new_message();
   // Runs a new command, which must succeed. `on_done` may be empty.
   void write(const chat::Command& command, OnResult on_done = {});

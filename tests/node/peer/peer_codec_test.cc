@@ -134,6 +134,9 @@ std::vector<PeerMessage> one_of_each() {
       JoinRequest{hello},
       Presence{{chat::AccountId(3)}},
       TypingNotice{chat::ConversationId(4), chat::MessageId(5), chat::AccountId(6), {chat::AccountId(3)}},
+      DirectMessage{~0ULL, DirectRequest{"topic", std::string("\0\xff body", 7), 500}},
+      DirectMessage{4, DirectResponse{std::string("\0\xff body", 7)}},
+      DirectMessage{4, error()},
       blobs::Message{blobs::CorrelationId(9), blobs::PutRequest{{{{1, 2}}, base::Payload("blob")}}},
       blobs::Message{blobs::CorrelationId(9), blobs::PutResult::no_space},
       blobs::Message{blobs::CorrelationId(9), blobs::FetchRequest{{{3}}}},
@@ -155,6 +158,18 @@ std::vector<PeerMessage> one_of_each() {
                     .checksum = 0xfedc'ba98,
                     .data = base::Payload(std::string("\0\xff piece", 8))},
   };
+}
+
+TEST(PeerCodec, RejectsAnOversizedDirectMessage) {
+  const auto is_accepted = [](DirectMessage message) {
+    return decode_frame(encode_frame(std::vector<PeerMessage>{std::move(message)})).has_value();
+  };
+  const std::string largest(kMaxDirectBodyBytes, 'x');
+  EXPECT_TRUE(is_accepted({1, DirectResponse{}}));
+  EXPECT_TRUE(is_accepted({1, DirectRequest{std::string(kMaxDirectTopicBytes, 't'), largest}}));
+  EXPECT_FALSE(is_accepted({1, DirectRequest{std::string(kMaxDirectTopicBytes + 1, 't'), ""}}));
+  EXPECT_FALSE(is_accepted({1, DirectRequest{"topic", largest + "x"}}));
+  EXPECT_FALSE(is_accepted({1, DirectResponse{largest + "x"}}));
 }
 
 TEST(PeerCodec, EveryMessageRoundTrips) {
