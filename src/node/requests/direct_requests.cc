@@ -128,7 +128,7 @@ void DirectRequests::on_message(base::NodeId from, DirectMessage message) {
   if (auto* const response = std::get_if<DirectResponse>(&message.content)) {
     entry->second.result.emplace(std::move(response->body));
   } else {
-    entry->second.result.emplace(std::unexpect, std::move(std::get<base::Error>(message.content)));
+    entry->second.result.emplace(std::unexpected(std::move(std::get<base::Error>(message.content))));
   }
   has_result_.notify_all();
 }
