@@ -37,7 +37,7 @@ class Completion {
     summary_.node = state_;
     summary_.has_changed = !plan_.changes_nothing();
     summary_.backup_location =
-        value_of(plan_.settings, "backup-to") == "off" ? "" : value_of(plan_.settings, "backup-to");
+        is_turned_on(plan_.settings, "backup-to") ? plan_.settings.at("backup-to") : "";
     summary_.backup_key_file = value_of(plan_.settings, "backup-key-file");
     summary_.has_new_backup_key = plan_.creates_backup_key;
     summary_.starts_at_boot = machine_.uses_systemd;
@@ -148,14 +148,22 @@ class Completion {
     if (request_.join) {
       return {};
     }
-    if (node_.is_registration_open().value_or(false)) {
-      reporter_.warn({"OPEN_REGISTRATION",
-                      "anyone who reaches this chat can register; `parley admin registration "
-                      "invitation` changes that"});
+    const auto is_open = node_.is_registration_open();
+    const auto has_accounts = is_open ? node_.has_accounts() : is_open;
+    if (!has_accounts) {
+      return std::unexpected(has_accounts.error());
     }
-    const auto has_accounts = node_.has_accounts();
-    if (!has_accounts || *has_accounts) {
-      return has_accounts ? base::Result<void>() : std::unexpected(has_accounts.error());
+    // In a chat with accounts, open registration may be its admin's choice.
+    if (*has_accounts) {
+      if (*is_open) {
+        reporter_.warn({"OPEN_REGISTRATION",
+                        "anyone who reaches this chat can register; `parley admin registration "
+                        "invitation` changes that"});
+      }
+      return {};
+    }
+    if (auto closed = *is_open ? node_.require_invitations() : base::Result<void>(); !closed) {
+      return closed;
     }
     const auto code = node_.create_invitation();
     if (!code) {
@@ -171,7 +179,7 @@ class Completion {
     summary_.why_private_ca = plan_.why_private_ca;
     summary_.certificate_source = !plan_.settings.contains("tls")          ? CertificateSource::none
                                   : plan_.settings.contains("certificate") ? CertificateSource::file
-                                  : plan_.settings.contains("acme")        ? CertificateSource::acme
+                                  : is_turned_on(plan_.settings, "acme")   ? CertificateSource::acme
                                                                            : CertificateSource::private_ca;
     if (summary_.certificate_source != CertificateSource::acme) {
       return;

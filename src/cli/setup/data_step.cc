@@ -47,6 +47,10 @@ base::Result<DataStep> step_for_join(const Request& request, const Machine& mach
 
 base::Result<DataStep> step_for_restore(const Request& request, const Machine& machine) {
   if (!machine.has_data || request.starts_over) {
+    if (machine.is_restore_source_missing) {
+      return refusal("RESTORE", request.restore->location +
+                                    " does not exist; copy the backups to this machine, or mount their disk");
+    }
     return DataStep::restore;
   }
   if (machine.restored_from == request.restore->source()) {

@@ -176,6 +176,8 @@ base::Result<Machine> inspect_machine(const Request& request) {
   std::error_code ignored;
   machine.restores_from_folder =
       request.restore && std::filesystem::is_directory(request.restore->location, ignored);
+  machine.is_restore_source_missing = request.restore && !request.restore->location.contains("://") &&
+                                      !path_exists(request.restore->location);
   return machine;
 }
 
@@ -195,7 +197,7 @@ base::Result<void> check_ports(const Request& request, const Machine& machine, P
     settings.insert({{"http", "127.0.0.1:8080"},
                      {"client", "127.0.0.1:7700"},
                      {"peer", "127.0.0.1:7701"},
-                     {"redirect-http", settings.contains("acme") ? "*:80" : "off"}});
+                     {"redirect-http", is_turned_on(settings, "acme") ? "*:80" : "off"}});
     std::vector<std::pair<std::string, base::Address>> listeners;
     for (const char* key : {"http", "client", "peer", "redirect-http"}) {
       listeners.emplace_back(key, listen_address_of(settings, key));

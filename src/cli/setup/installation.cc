@@ -363,6 +363,12 @@ class Installation {
       return {};
     }
     reporter_.begin_step("Writing the settings to " + paths_.settings_file);
+    // A proxy's URL can contain a password, which other users of the machine must not read.
+    if (plan_.changes.contains("outgoing-proxy") &&
+        value_of(plan_.settings, "outgoing-proxy").contains('@')) {
+      return undo_.write_file(paths_.settings_file, new_settings_text(), 0640,
+                              {::geteuid(), machine_.service_user.group});
+    }
     if (struct stat file{}; ::stat(paths_.settings_file.c_str(), &file) == 0) {
       return undo_.write_file(paths_.settings_file, new_settings_text(), file.st_mode & 0777,
                               {file.st_uid, file.st_gid});

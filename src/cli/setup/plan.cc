@@ -227,8 +227,8 @@ class SettingsPlanner {
     }
     // parleyd's default listens on all addresses, which a node that is limited to loopback must not do.
     const base::Address http = listen_address_of(plan_.settings, "http");
-    if (port.empty() && has("acme") && !has("redirect-http") && http.is_loopback() &&
-        (is_first_setup_ || !machine_.settings.contains("acme"))) {
+    if (port.empty() && is_turned_on(plan_.settings, "acme") && !has("redirect-http") && http.is_loopback() &&
+        (is_first_setup_ || !is_turned_on(machine_.settings, "acme"))) {
       port = "off";
     }
     if (!port.empty()) {
@@ -345,9 +345,13 @@ std::optional<base::WebAddress> chat_address_of(const SettingValues& settings) {
   return address ? std::optional(*address) : std::nullopt;
 }
 
+bool is_turned_on(const SettingValues& settings, const std::string& key) {
+  return settings.contains(key) && settings.at(key) != "off";
+}
+
 std::string backup_folder_of(const SettingValues& settings) {
   const std::string location = value_of(settings, "backup-to");
-  return location.contains("://") ? "" : location;
+  return location == "off" || location.contains("://") ? "" : location;
 }
 
 }  // namespace parley::cli::setup

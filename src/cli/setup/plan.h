@@ -50,6 +50,8 @@ struct Plan {
 [[nodiscard]] base::Address listen_address_of(const SettingValues& settings, const std::string& key);
 // Returns the address at which browsers reach the chat, or nullopt if the settings name none.
 [[nodiscard]] std::optional<base::WebAddress> chat_address_of(const SettingValues& settings);
+// True if a setting such as `acme` is present, and its value is not "off".
+[[nodiscard]] bool is_turned_on(const SettingValues& settings, const std::string& key);
 // Returns the folder in `backup-to`, or an empty string if backups are off or go to S3.
 [[nodiscard]] std::string backup_folder_of(const SettingValues& settings);
 

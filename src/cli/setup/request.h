@@ -97,6 +97,7 @@ struct Machine {
   std::vector<std::string> addresses;
   std::vector<std::string> domain_addresses;  // What the chat's domain resolves to.
   bool restores_from_folder = false;
+  bool is_restore_source_missing = false;
 };
 
 // Returns the error of a step that could not be done. `reason` identifies the cause for scripts.
