@@ -33,6 +33,7 @@ nav:
       - Overview: operating.md
       - operate/one-server.md
       - operate/cluster.md
+      - operate/by-hand.md
       - operate/containers.md
       - operate/certificates.md
       - operate/one-address.md
@@ -41,6 +42,7 @@ nav:
       - operate/backup.md
       - operate/upgrade.md
       - operate/machines.md
+      - operate/rotate-ca.md
       - operate/data-folder.md
       - operate/troubleshooting.md
       - operate/disaster-recovery.md
@@ -63,6 +65,7 @@ nav:
       - architecture.md
       - consensus.md
       - log-format.md
+      - backup-repository.md
       - state-machine.md
       - web.md
       - design-decisions.md
