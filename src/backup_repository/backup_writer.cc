@@ -1,0 +1,284 @@
+#include "backup_repository/backup_writer.h"
+
+#include <algorithm>
+#include <atomic>
+#include <mutex>
+#include <vector>
+
+#include "backup_repository/parallel.h"
+#include "backup_repository/repository_lock.h"
+#include "base/limits.h"
+
+namespace parley::backup_repository {
+namespace {
+
+// What the backup still has to do for a blob.
+enum class BlobPlan : std::uint8_t { upload, check, nothing, report_missing };
+
+struct PlannedBlob {
+  ObjectId id;
+  base::BlobHash hash;
+  std::uint32_t size_bytes = 0;
+  BlobPlan plan = BlobPlan::upload;
+};
+
+class BackupWriter {
+ public:
+  BackupWriter(const Repository& repository, backup::Source& source, const WriteOptions& options,
+               RepositoryLock& lock, bool is_full_check)
+      : repository_(repository),
+        source_(source),
+        options_(options),
+        lock_(lock),
+        is_full_check_(is_full_check),
+        spot_check_(options.spot_check),
+        manifest_{
+            .summary = {.contents = source.contents(), .origin = options.origin, .node = options.node}} {}
+
+  Result<WrittenBackup> write(std::int64_t started_unix_s) {
+    manifest_.summary.contents.created_unix_ms = static_cast<std::uint64_t>(started_unix_s) * 1'000;
+    const std::string name = make_backup_name(started_unix_s);
+    auto done = write_state();
+    done = done ? write_blobs(IdRange(), source_.contents().blobs) : done;
+    done = done ? write_index() : done;
+    done = done ? update_full_check_request() : done;
+    done = done ? publish(name) : done;
+    if (!done) {
+      return std::unexpected(done.error());
+    }
+    if (!is_allowance_used_up_) {
+      // The spot check has reached the last blob, so the next backup begins a new round.
+      spot_check_ = {.next_key = 0, .unused_bytes = std::min(spot_check_.unused_bytes, base::kChunkBytes)};
+    }
+    return WrittenBackup{name, manifest_.summary, repaired_objects_, spot_check_,
+                         lock_.has_found_abandoned_lock()};
+  }
+
+ private:
+  Result<void> write_state() {
+    const std::uint64_t state_bytes = source_.contents().state_bytes;
+    manifest_.state_pieces.resize((state_bytes + kStatePieceBytes - 1) / kStatePieceBytes);
+    return for_each_in_parallel(manifest_.state_pieces.size(), [&](std::size_t i) -> Result<void> {
+      const std::uint64_t offset_bytes = i * kStatePieceBytes;
+      const auto piece =
+          source_.read_state(offset_bytes, std::min(kStatePieceBytes, state_bytes - offset_bytes));
+      if (!piece) {
+        return fail(piece.error());
+      }
+      manifest_.state_pieces[i] = repository_.codec().id_of(ObjectKind::state_piece, *piece);
+      return write_unless_intact(manifest_.state_pieces[i], *piece, Compression::zstd);
+    });
+  }
+
+  Result<void> write_blobs(const IdRange& range, std::uint64_t expected_count) {
+    if (expected_count > options_.max_ids_in_memory && range.can_split()) {
+      const std::vector<IdRange> parts = range.split();
+      Result<void> done;
+      for (const IdRange& part : parts) {
+        done = done ? write_blobs(part, expected_count / parts.size()) : done;
+      }
+      return done;
+    }
+    auto blobs = plan_blobs(range);
+    if (!blobs) {
+      return std::unexpected(blobs.error());
+    }
+    plan_spot_check(*blobs);
+    auto done =
+        for_each_in_parallel(blobs->size(), [&](std::size_t i) { return carry_out_plan((*blobs)[i]); });
+    for (const PlannedBlob& blob : *blobs) {
+      if (blob.plan == BlobPlan::report_missing) {
+        ++manifest_.summary.contents.missing_blobs;
+      } else {
+        done = done ? add_to_index(blob.id) : done;
+      }
+    }
+    return done;
+  }
+
+  // Returns the source's blobs in the range, sorted by id.
+  Result<std::vector<PlannedBlob>> plan_blobs(const IdRange& range) {
+    std::vector<PlannedBlob> blobs;
+    const auto visited = source_.visit_blobs([&](const base::ReferencedBlob& blob) {
+      if (const ObjectId id = repository_.codec().id_from_hash(ObjectKind::blob, blob.hash);
+          range.contains(id)) {
+        blobs.push_back({id, blob.hash, blob.size_bytes});
+      }
+      return !repository_.stop().stop_requested();
+    });
+    if (!visited || repository_.stop().stop_requested()) {
+      return visited ? interrupted() : fail(visited.error());
+    }
+    std::ranges::sort(blobs, {}, &PlannedBlob::id);
+    const auto note_stored = [&](const ListedObject& object) {
+      const auto id = parse_object_name(object.name);
+      const auto blob = id ? std::ranges::lower_bound(blobs, *id, {}, &PlannedBlob::id) : blobs.end();
+      if (blob != blobs.end() && blob->id == id) {
+        const bool has_right_size =
+            object.size_bytes == blob->size_bytes + repository_.codec().overhead_bytes();
+        blob->plan = has_right_size && !is_full_check_ ? BlobPlan::nothing : BlobPlan::check;
+      }
+      return keep_lock_alive();
+    };
+    if (const auto listed = repository_.store().list(range.name_prefix(), note_stored, repository_.stop());
+        !listed) {
+      return std::unexpected(listed.error());
+    }
+    return blobs;
+  }
+
+  void plan_spot_check(std::vector<PlannedBlob>& blobs) {
+    constexpr std::uint64_t kBackupsPerRound = 256;
+    std::uint64_t stored_bytes = 0;
+    for (const PlannedBlob& blob : blobs) {
+      stored_bytes += blob.plan == BlobPlan::nothing ? blob.size_bytes : 0;
+    }
+    spot_check_.unused_bytes += (stored_bytes + kBackupsPerRound - 1) / kBackupsPerRound;
+    for (PlannedBlob& blob : blobs) {
+      if (is_allowance_used_up_ || blob.plan != BlobPlan::nothing ||
+          blob.id.sort_key() < options_.spot_check.next_key) {
+        continue;
+      }
+      if (blob.size_bytes > spot_check_.unused_bytes) {
+        is_allowance_used_up_ = true;
+        spot_check_.next_key = blob.id.sort_key();
+      } else {
+        spot_check_.unused_bytes -= blob.size_bytes;
+        blob.plan = BlobPlan::check;
+      }
+    }
+  }
+
+  Result<void> carry_out_plan(PlannedBlob& blob) {
+    if (blob.plan == BlobPlan::nothing) {
+      return {};
+    }
+    if (blob.plan == BlobPlan::check) {
+      if (const auto is_intact = check_object(blob.id); !is_intact || *is_intact) {
+        return is_intact ? Result<void>() : std::unexpected(is_intact.error());
+      }
+    }
+    const auto contents = source_.read_blob(blob.hash, repository_.stop());
+    if (!contents) {
+      return fail(contents.error());
+    }
+    if (contents->empty()) {
+      repaired_objects_ -= blob.plan == BlobPlan::check ? 1U : 0U;
+      blob.plan = BlobPlan::report_missing;
+      return {};
+    }
+    // Blobs are not compressed: most files are compressed already, and the listing's sizes stay predictable.
+    return write_object(blob.id, *contents, Compression::none);
+  }
+
+  // An index ends after an id whose last ten bits are zero, so it has 1,024 entries on average. Because the
+  // ends depend only on the ids, a new blob changes just one index, and backups share the others.
+  Result<void> add_to_index(const ObjectId& id) {
+    constexpr std::size_t kMaxIndexEntries = 16'384;
+    open_index_.push_back(id);
+    const bool ends_index = id.bytes[19] == 0 && id.bytes[18] % 4 == 0;
+    return ends_index || open_index_.size() == kMaxIndexEntries ? write_index() : Result<void>();
+  }
+
+  Result<void> write_index() {
+    if (open_index_.empty()) {
+      return {};
+    }
+    const std::string contents = encode_index(open_index_);
+    const ObjectId id = repository_.codec().id_of(ObjectKind::index, contents);
+    manifest_.indexes.push_back({id, open_index_.front().sort_key(), open_index_.back().sort_key()});
+    open_index_.clear();
+    return write_unless_intact(id, contents, Compression::none);
+  }
+
+  // One damaged object suggests that there are more, so the next backup then checks everything.
+  Result<void> update_full_check_request() const {
+    if (is_full_check_) {
+      return repository_.clear_full_check_request();
+    }
+    return repaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();
+  }
+
+  // Writes the manifest. If the lock still exists afterwards, no garbage collection has run during the
+  // backup, and every later one will see the manifest.
+  Result<void> publish(const std::string& name) {
+    manifest_.summary.added_bytes = added_bytes_;
+    if (auto confirmed = lock_.confirm(); !confirmed) {
+      return confirmed;
+    }
+    auto done = repository_.write_manifest(name, manifest_);
+    done = done ? lock_.confirm() : done;
+    if (!done) {
+      repository_.clean_up(manifest_object_name(name));
+    }
+    return done;
+  }
+
+  // Returns whether the object is stored and intact. A damaged object is counted, because the caller replaces
+  // it.
+  Result<bool> check_object(const ObjectId& id) {
+    if (const auto alive = keep_lock_alive(); !alive) {
+      return std::unexpected(alive.error());
+    }
+    const auto stored = repository_.read_object(id);
+    if (!stored && !stored.error().is_data_loss()) {
+      return std::unexpected(stored.error());
+    }
+    repaired_objects_ += !stored && stored.error().kind == ErrorKind::damaged ? 1U : 0U;
+    return stored.has_value();
+  }
+
+  Result<void> write_unless_intact(const ObjectId& id, std::string_view contents, Compression compression) {
+    const auto is_intact = check_object(id);
+    if (!is_intact) {
+      return std::unexpected(is_intact.error());
+    }
+    return *is_intact ? Result<void>() : write_object(id, contents, compression);
+  }
+
+  Result<void> write_object(const ObjectId& id, std::string_view contents, Compression compression) {
+    const auto size_bytes = repository_.write_object(id, contents, compression);
+    if (!size_bytes) {
+      return std::unexpected(size_bytes.error());
+    }
+    added_bytes_ += *size_bytes;
+    return keep_lock_alive();
+  }
+
+  Result<void> keep_lock_alive() {
+    const std::scoped_lock guard(lock_mutex_);
+    return lock_.keep_alive();
+  }
+
+  const Repository& repository_;
+  backup::Source& source_;
+  const WriteOptions& options_;
+  std::mutex lock_mutex_;  // Guards `lock_` while several threads transfer objects.
+  RepositoryLock& lock_;
+  const bool is_full_check_;
+  SpotCheckProgress spot_check_;
+  bool is_allowance_used_up_ = false;
+  Manifest manifest_;
+  std::vector<ObjectId> open_index_;  // The entries of the index that is written next.
+  std::atomic<std::uint64_t> added_bytes_{0};
+  std::atomic<std::uint64_t> repaired_objects_{0};
+};
+
+}  // namespace
+
+Result<WrittenBackup> write_backup(const Repository& repository, backup::Source& source,
+                                   const WriteOptions& options) {
+  const std::int64_t started_unix_s = options.now_unix_s();
+  const auto lock = RepositoryLock::acquire(repository, LockKind::write,
+                                            {source.contents().cluster_id, options.now_unix_s});
+  if (!lock) {
+    return std::unexpected(lock.error());
+  }
+  const auto is_full_check = repository.is_full_check_requested();
+  if (!is_full_check) {
+    return std::unexpected(is_full_check.error());
+  }
+  return BackupWriter(repository, source, options, **lock, *is_full_check).write(started_unix_s);
+}
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,48 @@
+// Writes one backup to a repository. The manifest is written last, so an interrupted backup does not appear
+// in the repository, and the next backup reuses the objects that were written so far.
+//
+// Every new object is read back. The state's pieces and the indexes are also read if they are stored already,
+// because the backup is worthless without them. A stored blob is normally only looked up in a listing, which
+// reveals a missing or truncated object. A spot check reads a different 1/256 of the stored blobs in each
+// backup. A damaged object is written again, which also repairs the earlier backups that share it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "backup/backup_source.h"
+#include "backup_repository/repository.h"
+
+namespace parley::backup_repository {
+
+// Where the spot check of the next backup continues.
+struct SpotCheckProgress {
+  std::uint32_t next_key = 0;  // The lowest sort key that the current round has not checked yet.
+  // The part of the allowance that was too small for the next blob. It lets a small chat get checked too.
+  std::uint64_t unused_bytes = 0;
+  bool operator==(const SpotCheckProgress&) const = default;
+};
+
+struct WriteOptions {
+  base::ClusterId origin;  // See BackupSummary::origin.
+  base::NodeId node;
+  std::function<std::int64_t()> now_unix_s;
+  SpotCheckProgress spot_check;
+  std::size_t max_ids_in_memory = kMaxIdsInMemory;
+};
+
+struct WrittenBackup {
+  std::string name;
+  BackupSummary summary;
+  std::uint64_t repaired_objects = 0;
+  SpotCheckProgress spot_check;
+  bool has_found_abandoned_lock = false;
+};
+
+// A blob that neither the source nor the repository has counts as missing, and does not fail the backup.
+[[nodiscard]] Result<WrittenBackup> write_backup(const Repository& repository, backup::Source& source,
+                                                 const WriteOptions& options);
+
+}  // namespace parley::backup_repository

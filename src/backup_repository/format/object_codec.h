@@ -1,0 +1,70 @@
+// ObjectCodec turns contents into stored objects and back: it compresses them, and either encrypts them or
+// adds a checksum. It also derives the objects' ids. docs/backup-repository.md specifies the format.
+//
+// The messages of errors do not name the object, which the caller must add. Thread-safe.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "backup_repository/format/object_id.h"
+#include "backup_repository/store/error.h"
+#include "base/blob_hash.h"
+
+namespace parley::backup_repository {
+
+// The Descriptor holds a repository's public parameters, from which a secret yields the repository's keys.
+struct Descriptor {
+  bool is_encrypted = false;
+  std::array<std::uint8_t, 16> repository_id{};  // Random. Also the salt of the key derivation.
+  std::array<std::uint8_t, 16> key_check{};      // Derived from the secret, to recognize a wrong one.
+  bool operator==(const Descriptor&) const = default;
+};
+
+inline constexpr std::size_t kDescriptorBytes = 61;
+[[nodiscard]] std::string encode_descriptor(const Descriptor& descriptor);
+[[nodiscard]] Result<Descriptor> decode_descriptor(std::string_view bytes);
+
+enum class ObjectKind : std::uint8_t { blob = 1, state_piece = 2, index = 3 };
+enum class Compression : std::uint8_t { none = 0, zstd = 1 };
+
+class ObjectCodec {
+ public:
+  // For a new repository. An empty `secret` means no encryption.
+  [[nodiscard]] static Result<ObjectCodec> create(std::string_view secret);
+  // For an existing repository. Fails with ErrorKind::wrong_key unless `secret` fits the descriptor.
+  [[nodiscard]] static Result<ObjectCodec> unlock(const Descriptor& descriptor, std::string_view secret);
+
+  [[nodiscard]] const Descriptor& descriptor() const { return descriptor_; }
+
+  // `hash` is the BLAKE2b-256 hash of the contents. With encryption the id depends on the secret, so an
+  // object's name does not reveal whether the backup contains a known file.
+  [[nodiscard]] ObjectId id_from_hash(ObjectKind kind, const base::BlobHash& hash) const;
+  [[nodiscard]] ObjectId id_of(ObjectKind kind, std::string_view contents) const;
+
+  // The result is bound to `name`, so decode() rejects an object that was stored under another name.
+  [[nodiscard]] std::string encode(const std::string& name, std::string_view contents,
+                                   Compression compression) const;
+  [[nodiscard]] Result<std::string> decode(const std::string& name, std::string_view stored) const;
+  // Returns how much larger than its contents an uncompressed object is.
+  [[nodiscard]] std::size_t overhead_bytes() const;
+
+ private:
+  explicit ObjectCodec(const Descriptor& descriptor) : descriptor_(descriptor) {}
+  // Sets both keys and the descriptor's key check.
+  [[nodiscard]] Result<void> derive_keys(std::string_view secret);
+
+  Descriptor descriptor_;
+  std::array<std::uint8_t, 32> name_key_{};  // All zeros without encryption.
+  std::array<std::uint8_t, 32> encryption_key_{};
+};
+
+// Returns the secret that a key file holds. A text file yields the same secret whichever editor saved it: the
+// byte order mark, the kind of line endings and surrounding spaces do not count. Other files count as they
+// are.
+[[nodiscard]] Result<std::string> secret_from_key_file(std::string_view bytes);
+
+}  // namespace parley::backup_repository

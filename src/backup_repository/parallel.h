@@ -1,0 +1,16 @@
+// Runs a few transfers at once, because a single one would spend most of its time waiting for the store.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "backup_repository/store/error.h"
+
+namespace parley::backup_repository {
+
+// Calls `work` with each number below `count`, on four threads. After an error it starts no further calls,
+// and returns that error once the running calls have ended.
+[[nodiscard]] Result<void> for_each_in_parallel(std::size_t count,
+                                                const std::function<Result<void>(std::size_t)>& work);
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,116 @@
+#include "backup_repository/pruner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "backup_repository/references.h"
+#include "backup_repository/store/folder_store.h"
+
+namespace parley::backup_repository {
+namespace {
+
+std::int64_t creation_time_of(const ListedBackup& backup) {
+  return static_cast<std::int64_t>(backup.summary->contents.created_unix_ms / 1'000);
+}
+
+// Removes the backups that the cluster may not prune. All backups must have a summary.
+void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& ownership) {
+  std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
+  for (const ListedBackup& backup : backups) {
+    if (creation_time_of(backup) > ownership.since_unix_s) {
+      owned.erase(backup.summary->contents.cluster_id);
+    }
+  }
+  owned.insert(ownership.cluster_id);
+  std::erase_if(backups, [&owned](const ListedBackup& backup) {
+    return !owned.contains(backup.summary->contents.cluster_id);
+  });
+}
+
+// Returns true for an unreferenced data object, and for the remains of an interrupted write to a folder.
+// Files that Parley has not written are never garbage.
+bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
+  const std::size_t mark = name.find(kUnfinishedFileMark);
+  const auto id = parse_object_name(std::string_view(name).substr(0, mark));
+  return id && (mark != std::string::npos || !referenced.contains(*id));
+}
+
+}  // namespace
+
+Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
+                                  const Ownership& ownership, const std::string& verified_name) {
+  auto backups = repository.list_backups();
+  if (!backups) {
+    return std::unexpected(backups.error());
+  }
+  PruneResult result;
+  for (const ListedBackup& backup : *backups) {
+    if (!backup.summary) {
+      result.damaged.push_back(backup.name);
+    }
+  }
+  std::erase_if(*backups, [](const ListedBackup& backup) { return !backup.summary; });
+  keep_only_owned(*backups, ownership);
+  if (std::ranges::find(*backups, verified_name, &ListedBackup::name) == backups->end()) {
+    return fail(
+        fmt::format("{} does not list the new backup {}", repository.store().location(), verified_name));
+  }
+  std::vector<std::int64_t> times;
+  std::ranges::transform(*backups, std::back_inserter(times), creation_time_of);
+  const std::vector<bool> is_kept = select_kept(policy, times);
+  const auto newest_complete = std::ranges::find(
+      *backups, 0U, [](const ListedBackup& backup) { return backup.summary->contents.missing_blobs; });
+  for (std::size_t i = 0; i < backups->size(); ++i) {
+    const std::string& name = (*backups)[i].name;
+    if (is_kept[i] || name == verified_name || std::cmp_equal(i, newest_complete - backups->begin())) {
+      ++result.kept;
+    } else if (const auto removed =
+                   repository.store().remove(manifest_object_name(name), repository.stop())) {
+      ++result.deleted;
+    } else {
+      return std::unexpected(removed.error());
+    }
+  }
+  return result;
+}
+
+Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
+                                      std::size_t max_ids_in_memory) {
+  const auto lock = RepositoryLock::acquire(repository, LockKind::collect, owner);
+  if (!lock) {
+    return std::unexpected(lock.error());
+  }
+  const auto names = repository.backup_names();
+  if (!names || names->empty()) {
+    return names ? Result<std::uint64_t>(0) : std::unexpected(names.error());
+  }
+  ObjectStore& store = repository.store();
+  const auto refuse_loss = [&](const std::string& backup_name, const Error& loss) -> Result<void> {
+    if (const auto manifest = repository.read_manifest(backup_name);
+        !manifest && manifest.error().kind == ErrorKind::missing) {
+      return fail(ErrorKind::busy, "another cluster is pruning " + store.location());
+    }
+    return fail(loss.kind, fmt::format("{}; to give up that backup, delete {}/{}", loss.message,
+                                       store.location(), manifest_object_name(backup_name)));
+  };
+  std::uint64_t deleted_bytes = 0;
+  const auto sweep = [&](const IdRange& range, const std::set<ObjectId>& referenced) {
+    const auto delete_if_garbage = [&](const ListedObject& object) {
+      auto done = (*lock)->keep_alive();
+      if (!done || !is_garbage(object.name, referenced)) {
+        return done;
+      }
+      // A backup that has taken over the lock may rely on the object again, so each deletion checks the lock.
+      done = (*lock)->confirm();
+      deleted_bytes += object.size_bytes;
+      return done ? store.remove(object.name, repository.stop()) : done;
+    };
+    return store.list(range.name_prefix(), delete_if_garbage, repository.stop());
+  };
+  const auto swept = visit_references(repository, {*names, refuse_loss, max_ids_in_memory}, IdRange(), sweep);
+  return swept ? Result<std::uint64_t>(deleted_bytes) : std::unexpected(swept.error());
+}
+
+}  // namespace parley::backup_repository

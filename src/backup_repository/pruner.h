@@ -1,0 +1,42 @@
+// Pruning deletes the backups that the retention policy does not keep. Garbage collection then deletes the
+// data objects that no remaining backup of any cluster refers to. Both may be interrupted at any point.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "backup_repository/repository.h"
+#include "backup_repository/repository_lock.h"
+#include "backup_repository/retention.h"
+
+namespace parley::backup_repository {
+
+// Says which backups a cluster may prune: its own, and those of the clusters that it has replaced.
+struct Ownership {
+  base::ClusterId cluster_id;
+  std::vector<base::ClusterId> predecessors;  // The clusters from whose backups this cluster was restored.
+  // When this cluster began to make backups. A predecessor that has made a backup since then is still
+  // running, so its backups are left alone.
+  std::int64_t since_unix_s = 0;
+};
+
+struct PruneResult {
+  std::size_t kept = 0;  // Counts only the backups that the cluster may prune.
+  std::size_t deleted = 0;
+  std::vector<std::string> damaged;  // The backups whose manifests are damaged. They are never deleted.
+};
+
+// Whatever the policy says, keeps `verified_name` and the newest backup that lacks no blob. Deletes nothing
+// unless the backup `verified_name` is present.
+[[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
+                                                const Ownership& ownership, const std::string& verified_name);
+
+// Returns the size of the deleted objects in bytes. Fails with ErrorKind::busy while another cluster writes a
+// backup. Also fails if a manifest or an index is lost, because it is then unknown which objects are in use.
+[[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
+                                                    std::size_t max_ids_in_memory = kMaxIdsInMemory);
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,260 @@
+#include "backup_repository/repository.h"
+
+#include <fmt/chrono.h>
+#include <sodium.h>
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <tuple>
+
+namespace parley::backup_repository {
+namespace {
+
+constexpr const char* kDescriptorName = "parley-repository";
+constexpr const char* kFullCheckMarkerName = "full-check-requested";
+constexpr std::string_view kManifestFolder = "backups/";
+// The form of a backup's name, in which 0 stands for any hex digit. The time ends before the last hyphen.
+constexpr std::string_view kBackupNamePattern = "0000-00-00-000000-00000000";
+
+bool is_backup_name(std::string_view name) {
+  return std::ranges::equal(name, kBackupNamePattern, [](char c, char expected) {
+    return expected == '-' ? c == '-' : std::string_view("0123456789abcdef").contains(c);
+  });
+}
+
+// Adds the object's full name to an error of the codec.
+std::unexpected<Error> about_object(const ObjectStore& store, const std::string& name, const Error& error) {
+  return fail(error.kind, fmt::format("{}/{}{}: {}", store.location(), name,
+                                      error.kind == ErrorKind::damaged ? " is damaged" : "", error.message));
+}
+
+// Returns the names, newest first.
+Result<std::vector<std::string>> list_backup_names(ObjectStore& store, const std::stop_token& stop) {
+  std::vector<std::string> names;
+  const auto collect = [&names](const ListedObject& object) {
+    if (std::string name = object.name.substr(kManifestFolder.size()); is_backup_name(name)) {
+      names.push_back(std::move(name));
+    }
+    return Result<void>();
+  };
+  if (const auto listed = store.list(std::string(kManifestFolder), collect, stop); !listed) {
+    return std::unexpected(listed.error());
+  }
+  std::ranges::sort(names, std::greater());
+  return names;
+}
+
+// Decodes the first `size_bytes` of an object as a descriptor.
+Result<Descriptor> read_descriptor_from(ObjectStore& store, const std::string& name, std::size_t size_bytes,
+                                        const std::stop_token& stop) {
+  const auto bytes = store.get(name, stop);
+  if (!bytes) {
+    return std::unexpected(bytes.error());
+  }
+  auto descriptor = decode_descriptor(std::string_view(*bytes).substr(0, size_bytes));
+  return descriptor ? descriptor : about_object(store, name, descriptor.error());
+}
+
+// Every manifest begins with a copy of the descriptor, because one lost object must not cost all backups.
+Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, const std::stop_token& stop) {
+  const auto names = list_backup_names(store, stop);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    auto copy = read_descriptor_from(store, manifest_object_name(name), kDescriptorBytes, stop);
+    if (copy || !copy.error().is_data_loss()) {
+      return copy;
+    }
+  }
+  return names->empty()
+             ? fail(ErrorKind::missing, store.location() + " holds no backups")
+             : fail(ErrorKind::damaged, damage.message + ", and no backup has an intact copy of it");
+}
+
+}  // namespace
+
+std::string make_backup_name(std::int64_t unix_s) {
+  return fmt::format("{:%Y-%m-%d-%H%M%S}-{:08x}", fmt::gmtime(static_cast<std::time_t>(unix_s)),
+                     randombytes_random());
+}
+
+std::string manifest_object_name(std::string_view backup_name) {
+  return std::string(kManifestFolder).append(backup_name);
+}
+
+Result<Repository> Repository::open(const RepositoryAccess& access, std::stop_token stop) {
+  auto descriptor = read_descriptor_from(*access.store, kDescriptorName, kMaxObjectBytes, stop);
+  std::optional<Error> damage;
+  if (!descriptor && descriptor.error().is_data_loss()) {
+    damage = descriptor.error();
+    descriptor = recover_descriptor(*access.store, *damage, stop);
+  }
+  if (!descriptor) {
+    return std::unexpected(descriptor.error());
+  }
+  const auto codec = ObjectCodec::unlock(*descriptor, access.secret);
+  if (!codec) {
+    return fail(codec.error().kind, "cannot use " + access.store->location() + ": " + codec.error().message);
+  }
+  Repository repository(access.store, *codec, std::move(stop));
+  repository.descriptor_damage_ = std::move(damage);
+  return repository;
+}
+
+Result<Repository> Repository::open_for_writing(const RepositoryAccess& access, std::stop_token stop) {
+  auto repository = open(access, stop);
+  if (!repository && repository.error().kind == ErrorKind::missing) {
+    const auto codec = ObjectCodec::create(access.secret);
+    if (!codec) {
+      return fail("cannot use " + access.store->location() + ": " + codec.error().message);
+    }
+    repository = Repository(access.store, *codec, std::move(stop));
+  } else if (!repository || !repository->descriptor_damage_) {
+    return repository;
+  }
+  const auto written =
+      repository->put_and_verify(kDescriptorName, encode_descriptor(repository->codec_.descriptor()));
+  return written ? repository : std::unexpected(written.error());
+}
+
+Result<std::vector<std::string>> Repository::backup_names() const {
+  return list_backup_names(*store_, stop_);
+}
+
+Result<std::vector<ListedBackup>> Repository::list_backups() const {
+  const auto names = backup_names();
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  std::vector<ListedBackup> backups;
+  for (const std::string& name : *names) {
+    const auto manifest = read_manifest(name);
+    if (manifest) {
+      backups.push_back({name, manifest->summary});
+    } else if (manifest.error().kind == ErrorKind::damaged) {
+      backups.push_back({name, std::unexpected(manifest.error())});
+    } else if (manifest.error().kind != ErrorKind::missing) {  // A missing one was pruned a moment ago.
+      return std::unexpected(manifest.error());
+    }
+  }
+  // The position orders backups from the same second.
+  std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
+    return std::pair(std::string_view(backup.name).substr(0, kBackupNamePattern.rfind('-')),
+                     backup.summary ? backup.summary->contents.position.value() : UINT64_MAX);
+  });
+  return backups;
+}
+
+Result<Manifest> Repository::read_manifest(const std::string& backup_name) const {
+  const std::string name = manifest_object_name(backup_name);
+  const auto stored = store_->get(name, stop_);
+  if (!stored) {
+    return std::unexpected(stored.error());
+  }
+  if (!stored->starts_with(encode_descriptor(codec_.descriptor()))) {
+    return about_object(*store_, name, {ErrorKind::damaged, "its header does not match the repository"});
+  }
+  const auto contents = codec_.decode(name, std::string_view(*stored).substr(kDescriptorBytes));
+  if (!contents) {
+    return about_object(*store_, name, contents.error());
+  }
+  auto manifest = decode_manifest(*contents);
+  if (!manifest) {
+    return about_object(*store_, name, {ErrorKind::damaged, "it is malformed"});
+  }
+  return *std::move(manifest);
+}
+
+Result<std::string> Repository::read_object(const ObjectId& id) const {
+  const std::string name = object_name(id);
+  auto stored = store_->get(name, stop_);
+  if (!stored) {
+    return stored;
+  }
+  auto contents = codec_.decode(name, *stored);
+  if (!contents) {
+    return about_object(*store_, name, contents.error());
+  }
+  return contents;
+}
+
+Result<std::vector<ObjectId>> Repository::read_index(const ObjectId& id) const {
+  const auto contents = read_object(id);
+  if (!contents) {
+    return std::unexpected(contents.error());
+  }
+  auto ids = decode_index(*contents);
+  if (!ids) {
+    return about_object(*store_, object_name(id), {ErrorKind::damaged, "it is not an index"});
+  }
+  return *std::move(ids);
+}
+
+Result<void> Repository::write_manifest(const std::string& backup_name, const Manifest& manifest) const {
+  const std::string name = manifest_object_name(backup_name);
+  const std::string stored = encode_descriptor(codec_.descriptor()) +
+                             codec_.encode(name, encode_manifest(manifest), Compression::none);
+  return stored.size() <= kMaxObjectBytes ? put_and_verify(name, stored)
+                                          : fail("the chat is too large for the format of the backups");
+}
+
+Result<std::uint64_t> Repository::write_object(const ObjectId& id, std::string_view contents,
+                                               Compression compression) const {
+  const std::string name = object_name(id);
+  const std::string stored = codec_.encode(name, contents, compression);
+  const auto written = put_and_verify(name, stored);
+  return written ? Result<std::uint64_t>(stored.size()) : std::unexpected(written.error());
+}
+
+Result<void> Repository::put_and_verify(const std::string& name, std::string_view bytes) const {
+  // The bytes can also differ because another writer has stored the same contents with another nonce at the
+  // same moment, so one mismatch is not an error.
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    if (auto written = store_->put(name, bytes, stop_); !written) {
+      return written;
+    }
+    const auto stored = store_->get(name, stop_);
+    if (stored && *stored == bytes) {
+      return {};
+    }
+    if (!stored && !stored.error().is_data_loss()) {
+      return std::unexpected(stored.error());
+    }
+  }
+  std::ignore = request_full_check();  // Otherwise the next backup would trust the damaged object.
+  return fail(
+      ErrorKind::damaged,
+      fmt::format("{}/{} was damaged or missing when it was read back after writing; check the storage",
+                  store_->location(), name));
+}
+
+void Repository::clean_up(const std::string& name) const {
+  constexpr std::chrono::seconds kTimeout{10};
+  constexpr std::chrono::seconds kTimeoutAfterStop{1};
+  std::stop_source timeout;
+  auto removal =
+      std::async(std::launch::async, [&] { std::ignore = store_->remove(name, timeout.get_token()); });
+  removal.wait_for(stop_.stop_requested() ? kTimeoutAfterStop : kTimeout);
+  timeout.request_stop();
+}
+
+Result<void> Repository::request_full_check() const {
+  return store_->put(kFullCheckMarkerName, "Damage was found. The next backup checks all its objects.\n",
+                     stop_);
+}
+
+Result<bool> Repository::is_full_check_requested() const {
+  const auto marker = store_->get(kFullCheckMarkerName, stop_);
+  if (!marker && !marker.error().is_data_loss()) {
+    return std::unexpected(marker.error());
+  }
+  return marker || marker.error().kind == ErrorKind::damaged;
+}
+
+Result<void> Repository::clear_full_check_request() const {
+  return store_->remove(kFullCheckMarkerName, stop_);
+}
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,83 @@
+// Repository gives checked access to the backups at one location. It knows the objects' names, and decodes
+// and verifies whatever it reads. docs/backup-repository.md describes the layout. The methods block, and are
+// thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "backup_repository/format/manifest.h"
+#include "backup_repository/format/object_codec.h"
+#include "backup_repository/settings.h"
+#include "backup_repository/store/object_store.h"
+
+namespace parley::backup_repository {
+
+// How many object ids an operation holds in memory at once (see IdRange). They occupy about 15 MB.
+inline constexpr std::size_t kMaxIdsInMemory = 200'000;
+
+struct ListedBackup {
+  std::string name;
+  Result<BackupSummary> summary;  // An error if the manifest is damaged.
+};
+
+// Returns a new name such as "2027-01-15-080000-5f3a9c1e": the time in UTC, and random digits.
+[[nodiscard]] std::string make_backup_name(std::int64_t unix_s);
+// Returns the name of the object that holds a backup's manifest.
+[[nodiscard]] std::string manifest_object_name(std::string_view backup_name);
+
+class Repository {
+ public:
+  // Opens an existing repository, and writes nothing. Fails with ErrorKind::missing if there is none. A stop
+  // request on `stop` cancels all later calls too.
+  [[nodiscard]] static Result<Repository> open(const RepositoryAccess& access, std::stop_token stop);
+  // Like open(), but creates the repository if there is none, and repairs its descriptor. Writes nothing if
+  // the key is wrong.
+  [[nodiscard]] static Result<Repository> open_for_writing(const RepositoryAccess& access,
+                                                           std::stop_token stop);
+
+  [[nodiscard]] ObjectStore& store() const { return *store_; }
+  [[nodiscard]] const ObjectCodec& codec() const { return codec_; }
+  [[nodiscard]] const std::stop_token& stop() const { return stop_; }
+  // Set if the descriptor object was lost, so that open() had to use the copy in a manifest.
+  [[nodiscard]] const std::optional<Error>& descriptor_damage() const { return descriptor_damage_; }
+
+  // Returns the names of all backups, without reading their manifests.
+  [[nodiscard]] Result<std::vector<std::string>> backup_names() const;
+  // Returns all backups, newest first. Those with a damaged manifest are sorted by the time in their names.
+  [[nodiscard]] Result<std::vector<ListedBackup>> list_backups() const;
+  [[nodiscard]] Result<Manifest> read_manifest(const std::string& backup_name) const;
+  [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;
+  [[nodiscard]] Result<std::vector<ObjectId>> read_index(const ObjectId& id) const;
+
+  // Both write methods read the object back and compare it. write_object() returns the stored size in bytes.
+  [[nodiscard]] Result<void> write_manifest(const std::string& backup_name, const Manifest& manifest) const;
+  [[nodiscard]] Result<std::uint64_t> write_object(const ObjectId& id, std::string_view contents,
+                                                   Compression compression) const;
+  // Tries for a few seconds to remove an object, even after a stop was requested.
+  void clean_up(const std::string& name) const;
+
+  // A backup normally trusts most of the blobs that are stored already. After damage was found, a full check
+  // is requested through a marker object. The next backup then reads all its blobs, and replaces damaged
+  // ones.
+  [[nodiscard]] Result<void> request_full_check() const;
+  [[nodiscard]] Result<bool> is_full_check_requested() const;
+  [[nodiscard]] Result<void> clear_full_check_request() const;
+
+ private:
+  Repository(std::shared_ptr<ObjectStore> store, const ObjectCodec& codec, std::stop_token stop)
+      : store_(std::move(store)), codec_(codec), stop_(std::move(stop)) {}
+  [[nodiscard]] Result<void> put_and_verify(const std::string& name, std::string_view bytes) const;
+
+  std::shared_ptr<ObjectStore> store_;
+  ObjectCodec codec_;
+  std::stop_token stop_;
+  std::optional<Error> descriptor_damage_;
+};
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,159 @@
+#include "backup_repository/store/folder_store.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <tuple>
+
+#include "base/os/atomic_file.h"
+#include "base/os/file_descriptor.h"
+
+namespace parley::backup_repository {
+namespace {
+
+// Describes errno, and adds a remedy for the mistakes that are common with a new backup folder.
+std::unexpected<Error> folder_error(std::string_view verb, const std::string& path) {
+  const int code = errno;
+  std::string message = base::file_error(verb, path).error();
+  if (code == EROFS) {
+    message += "; under systemd, add the folder to the service's ReadWritePaths= (systemctl edit parleyd)";
+  } else if (code == EACCES) {
+    message += "; the backup folder must belong to the user that parleyd runs as";
+  }
+  return fail(std::move(message));
+}
+
+Result<void> sync_parent_of(const std::filesystem::path& path) {
+  const base::FileDescriptor parent(::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // Some network file systems cannot sync a folder, and report EINVAL.
+  if (parent.fd() >= 0 && ::fsync(parent.fd()) != 0 && errno != EINVAL) {
+    return folder_error("sync", path.parent_path());
+  }
+  return {};
+}
+
+// Creates the folder and its missing parents, and checks that this process may write to it.
+Result<void> prepare_folder(const std::filesystem::path& folder) {
+  if (::access(folder.c_str(), W_OK | X_OK) == 0) {
+    return {};
+  }
+  if (errno != ENOENT || folder == folder.parent_path()) {
+    return folder_error("write to", folder);
+  }
+  if (auto prepared = prepare_folder(folder.parent_path()); !prepared) {
+    return prepared;
+  }
+  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
+    return folder_error("create", folder);
+  }
+  return sync_parent_of(folder);
+}
+
+}  // namespace
+
+Result<void> FolderStore::put(const std::string& name, std::string_view bytes, const std::stop_token& stop) {
+  if (stop.stop_requested()) {
+    return interrupted();
+  }
+  const std::filesystem::path path = folder_ + "/" + name;
+  if (auto prepared = prepare_folder(path.parent_path()); !prepared) {
+    return prepared;
+  }
+  auto file = base::AtomicFileWriter::create(path);
+  if (!file) {
+    return fail(file.error());
+  }
+  std::ignore = file->chown_to_folder_owner();  // Many network shares do not allow a change of owner.
+  auto written = file->write(bytes);
+  written = written ? file->commit() : written;
+  return written ? Result<void>() : fail(written.error());
+}
+
+Result<std::string> FolderStore::get(const std::string& name, const std::stop_token& stop) {
+  if (stop.stop_requested()) {
+    return interrupted();
+  }
+  const std::string path = folder_ + "/" + name;
+  const base::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  struct stat status{};
+  if (file.fd() < 0 || ::fstat(file.fd(), &status) != 0) {
+    return errno == ENOENT ? fail(ErrorKind::missing, path + " is missing") : folder_error("read", path);
+  }
+  if (!S_ISREG(status.st_mode) || std::cmp_greater(status.st_size, kMaxObjectBytes)) {
+    return fail(ErrorKind::damaged, path + " is damaged: it is too large or not a regular file");
+  }
+  // Drop the file from the page cache, so that a verification sees what the disk holds.
+  ::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_DONTNEED);
+  std::string bytes(static_cast<std::size_t>(status.st_size), '\0');
+  for (std::size_t filled = 0; filled < bytes.size();) {
+    const ssize_t got = ::read(file.fd(), bytes.data() + filled, bytes.size() - filled);
+    if (got > 0) {
+      filled += static_cast<std::size_t>(got);
+    } else if (got == 0) {
+      bytes.resize(filled);
+    } else if (errno == EIO) {
+      return fail(ErrorKind::damaged, base::file_error("read", path).error());
+    } else if (errno != EINTR) {
+      return folder_error("read", path);
+    }
+  }
+  // Drop it again, so that a large backup does not push the chat's state out of the cache.
+  ::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_DONTNEED);
+  return bytes;
+}
+
+Result<void> FolderStore::remove(const std::string& name, const std::stop_token& stop) {
+  if (stop.stop_requested()) {
+    return interrupted();
+  }
+  const std::string path = folder_ + "/" + name;
+  if (::unlink(path.c_str()) != 0) {
+    return errno == ENOENT ? Result<void>() : folder_error("delete", path);
+  }
+  // Without the sync, a crash could bring back a deleted manifest whose data has been deleted too.
+  return sync_parent_of(path);
+}
+
+Result<void> FolderStore::list(const std::string& prefix, const ObjectVisitor& visit,
+                               const std::stop_token& stop) {
+  return list_subfolder(prefix.substr(0, prefix.rfind('/') + 1), prefix, visit, stop);
+}
+
+Result<void> FolderStore::list_subfolder(const std::string& subfolder, const std::string& prefix,
+                                         const ObjectVisitor& visit, const std::stop_token& stop) const {
+  const std::string path = folder_ + "/" + subfolder;
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(path.c_str()), &::closedir);
+  if (!entries) {
+    return errno == ENOENT ? Result<void>() : folder_error("list", path);
+  }
+  while (!stop.stop_requested()) {
+    errno = 0;
+    const dirent* const entry = ::readdir(entries.get());
+    if (entry == nullptr) {
+      return errno == 0 ? Result<void>() : folder_error("list", path);
+    }
+    const std::string name = subfolder + entry->d_name;
+    if (entry->d_name[0] == '.' || !name.starts_with(prefix)) {
+      continue;
+    }
+    struct stat status{};
+    if (::fstatat(::dirfd(entries.get()), entry->d_name, &status, 0) != 0) {
+      if (errno == ENOENT) {
+        continue;
+      }
+      return folder_error("list", path);
+    }
+    if (auto visited = S_ISDIR(status.st_mode) ? list_subfolder(name + "/", prefix, visit, stop)
+                                               : visit({name, static_cast<std::uint64_t>(status.st_size)});
+        !visited) {
+      return visited;
+    }
+  }
+  return interrupted();
+}
+
+}  // namespace parley::backup_repository

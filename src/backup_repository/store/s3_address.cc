@@ -1,0 +1,88 @@
+#include "backup_repository/store/s3_address.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "backup_repository/store/text.h"
+#include "base/text/terminal_escaping.h"
+#include "base/text/trim_and_split.h"
+#include "outbound/destination.h"
+
+namespace parley::backup_repository {
+namespace {
+
+bool has_only_letters_digits_and(std::string_view others, std::string_view text) {
+  return std::ranges::all_of(text, [others](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.contains(c);
+  });
+}
+
+}  // namespace
+
+bool is_s3_location(std::string_view text) { return lower_case(base::trimmed(text)).starts_with("s3:"); }
+
+std::expected<S3Location, std::string> parse_s3_location(std::string_view text) {
+  constexpr std::string_view kScheme = "s3://";
+  constexpr std::size_t kMaxLocationBytes = 512;  // S3 allows 1,024 bytes for an object's whole name.
+  text = base::trimmed(text);
+  if (!lower_case(text).starts_with(kScheme) || text.substr(kScheme.size()).contains("://")) {
+    return std::unexpected(
+        "expected s3://BUCKET or s3://BUCKET/PREFIX; the server's URL belongs in s3-endpoint");
+  }
+  if (text.size() > kMaxLocationBytes || base::escape_line(text) != text) {
+    return std::unexpected("the address must have at most 512 bytes, and no control characters");
+  }
+  const auto parts = split_at("/", text.substr(kScheme.size()));
+  if (parts.empty() || !has_only_letters_digits_and(".-_", parts.front())) {
+    return std::unexpected(
+        "s3:// must be followed by the bucket's name, which has only letters, digits, dots and hyphens; the "
+        "server's address belongs in s3-endpoint, and the keys in s3-credentials-file");
+  }
+  if (std::ranges::any_of(parts, [](std::string_view part) { return part == "." || part == ".."; })) {
+    return std::unexpected(R"(the address must not contain the folders "." or "..")");
+  }
+  S3Location location{.bucket = std::string(parts.front())};
+  for (std::size_t i = 1; i < parts.size(); ++i) {
+    location.prefix.append(parts[i]).append("/");
+  }
+  return location;
+}
+
+std::expected<std::string, std::string> parse_s3_endpoint(std::string_view text) {
+  std::string url = lower_case(base::trimmed(text));
+  if (url.empty()) {
+    return std::unexpected(
+        "must be set to the URL of the S3 server, such as https://s3.eu-central-1.amazonaws.com");
+  }
+  if (!url.contains("://")) {
+    url.insert(0, "https://");
+  }
+  const auto destination = outbound::parse_destination(url);
+  if (!destination) {
+    return std::unexpected(destination.error().message);
+  }
+  if (split_at("/", url).size() > 2 || url.contains('?') || url.contains('#')) {
+    return std::unexpected("the URL must not have a path; name the bucket in s3://BUCKET/PREFIX instead");
+  }
+  const bool is_default_port = destination->port == (destination->is_https ? "443" : "80");
+  return (destination->is_https ? "https://" : "http://") + destination->host +
+         (is_default_port ? "" : ":" + destination->port);
+}
+
+std::expected<std::string, std::string> parse_s3_region(std::string_view text, std::string_view endpoint) {
+  constexpr std::size_t kMaxRegionBytes = 64;  // libcurl's limit.
+  text = base::trimmed(text);
+  if (text.size() > kMaxRegionBytes || !has_only_letters_digits_and("-_", text)) {
+    return std::unexpected("expected a region's name, such as eu-central-1");
+  }
+  if (!text.empty()) {
+    return std::string(text);
+  }
+  // The parts of https://s3.eu-west-1.amazonaws.com are the scheme, "s3", the region and a domain of two
+  // labels.
+  const auto parts = split_at(":/.", endpoint);
+  const bool names_region = parts.size() >= 5 && parts[1] == "s3" && parts[2].contains('-');
+  return std::string(names_region ? parts[2] : "us-east-1");
+}
+
+}  // namespace parley::backup_repository

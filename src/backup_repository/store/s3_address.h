@@ -1,0 +1,28 @@
+// Parses the settings that address a part of an S3 bucket. Errors are messages for the operator.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <string_view>
+
+namespace parley::backup_repository {
+
+struct S3Location {
+  std::string bucket;
+  std::string prefix;  // Empty, or ends with a slash.
+};
+
+// Returns true if the text begins with "s3:", in any case.
+[[nodiscard]] bool is_s3_location(std::string_view text);
+// Parses s3://BUCKET or s3://BUCKET/PREFIX.
+[[nodiscard]] std::expected<S3Location, std::string> parse_s3_location(std::string_view text);
+
+// Returns the server's URL as SCHEME://HOST[:PORT]. Text without a scheme means HTTPS.
+[[nodiscard]] std::expected<std::string, std::string> parse_s3_endpoint(std::string_view text);
+
+// Checks the region. If `text` is empty, takes the region from an endpoint such as
+// https://s3.eu-west-1.amazonaws.com, or else returns us-east-1, which servers without regions expect.
+[[nodiscard]] std::expected<std::string, std::string> parse_s3_region(std::string_view text,
+                                                                      std::string_view endpoint);
+
+}  // namespace parley::backup_repository

@@ -1,0 +1,44 @@
+// Small text helpers for the parsers of this layer.
+#pragma once
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace parley::backup_repository {
+
+// Changes only ASCII letters.
+[[nodiscard]] inline std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  std::ranges::transform(lower, lower.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
+  return lower;
+}
+
+// Splits `text` at each of the characters in `separators`, and omits empty parts.
+[[nodiscard]] inline std::vector<std::string_view> split_at(std::string_view separators,
+                                                            std::string_view text) {
+  std::vector<std::string_view> parts;
+  while (!text.empty()) {
+    const std::size_t length = std::min(text.find_first_of(separators), text.size());
+    if (length > 0) {
+      parts.push_back(text.substr(0, length));
+    }
+    text.remove_prefix(std::min(length + 1, text.size()));
+  }
+  return parts;
+}
+
+// Returns nullopt unless the whole text is a decimal number that fits in T.
+template <class T>
+[[nodiscard]] std::optional<T> parse_decimal(std::string_view text) {
+  T value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+}
+
+}  // namespace parley::backup_repository
