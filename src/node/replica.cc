@@ -63,6 +63,9 @@ class RunningReplica final : public Replica {
     components_.inbox().post(PendingAdminOperation{std::move(operation), deadline, std::move(done)});
   }
   void back_up(std::shared_ptr<BackupSink> sink) override { components_.backups().start(std::move(sink)); }
+  [[nodiscard]] backup::SourceResult open_backup_source(const std::stop_token& stop) override {
+    return components_.backups().open_source(stop);
+  }
   [[nodiscard]] NodeStatus status() const override { return components_.status(); }
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override {
     return components_.status_board().token_key();

@@ -6,8 +6,10 @@
 
 #include <expected>
 #include <memory>
+#include <stop_token>
 #include <string>
 
+#include "backup/backup_source.h"
 #include "node/api/chat_node.h"
 #include "node/peer/transport.h"
 #include "node/replica_options.h"
@@ -25,6 +27,11 @@ class Replica : public ChatNode {
                                                                                  Transport& transport);
   // Behaves like kill(), unless the replica has already stopped.
   ~Replica() override = default;
+
+  // Copies and verifies the state for a scheduled backup, and blocks meanwhile. Fails unless the copy has all
+  // writes that were acknowledged before the call. Any thread may call this, but only one source may exist at
+  // a time, and the source must be destroyed before the replica stops.
+  [[nodiscard]] virtual backup::SourceResult open_backup_source(const std::stop_token& stop) = 0;
 
   // Shuts down cleanly: hands over leadership, completes all pending requests, seals the log, and commits and
   // checkpoints the state. This takes well under two seconds.

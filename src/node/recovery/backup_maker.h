@@ -1,6 +1,8 @@
-// BackupMaker creates a backup of a running node, on its own thread. It passes a read barrier, has the apply
-// thread copy the state, and verifies every row of the copy. It then streams the copy and its blobs to a
-// sink, as fast as the sink accepts them. Only one backup runs at a time. Thread-safe.
+// BackupMaker prepares the backups of a running node. For each backup it passes a read barrier, has the apply
+// thread copy the state, and verifies every row of the copy. Thread-safe.
+//
+// A streamed backup (`parley cluster backup`) and a scheduled backup can run side by side, each with its own
+// copy, so a slow upload does not block the operator. They take turns only while the state is being copied.
 #pragma once
 
 #include <condition_variable>
@@ -12,7 +14,7 @@
 #include <string>
 #include <thread>
 
-#include "backup/backup_format.h"
+#include "backup/backup_source.h"
 #include "node/api/chat_node.h"
 #include "node/files/blob_thread.h"
 #include "node/storage/snapshot_job.h"
@@ -24,42 +26,42 @@ class BackupMaker {
  public:
   // `copy_state` starts copying the state to `file` in the data folder, with the id kBackupCopyId. If it
   // returns true, on_copied() is called when the copy ends.
-  BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, const std::string& folder,
+  BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, std::string folder,
               std::string sqlite_vfs, std::function<bool(const std::string& file)> copy_state);
 
+  // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
+  // backup runs at a time.
   void start(std::shared_ptr<BackupSink> sink);
+  // See Replica::open_backup_source().
+  [[nodiscard]] backup::SourceResult open_source(const std::stop_token& stop);
   void on_copied(const StateCopied& copied);
-  // Cancels a running backup and rejects all later ones.
+  // Cancels a streamed backup and rejects all later ones.
   void stop();
 
  private:
-  [[nodiscard]] base::Result<void> make_backup(BackupSink& sink, const std::stop_token& stop);
-  // Passes bytes to the sink, after waiting until the sink is ready for more.
-  using Emit = std::function<base::Result<void>(std::string)>;
-  [[nodiscard]] base::Result<void> pack_state(backup::Packer& packer, std::uint64_t size_bytes,
-                                              const Emit& emit);
-  [[nodiscard]] base::Result<void> pack_blobs(backup::Packer& packer, const Emit& emit,
-                                              const std::stop_token& stop);
-  // Stores `value` in `slot` and wakes the backup thread.
-  template <class T>
-  void set_result(std::optional<T>& slot, T value);
-  // Waits until `slot` has a value and takes it. Returns nullopt if a stop is requested first.
-  template <class T>
-  [[nodiscard]] std::optional<T> wait_for(std::optional<T>& slot, const std::stop_token& stop);
+  [[nodiscard]] backup::Status stream_backup(BackupSink& sink, const std::stop_token& stop);
+  [[nodiscard]] bool pass_read_barrier(const std::stop_token& stop);
+  // `file_number` distinguishes the file of this copy from that of another backup.
+  [[nodiscard]] backup::SourceResult open_copy(std::uint64_t file_number, const std::stop_token& stop);
+  // Returns the size of the finished copy in bytes.
+  [[nodiscard]] std::expected<std::uint64_t, std::string> make_copy(const std::string& file,
+                                                                    const std::stop_token& stop);
+  // Blobs are not deleted while a copy is open, because the copy may still refer to them.
+  void count_open_copies(int change);
 
   ChatNode& node_;
   BlobThread& blobs_;
   wal::FileSystem& files_;
-  const std::string file_ = "copy-" + std::to_string(kBackupCopyId) + ".db";
-  const std::string path_;
+  const std::string folder_;
   const std::string sqlite_vfs_;
   const std::function<bool(const std::string&)> copy_state_;
   std::mutex mutex_;  // Guards all fields below.
-  std::condition_variable_any result_ready_;
-  std::optional<bool> has_passed_barrier_;
+  std::condition_variable_any copy_changed_;
+  bool is_copying_ = false;
   std::optional<StateCopied> copied_;
-  std::optional<base::Result<base::Payload>> blob_;
-  bool is_busy_ = false;
+  std::string abandoned_file_;  // Set if the backup that started the running copy has been cancelled.
+  int open_copies_ = 0;
+  bool is_streaming_ = false;
   bool is_stopped_ = false;
   std::jthread thread_;
 };

@@ -16,18 +16,19 @@ namespace {
 
 using RestoreResult = std::expected<backup::Contents, std::string>;
 
-RestoreResult unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
+RestoreResult unpack_state(wal::FileSystem& files, const BackupReader& reader, const std::string& path,
                            blobs::Store& store) {
   const auto file = files.create(path);
   if (!file) {
     return std::unexpected(file.error().describe());
   }
-  auto contents = backup::unpack_file(backup_file, [&](std::string_view bytes, std::uint64_t offset_bytes,
-                                                       const backup::Contents& header) {
-    const auto written = offset_bytes < header.state_bytes ? (*file)->write_at(offset_bytes, bytes)
-                                                           : store.put(blobs::make_blob(std::string(bytes)));
-    return written ? backup::Status() : std::unexpected(written.error().describe());
-  });
+  auto contents =
+      reader.read([&](std::string_view bytes, std::uint64_t offset_bytes, const backup::Contents& header) {
+        const auto written = offset_bytes < header.state_bytes
+                                 ? (*file)->write_at(offset_bytes, bytes)
+                                 : store.put(blobs::make_blob(std::string(bytes)));
+        return written ? backup::Status() : std::unexpected(written.error().describe());
+      });
   if (!contents) {
     return contents;
   }
@@ -36,24 +37,24 @@ RestoreResult unpack_state(wal::FileSystem& files, const std::string& backup_fil
   }
   const auto inspected = chat::inspect_state({.path = path, .vfs = {}});
   if (!inspected) {
-    return std::unexpected(backup_file + ": " + inspected.error().what);
+    return std::unexpected(reader.name + ": " + inspected.error().what);
   }
   const bool has_same_hash_version = std::cmp_equal(inspected->hash.version, contents->hash_version);
   if (inspected->cluster_id.is_none() || inspected->cluster_id != contents->cluster_id ||
       inspected->applied != contents->position ||
       (has_same_hash_version && inspected->hash.value != contents->hash)) {
-    return std::unexpected(backup_file + " contains a state that does not match its header");
+    return std::unexpected(reader.name + " contains a state that does not match its header");
   }
   return contents;
 }
 
-RestoreResult build_restored_folder(wal::FileSystem& files, const std::string& backup_file,
+RestoreResult build_restored_folder(wal::FileSystem& files, const BackupReader& reader,
                                     const std::string& path, base::NodeId id, blobs::Store& store) {
   auto folder = open_data_folder(files, path, {.seed = randombytes_random()}, {}, {id, {}});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  auto contents = unpack_state(files, backup_file, next_state_options(*folder, path).path, store);
+  auto contents = unpack_state(files, reader, next_state_options(*folder, path).path, store);
   const auto done = contents ? become_new_cluster(files, *folder, path, id) : backup::Status();
   return done ? contents : std::unexpected(done.error());
 }
@@ -78,7 +79,7 @@ wal::DiskResult<void> move_restored_files(wal::FileSystem& files, const std::str
 
 }  // namespace
 
-RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_file,
+RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
                              const std::string& data_folder, base::NodeId id) {
   if (sodium_init() < 0) {
     return std::unexpected("cannot initialize libsodium to generate random numbers");
@@ -112,7 +113,7 @@ RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_f
   // Blobs are written directly to their final folder, which may be on a separate disk. If the restore fails,
   // no state refers to them.
   blobs::Store store(files, data_folder);
-  auto contents = build_restored_folder(files, backup_file, staging_folder + "/data", id, store);
+  auto contents = build_restored_folder(files, reader, staging_folder + "/data", id, store);
   if (!contents && !has(blobs::kFolder)) {
     std::filesystem::remove_all(data_folder + "/" + blobs::kFolder, ignored);
   }
@@ -123,6 +124,14 @@ RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_f
   }
   std::filesystem::remove_all(staging_folder, ignored);
   return contents;
+}
+
+RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_file,
+                             const std::string& data_folder, base::NodeId id) {
+  const auto read = [&](const backup::Unpacker::Sink& sink) {
+    return backup::unpack_file(backup_file, sink);
+  };
+  return restore_backup(files, BackupReader{backup_file, read}, data_folder, id);
 }
 
 }  // namespace parley::node

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <string>
 
 #include "backup/backup_format.h"
@@ -10,8 +11,20 @@
 
 namespace parley::node {
 
+struct BackupReader {
+  std::string name;  // Identifies the backup in error messages.
+  // Passes the whole backup to the sink, as backup::unpack_file() does. It is called at most once.
+  std::function<std::expected<backup::Contents, std::string>(const backup::Unpacker::Sink&)> read;
+};
+
 // Fails without changing anything if the folder already holds a node's data. The error is a message for the
-// operator. `backup_file` is read only once, so it may be a pipe.
+// operator.
+[[nodiscard]] std::expected<backup::Contents, std::string> restore_backup(wal::FileSystem& files,
+                                                                          const BackupReader& reader,
+                                                                          const std::string& data_folder,
+                                                                          base::NodeId id);
+
+// Restores a backup file. The file is read only once, so it may be a pipe.
 [[nodiscard]] std::expected<backup::Contents, std::string> restore_backup(wal::FileSystem& files,
                                                                           const std::string& backup_file,
                                                                           const std::string& data_folder,

@@ -1,0 +1,33 @@
+// Lets a thread that may block wait for the callback of one of the node's asynchronous methods.
+#pragma once
+
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <utility>
+
+namespace parley::node {
+
+// Calls `start` with a function that accepts the result, and waits for that result. Returns nullopt if a stop
+// is requested first. The function may still be called safely after that.
+template <class T, class Start>
+[[nodiscard]] std::optional<T> await_callback(const std::stop_token& stop, const Start& start) {
+  struct Slot {
+    std::mutex mutex;
+    std::condition_variable_any filled;
+    std::optional<T> value;
+  };
+  const auto slot = std::make_shared<Slot>();
+  start([slot](T value) {
+    const std::scoped_lock lock(slot->mutex);
+    slot->value = std::move(value);
+    slot->filled.notify_one();
+  });
+  std::unique_lock lock(slot->mutex);
+  slot->filled.wait(lock, stop, [&slot] { return slot->value.has_value(); });
+  return std::move(slot->value);
+}
+
+}  // namespace parley::node
