@@ -9,14 +9,21 @@
 #include <cstdlib>
 #include <ctime>
 
+#include "backup_repository/backup_reader.h"
 #include "node/recovery/recover_alone.h"
 #include "node/recovery/restore_backup.h"
+#include "outbound/client.h"
 #include "parleyd/member_probe.h"
 #include "raft/membership.h"
 #include "wal/file_system.h"
 
 namespace parley::parleyd {
 namespace {
+
+constexpr const char* kConfirmationAdvice =
+    "The new cluster counts as a rehearsal, so it makes no scheduled backups and sends no outgoing requests. "
+    "If "
+    "it replaces the old cluster, run parley cluster confirm-restore after starting it.\n";
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;
@@ -88,6 +95,44 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
   return false;
 }
 
+using RestoreOutcome = std::expected<backup::Contents, std::string>;
+
+RestoreOutcome restore_from_file(const Options& options) {
+  if (!options.restore_name.empty()) {
+    return std::unexpected(options.restore_file +
+                           " is not a folder or an s3:// address, which --restore-name needs");
+  }
+  fmt::print("Reading {} and checking every row.\n", options.restore_file);
+  std::fflush(stdout);
+  return node::restore_backup(*wal::make_posix_file_system(), options.restore_file, options.data_folder,
+                              options.id);
+}
+
+// The repository is opened first, so that a wrong key or location does not even create the data folder.
+RestoreOutcome restore_from_repository(const Options& options) {
+  backup_repository::RepositorySettings settings = options.restore_repository;
+  settings.location = options.restore_file;
+  outbound::Client client(options.outgoing);
+  const auto access = backup_repository::prepare_access(settings, client);
+  const auto repository =
+      access ? backup_repository::Repository::open(*access, {}) : std::unexpected(access.error());
+  const auto name = repository ? backup_repository::choose_backup(*repository, options.restore_name)
+                               : std::unexpected(repository.error());
+  if (!name) {
+    return std::unexpected(name.error().message);
+  }
+  fmt::print("Reading the backup {} from {} and checking every row.\n", *name, access->store->location());
+  std::fflush(stdout);
+  const auto read = [&](const backup::Unpacker::Sink& sink) -> RestoreOutcome {
+    using backup_repository::LostBlobs;
+    const auto contents = backup_repository::read_backup(*repository, *name, sink,
+                                                         options.force ? LostBlobs::skip : LostBlobs::fail);
+    return contents ? RestoreOutcome(*contents) : std::unexpected(contents.error().message);
+  };
+  return node::restore_backup(*wal::make_posix_file_system(), node::BackupReader{"the backup " + *name, read},
+                              options.data_folder, options.id);
+}
+
 }  // namespace
 
 int recover_alone(const Options& options) {
@@ -105,16 +150,15 @@ int recover_alone(const Options& options) {
   fmt::print(
       "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
       "a remaining node of the old cluster, start that node once with --reset, which empties that node, "
-      "and with --join and the address of this node.\n",
-      options.id.value());
+      "and with --join and the address of this node.\n{}",
+      options.id.value(), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
 
 int restore(const Options& options) {
-  fmt::print("Reading {} and checking every row.\n", options.restore_file);
-  std::fflush(stdout);
-  const auto contents = node::restore_backup(*wal::make_posix_file_system(), options.restore_file,
-                                             options.data_folder, options.id);
+  const auto contents = backup_repository::is_repository_location(options.restore_file)
+                            ? restore_from_repository(options)
+                            : restore_from_file(options);
   if (!contents) {
     fmt::print(stderr, "--restore: {}\n", contents.error());
     return EXIT_FAILURE;
@@ -122,8 +166,8 @@ int restore(const Options& options) {
   fmt::print(
       "Restored: {}.\nAccounts, passwords and sessions have also returned to the time of the backup.\nNode "
       "{} is now a single-node cluster with a new cluster id. Start it without --restore and --cluster, then "
-      "start the other nodes with an empty --data and --join.\n",
-      backup::describe(*contents), options.id.value());
+      "start the other nodes with an empty --data and --join.\n{}",
+      backup::describe(*contents), options.id.value(), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
 

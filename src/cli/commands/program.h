@@ -34,6 +34,7 @@ void add_doctor_command(Command& cluster);
 void add_may_restart_command(Command& cluster);
 void add_invite_command(Command& cluster);
 void add_backup_command(Command& cluster);
+void add_scheduled_backup_commands(Command& cluster);
 void add_tls_commands(Command& cluster);
 
 // Adds a subcommand to `parent` and returns it. `example` appears at the end of the subcommand's help.

@@ -1,0 +1,218 @@
+#include "cli/cluster/stored_backups.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <map>
+#include <vector>
+
+#include "backup_repository/backup_reader.h"
+#include "backup_repository/verifier.h"
+#include "base/hex.h"
+#include "base/text/format_size.h"
+#include "base/text/terminal_escaping.h"
+#include "outbound/client.h"
+
+namespace parley::cli {
+namespace {
+
+using backup_repository::ErrorKind;
+using backup_repository::ListedBackup;
+using backup_repository::Repository;
+
+ExitCode fail_with_repository_error(const CliContext& context, const backup_repository::Error& error) {
+  switch (error.kind) {
+    case ErrorKind::stopped:
+      return ExitCode::unavailable;
+    case ErrorKind::missing:
+      return context.fail(base::refused(base::Code::not_found, "NO_BACKUP", error.message));
+    case ErrorKind::damaged:
+    case ErrorKind::newer_format:
+      return context.fail(base::refused(base::Code::data_loss, "BAD_BACKUP", error.message));
+    case ErrorKind::wrong_key:
+      return context.fail(base::refused(base::Code::permission_denied, "WRONG_BACKUP_KEY", error.message));
+    default:
+      return context.fail(
+          base::refused(base::Code::failed_precondition, "BACKUP_STORE_FAILED", error.message));
+  }
+}
+
+backup_repository::Result<Repository> open_stored_backups(const StoredBackups& stored,
+                                                          outbound::Sender& sender,
+                                                          const std::stop_token& stop) {
+  const auto access = backup_repository::prepare_access(stored.settings, sender);
+  return access ? Repository::open(*access, stop) : std::unexpected(access.error());
+}
+
+std::string backup_as_json(const ListedBackup& backup) {
+  if (!backup.summary) {
+    return fmt::format(R"({{"name":"{}","damage":{}}})", backup.name,
+                       json_string(backup.summary.error().message));
+  }
+  const backup::Contents& contents = backup.summary->contents;
+  return fmt::format(
+      R"({{"name":"{}","createdAt":"{:%Y-%m-%dT%H:%M:%SZ}","clusterId":"{}","nodeId":{},"position":"{}",)"
+      R"("stateHash":"{:016x}","stateBytes":"{}","fileBytes":"{}","addedBytes":"{}","missingChunks":"{}"}})",
+      backup.name, fmt::gmtime(static_cast<std::time_t>(contents.created_unix_ms / 1'000)),
+      base::to_string(contents.cluster_id), backup.summary->node.value(), contents.position.value(),
+      contents.hash, contents.state_bytes, contents.blob_bytes, backup.summary->added_bytes,
+      contents.missing_blobs);
+}
+
+void print_backup_table(const std::vector<ListedBackup>& backups) {
+  constexpr std::string_view kRow = "{:25}  {:8}  {:>4}  {:>8}  {:>8}  {:>8}{}";
+  print_line(fmt::format(kRow, "name (time in UTC)", "cluster", "node", "state", "files", "added", ""));
+  for (const ListedBackup& backup : backups) {
+    if (!backup.summary) {
+      print_line(backup.name + "  " + base::escape_line(backup.summary.error().message));
+      continue;
+    }
+    const backup::Contents& contents = backup.summary->contents;
+    print_line(fmt::format(
+        kRow, backup.name, base::to_string(contents.cluster_id).substr(0, 8), backup.summary->node.value(),
+        base::format_size(contents.state_bytes), base::format_size(contents.blob_bytes),
+        base::format_size(backup.summary->added_bytes),
+        contents.missing_blobs == 0 ? "" : fmt::format("  lacks {} file chunks", contents.missing_blobs)));
+  }
+}
+
+// Also names the repositories that `backups` does not come from, such as the folders on other machines.
+void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<ListedBackup>& backups) {
+  for (const v1::BackupPlace& place : schedule.places()) {
+    if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {
+      print_line(fmt::format("Not listed here: node {} has {} in {}, the newest being {}.", place.node_id(),
+                             place.backups() == 1 ? "1 backup" : fmt::format("{} backups", place.backups()),
+                             base::escape_line(place.location()), base::escape_line(place.newest_name())));
+    }
+  }
+  if (!schedule.warning().empty()) {
+    print_line("Warning: " + base::escape_line(schedule.warning()));
+  }
+  if (!schedule.last_error().empty()) {
+    print_line("The last attempt failed: " + base::escape_line(schedule.last_error()));
+  }
+  if (schedule.running_node_id() != 0) {
+    print_line(fmt::format("Node {} is making a backup now.", schedule.running_node_id()));
+  } else if (schedule.has_next_at()) {
+    print_line(fmt::format("The next backup is due at {}.", local_time(schedule.next_at())));
+  }
+}
+
+backup_repository::Result<std::vector<std::string>> names_to_verify(const Repository& repository,
+                                                                    const std::string& name) {
+  if (!name.empty()) {
+    const auto chosen = backup_repository::choose_backup(repository, name);
+    return chosen ? backup_repository::Result<std::vector<std::string>>(std::vector{*chosen})
+                  : std::unexpected(chosen.error());
+  }
+  auto names = repository.backup_names();
+  if (names && names->empty()) {
+    return backup_repository::fail(ErrorKind::missing, repository.store().location() + " holds no backups");
+  }
+  return names;
+}
+
+// Returns a description of what is wrong with the backup, or an empty string.
+std::string find_backup_problem(const Repository& repository, const std::string& name,
+                                const backup_repository::Verification& verification) {
+  if (const auto damage = verification.damaged_backups.find(name);
+      damage != verification.damaged_backups.end()) {
+    const auto& [objects, example] = damage->second;
+    return objects == 1 ? example : fmt::format("{} (and {} more objects)", example, objects - 1);
+  }
+  const auto manifest = repository.read_manifest(name);
+  const std::uint64_t missing = manifest ? manifest->summary.contents.missing_blobs : 0;
+  return missing == 0 ? ""
+                      : fmt::format("it lacks {} file chunks that no node had when it was made", missing);
+}
+
+ExitCode report_verification(const CliContext& context, const Repository& repository,
+                             const std::map<std::string, std::string>& problems,
+                             const backup_repository::Verification& verification, bool is_repair_requested) {
+  std::size_t bad_backups = 0;
+  for (const auto& [name, problem] : problems) {
+    bad_backups += problem.empty() ? 0U : 1U;
+    print_line(context.json() ? fmt::format(R"({{"name":"{}","intact":{},"problem":{}}})", name,
+                                            problem.empty(), json_string(problem))
+                              : name + (problem.empty() ? " is intact" : ": " + base::escape_line(problem)));
+  }
+  const auto& descriptor_damage = repository.descriptor_damage();
+  if (bad_backups == 0 && !descriptor_damage) {
+    if (!context.json()) {
+      print_line(fmt::format("Read {} objects with {}, and found no damage.", verification.checked_objects,
+                             base::format_size(verification.checked_bytes)));
+    }
+    return ExitCode::done;
+  }
+  std::string message =
+      bad_backups == 0
+          ? descriptor_damage->message + ", but the backups can be restored without it"
+          : fmt::format("{} of {} backups are damaged or incomplete", bad_backups, problems.size());
+  if (is_repair_requested || bad_backups == 0) {
+    message +=
+        "; the next backup replaces the damaged objects that the chat still has (parley cluster backups now)";
+  }
+  return context.fail(base::refused(base::Code::data_loss, "BAD_BACKUP", message));
+}
+
+}  // namespace
+
+ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored) {
+  Progress progress("reading the list of backups");
+  outbound::Client client({.proxy = stored.outgoing_proxy});
+  const auto repository = open_stored_backups(stored, client, context.call_options(progress).stop);
+  auto backups = repository ? repository->list_backups() : std::unexpected(repository.error());
+  progress.end();
+  // An empty location is normal while the first backup is pending, or if another machine holds the backups.
+  if (!backups && backups.error().kind == ErrorKind::missing && stored.schedule) {
+    backups.emplace();
+  }
+  if (!backups) {
+    return fail_with_repository_error(context, backups.error());
+  }
+  if (context.json()) {
+    for (const ListedBackup& backup : *backups) {
+      print_line(backup_as_json(backup));
+    }
+    return ExitCode::done;
+  }
+  if (backups->empty()) {
+    print_line(base::escape_line(stored.settings.location) + " holds no backups.");
+  } else {
+    print_backup_table(*backups);
+  }
+  if (stored.schedule) {
+    print_backup_schedule(*stored.schedule, *backups);
+  }
+  return ExitCode::done;
+}
+
+ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored, const std::string& name) {
+  Progress progress("verifying");
+  outbound::Client client({.proxy = stored.outgoing_proxy});
+  const auto show_progress = [&progress](std::uint64_t checked_bytes) {
+    progress.set_text("verifying: read " + base::format_size(checked_bytes));
+  };
+  const auto repository = open_stored_backups(stored, client, context.call_options(progress).stop);
+  const auto names = repository ? names_to_verify(*repository, name) : std::unexpected(repository.error());
+  const auto verification = names ? backup_repository::verify_backups(*repository, *names, {show_progress})
+                                  : std::unexpected(names.error());
+  if (!verification) {
+    progress.end();
+    const ExitCode code = fail_with_repository_error(context, verification.error());
+    if (stored.schedule && verification.error().kind == ErrorKind::missing && !context.json()) {
+      print_backup_schedule(*stored.schedule, {});
+    }
+    return code;
+  }
+  std::map<std::string, std::string> problems;
+  for (const std::string& verified : *names) {
+    problems[verified] = find_backup_problem(*repository, verified, *verification);
+  }
+  // The request fails with read-only credentials, which must not hide the result.
+  const bool is_repair_requested = !verification->damaged_backups.empty() && repository->request_full_check();
+  progress.end();
+  return report_verification(context, *repository, problems, *verification, is_repair_requested);
+}
+
+}  // namespace parley::cli

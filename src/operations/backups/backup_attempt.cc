@@ -1,0 +1,113 @@
+#include "operations/backups/backup_attempt.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <vector>
+
+#include "backup_repository/pruner.h"
+#include "base/text/format_size.h"
+
+namespace parley::operations {
+namespace {
+
+using backup_repository::Repository;
+using backup_repository::WrittenBackup;
+
+// The copy of the state is deleted when this function returns, so it does not take up space during pruning.
+backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& attempt,
+                                                        const Repository& repository) {
+  const auto source = attempt.open_source(repository.stop());
+  if (!source) {
+    return backup_repository::fail(source.error());
+  }
+  return backup_repository::write_backup(repository, **source,
+                                         {.origin = attempt.claimed.origin,
+                                          .node = attempt.claimed.lease.holder,
+                                          .now_unix_s = attempt.now_unix_s,
+                                          .spot_check = attempt.claimed.spot_check});
+}
+
+std::vector<std::string> warnings_about(const WrittenBackup& written, const Repository& repository) {
+  std::vector<std::string> warnings;
+  if (const backup::Contents& contents = written.summary.contents; contents.missing_blobs > 0) {
+    warnings.push_back(
+        fmt::format("the backup lacks {} of {} file chunks, because no reachable node had them; run parley "
+                    "cluster verify",
+                    contents.missing_blobs, contents.blobs));
+  }
+  if (const auto repaired = written.repaired_objects + (repository.descriptor_damage() ? 1 : 0);
+      repaired > 0) {
+    warnings.push_back(
+        fmt::format("damaged objects in {} were written again ({}); check that storage, and run parley "
+                    "cluster backups verify",
+                    repository.store().location(), repaired));
+  }
+  return warnings;
+}
+
+// Returns how many of the cluster's backups remain, or 0 if that is not known.
+std::size_t prune_repository(const BackupAttempt& attempt, const Repository& repository,
+                             const WrittenBackup& written, std::vector<std::string>& warnings) {
+  const BackupRecord& record = attempt.claimed;
+  const auto pruned = backup_repository::prune_backups(
+      repository, attempt.settings.keep, {record.cluster_id, record.predecessors, record.since_unix_s},
+      written.name);
+  if (!pruned) {
+    warnings.push_back("old backups could not be deleted: " + pruned.error().message);
+    return 0;
+  }
+  if (!pruned->damaged.empty()) {
+    warnings.push_back(fmt::format("the backup {} is damaged, and no space is freed until you delete {}/{}",
+                                   pruned->damaged.front(), repository.store().location(),
+                                   backup_repository::manifest_object_name(pruned->damaged.front())));
+    return pruned->kept;
+  }
+  // A collection lists every object, so it runs only if there can be garbage.
+  if (pruned->deleted == 0 && record.failures == 0 && record.warning.empty() &&
+      !written.has_found_abandoned_lock) {
+    return pruned->kept;
+  }
+  const auto freed_bytes =
+      backup_repository::collect_garbage(repository, {record.cluster_id, attempt.now_unix_s});
+  if (freed_bytes) {
+    spdlog::info("pruned the backups: {} deleted, {} kept, {} freed", pruned->deleted, pruned->kept,
+                 base::format_size(*freed_bytes));
+  } else if (freed_bytes.error().kind != backup_repository::ErrorKind::busy) {
+    warnings.push_back("the space of old backups could not be freed: " + freed_bytes.error().message);
+  }
+  return pruned->kept;
+}
+
+}  // namespace
+
+BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt, const std::stop_token& stop) {
+  // The files with the keys are read for each attempt, so that new S3 credentials need no restart.
+  const auto access = backup_repository::prepare_access(attempt.settings.repository, attempt.sender);
+  const auto repository =
+      access ? Repository::open_for_writing(*access, stop) : std::unexpected(access.error());
+  const auto written =
+      repository ? copy_and_write(attempt, *repository) : std::unexpected(repository.error());
+  if (!written) {
+    return std::unexpected(written.error().message);
+  }
+  const backup_repository::BackupSummary& summary = written->summary;
+  spdlog::info("wrote and verified the backup {} in {}, adding {}: {}", written->name,
+               access->store->location(), base::format_size(summary.added_bytes),
+               backup::describe(summary.contents));
+  std::vector<std::string> warnings = warnings_about(*written, *repository);
+  const std::size_t kept = prune_repository(attempt, *repository, *written, warnings);
+  const auto& repository_id = repository->codec().descriptor().repository_id;
+  const BackupPlace place{
+      .node = summary.node,
+      .location = attempt.settings.repository.location,
+      .backups = static_cast<std::uint32_t>(std::max<std::size_t>(kept, 1)),
+      .newest_name = written->name,
+      .newest_unix_s = static_cast<std::int64_t>(summary.contents.created_unix_ms / 1'000)};
+  return GoodBackup{.place = {std::string(repository_id.begin(), repository_id.end()), place},
+                    .written_bytes = summary.added_bytes,
+                    .warning = fmt::format("{}", fmt::join(warnings, ". Also, ")),
+                    .spot_check = written->spot_check};
+}
+
+}  // namespace parley::operations
