@@ -176,9 +176,9 @@ TEST_F(GrpcApi, ReflectionListsTheServices) {
   GrpcBidiStream reflection(channel_);
   const auto listed = reflection.round_trip(reflection_request(7, "*"));
   ASSERT_TRUE(listed);
-  for (const char* name :
-       {"parley.v1.AccountService", "parley.v1.MessageService", "parley.v1.ClusterService",
-        "parley.v1.ActivityService", "grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"}) {
+  for (const char* name : {"parley.v1.AccountService", "parley.v1.MessageService", "parley.v1.ClusterService",
+                           "parley.v1.ActivityService", "parley.v1.OperationsService",
+                           "grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"}) {
     EXPECT_THAT(*listed, HasSubstr(name));
   }
   EXPECT_TRUE(reflection.finish().ok());

@@ -3,7 +3,7 @@ set(suites acme_suite activity_suite backup_suite file_membership_suite files_su
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
-list(APPEND suites background_tasks_suite ca_rotation_suite certificates_suite safeguards_suite setup_suite tutorial_suite version_suite)
+list(APPEND suites background_tasks_suite ca_rotation_suite certificates_suite safeguards_suite scheduled_backup_suite setup_suite tutorial_suite version_suite)
 foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)

@@ -1,0 +1,2 @@
+list(APPEND operations_test_sources call_workers_test.cc health_checks_test.cc)
+list(APPEND operations_test_depends parley_operations)
