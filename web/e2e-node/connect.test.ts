@@ -30,6 +30,7 @@ import {
   FileService,
   MemberChange,
   MessageService,
+  OperationsService,
   Outcome,
   Registration,
   Role,
@@ -39,10 +40,12 @@ import {
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
+let adminToken: string;
 const ids = new RequestIds();
 beforeAll(async () => {
   cluster = await RealCluster.start(3);
-  await signUp('gRPC, proto'); // The first account is the admin, and the last admin cannot be deleted.
+  // The first account is the admin, and the last admin cannot be deleted.
+  adminToken = (await signUp('gRPC, proto')).token;
 });
 afterAll(async () => {
   await cluster.stop();
@@ -55,6 +58,7 @@ interface Clients {
   activity: Client<typeof ActivityService>;
   files: Client<typeof FileService>;
   cluster: Client<typeof ClusterService>;
+  operations: Client<typeof OperationsService>;
 }
 
 const kinds = {
@@ -90,6 +94,7 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     activity: createClient(ActivityService, transport),
     files: createClient(FileService, transport),
     cluster: createClient(ClusterService, transport),
+    operations: createClient(OperationsService, transport),
   };
 }
 
@@ -361,6 +366,14 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       () => a.cluster.verifyNodes({}),
       () => a.cluster.verifyFiles({}),
       () => first(a.cluster.backup({}), () => true),
+      () => a.operations.getHealth({}),
+      () => a.operations.checkRestart({}),
+      () => a.operations.reserveNodeId({}),
+      () => a.operations.startCaRotation({}),
+      () => a.operations.getCaRotation({}),
+      () => a.operations.startBackup({}),
+      () => a.operations.getBackupStatus({}),
+      () => a.operations.confirmRestore({}),
     ];
     for (const call of admin) {
       expect((await errorOf(call())).code).toBe(Code.PermissionDenied);
@@ -391,8 +404,15 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       ActivityService,
       FileService,
       ClusterService,
+      OperationsService,
     ].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
+  });
+
+  test('an admin gets the health of every node', async () => {
+    const { nodes, findings } = await clients(kind, 1, adminToken).operations.getHealth({});
+    expect(nodes.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3]);
+    expect(findings.map(({ subject }) => subject)).toContain('majority');
   });
 
   test('errors carry their details', async () => {

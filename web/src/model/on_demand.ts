@@ -39,6 +39,7 @@ export function adminOnDemand(load: Load<Admin>): Admin {
     people: forward('people'),
     setStatus: forward('setStatus'),
     auditLog: forward('auditLog'),
+    health: forward('health'),
   };
 }
 

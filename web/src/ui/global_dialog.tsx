@@ -27,6 +27,7 @@ function NamedDialog() {
     case 'invitations':
     case 'people':
     case 'log':
+    case 'health':
       return <AdminDialog tab={name} />;
     case 'profile':
       return <ProfileDialog />;

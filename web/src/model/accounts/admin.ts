@@ -9,6 +9,7 @@ import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Admin, NewLink } from '../contract/accounts';
 import { accountRef, keyOf, kRegistrations, linkOf } from './access';
 import { describeAuditEntry } from './audit_log_text';
+import { clusterHealthOf } from './cluster_health';
 
 const kPageSize = 50;
 const kMaxGlobChars = 64;
@@ -87,6 +88,12 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
           standing: kAccountStatuses[to],
           requestId,
         })),
+      ),
+    // The node waits up to 2 seconds for a silent peer, so the first attempt gets more time than usual.
+    health: () =>
+      toOutcome(
+        caller.read(api.OperationsService.method.getHealth, {}, { attempt_ms: 5_000 }),
+        clusterHealthOf,
       ),
     auditLog: (adminsOnly, pageToken) =>
       toOutcome(

@@ -1,6 +1,7 @@
 // The interface through which the views use accounts, sessions, links and admin actions.
 import type { ReadonlySignal } from '@preact/signals';
 import type { Outcome, Person, ListPage } from './common';
+import type { ClusterHealth } from './health';
 
 // A search for users by name, whose results are loaded page by page.
 export interface PeopleSearch {
@@ -84,4 +85,5 @@ export interface Admin {
   people(typed: string, page: string): Promise<Outcome<ListPage<ManagedAccount>>>;
   setStatus(person: Person, status: AccountStatus): Promise<Outcome>;
   auditLog(adminsOnly: boolean, page: string): Promise<Outcome<ListPage<AuditLine>>>;
+  health(): Promise<Outcome<ClusterHealth>>;
 }

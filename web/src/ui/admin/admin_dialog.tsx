@@ -1,4 +1,5 @@
-// The admin dialog, with tabs for the chat's name and default rooms, invitations, users and the audit log.
+// The admin dialog, with tabs for the chat's name and default rooms, invitations, users, the audit log and
+// the cluster's health.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
 import { Dialog } from '../controls/dialog';
@@ -7,10 +8,17 @@ import { Entry, PagedList } from '../controls/paged_list';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
 import { General } from './general_tab';
+import { Health } from './health_tab';
 import { Invitations } from './invitations_tab';
 import { People } from './people_tab';
 
-const kTabs = { chat: 'General', invitations: 'Invitations', people: 'People', log: 'Audit log' };
+const kTabs = {
+  chat: 'General',
+  invitations: 'Invitations',
+  people: 'People',
+  log: 'Audit log',
+  health: 'Health',
+};
 
 function AuditLog({ admin }: { readonly admin: Admin }) {
   const [adminsOnly, setAdminsOnly] = useState(false);
@@ -38,7 +46,7 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
     void access.refreshAdminStatus();
   }, [access, tab]);
   const admin = access.admin.value;
-  const Tab = { chat: General, invitations: Invitations, people: People, log: AuditLog }[tab];
+  const Tab = { chat: General, invitations: Invitations, people: People, log: AuditLog, health: Health }[tab];
   return (
     <Dialog
       title="Manage this chat"

@@ -1,0 +1,44 @@
+// The cluster's health as an admin sees it. Ages and remaining times are measured on the server's clock, so a
+// wrong clock in the browser does not affect them.
+
+export type Severity = 'error' | 'warning' | 'ok';
+
+export interface Finding {
+  readonly subject: string;
+  readonly severity: Severity;
+  readonly description: string;
+  readonly remedy: string; // Empty if nothing needs to be done.
+  readonly command: string; // A shell command for a node's machine. May be empty.
+}
+
+export interface NodeHealth {
+  readonly id: number;
+  readonly hasResponded: boolean;
+  readonly version: string;
+  readonly freeBytes: number;
+  readonly totalBytes: number; // 0 if the node does not report the size of its disk.
+  readonly certificateLeft_s: number | undefined; // Undefined if the node does not use TLS.
+}
+
+export interface BackupHealth {
+  readonly location: string;
+  readonly isEncrypted: boolean;
+  readonly isRunning: boolean;
+  readonly age_s: number | undefined; // The age of the last good backup, if there is one.
+  readonly nextIn_s: number | undefined;
+}
+
+// The certificate that the cluster obtains through ACME. The times are undefined until it has one.
+export interface CertificateHealth {
+  readonly domain: string;
+  readonly age_s: number | undefined;
+  readonly left_s: number | undefined;
+}
+
+export interface ClusterHealth {
+  readonly findings: readonly Finding[];
+  readonly nodes: readonly NodeHealth[];
+  readonly backups: BackupHealth | undefined; // Undefined if no backups are scheduled.
+  readonly certificate: CertificateHealth | undefined; // Undefined if the cluster does not use ACME.
+  readonly isRehearsal: boolean; // The cluster was restored from a backup, and that is not confirmed yet.
+}
