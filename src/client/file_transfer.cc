@@ -72,6 +72,7 @@ base::Result<void> download(Client& client, const v1::File& file, bool stale, co
                             const DownloadSink& sink) {
   const auto fill = [stale](v1::ReadFileRequest& request) {
     request.set_stale(stale);
+    request.set_room_preview(true);  // The caller may have found `file` while previewing a room.
     return base::Result<void>();
   };
   return for_each_chunk<v1::ReadFileRequest, v1::ReadFileResponse>(

@@ -15,9 +15,19 @@ std::optional<ActivityRow> ActivityItems::find(const MembershipKey& member, Mess
 
 void ActivityItems::put_unread(const MembershipKey& member, MessageId message, ActivityKind kind,
                                Position order) {
+  put(member, message, kind, order, true);
+}
+
+void ActivityItems::put_read(const MembershipKey& member, MessageId message, ActivityKind kind,
+                             Position order) {
+  put(member, message, kind, order, false);
+}
+
+void ActivityItems::put(const MembershipKey& member, MessageId message, ActivityKind kind, Position order,
+                        bool is_unread) {
   const bool is_thread = kind == ActivityKind::thread;
   const ActivityRow item{member.account, order,       is_thread,        message,
-                         kind,           member.room, member.joined_at, true};
+                         kind,           member.room, member.joined_at, is_unread};
   const auto stored = store_.activity.find(member.account, message, is_thread);
   if (store_.activity.replace(stored, item) <= limits_.max_activity_items || stored) {
     return;

@@ -50,6 +50,18 @@ void CommandExecutor::append_audit_entry(AuditAction action, AccountId actor, Ac
                       limits_.max_audit_entries);
 }
 
+void CommandExecutor::append_room_audit_entry(AuditAction action, AccountId actor, RoomId room) {
+  const Origin from = origin_ != nullptr ? *origin_ : Origin{};
+  store_.audit.append({.position = position_,
+                       .at_unix_ms = wall_unix_ms(),
+                       .action = action,
+                       .actor = actor,
+                       .address = from.address,
+                       .device = from.device,
+                       .room = room},
+                      limits_.max_audit_entries);
+}
+
 CommandResult CommandExecutor::apply(const WrongPassword& command) {
   if (store_.login_limit_status(command.name, command.account, command.origin).blocked_until_unix_ms) {
     return refuse(Verdict::too_many_failed_logins);
@@ -119,6 +131,9 @@ CommandResult CommandExecutor::apply(const SetChatName& command) {
     return refuse(Verdict::not_admin);
   }
   store_.access.set_chat_name(command.name);
+  if (has_format(StateFormat::sixth)) {
+    append_audit_entry(AuditAction::set_chat_name, actor_of(command), AccountId());
+  }
   return done(actor_of(command));
 }
 

@@ -49,8 +49,9 @@ CommandResult CommandExecutor::apply(const SetDefaultRoom& command) {
   }
   store_.rooms.set_default(room->id, !command.remove);
   if (has_format(StateFormat::sixth)) {
-    append_audit_entry(command.remove ? AuditAction::removed_default_room : AuditAction::added_default_room,
-                       actor, room->id);
+    append_room_audit_entry(
+        command.remove ? AuditAction::removed_default_room : AuditAction::added_default_room, actor,
+        room->id);
   }
   record_event(
       {.author = actor, .request_id = command.request.id, .payload = EventRecord::RoomPayload{room->id}});

@@ -46,7 +46,13 @@ CommandResult CommandExecutor::apply(const SendMessage& command) {
     conversation = ConversationId(position_.value());
     store_.conversations.insert(*conversation, pair);
   }
-  const Lane lane = pair.is_self() ? kLaneRead : lane_of_sender(pair, sender);
+  Lane lane = pair.is_self() ? kLaneRead : lane_of_sender(pair, sender);
+  // If the recipient has deleted the thread's first message, it has no way to open the thread. The reply then
+  // appears in the conversation.
+  if (thread && !command.also_to_room && has_format(StateFormat::sixth) &&
+      can_see(store_, recipient->id, thread->location)) {
+    lane |= kLaneThreadOnly;
+  }
   CommandResult result = done(sender);
   result.message = insert_message(command, *conversation, lane, thread);
   emit_event(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender,
@@ -118,7 +124,7 @@ SharedDetails CommandExecutor::insert_details(const SendMessage& command, const 
   store_.details.put({.message = location.id,
                       .reply_to = is_reply ? command.reply_to : MessageId(),
                       .mentioned = addressees.mentions.encode()});
-  MessageDetails details{.is_thread_only = location.lane == kThreadLane};
+  MessageDetails details{.is_thread_only = is_thread_only(location.lane)};
   if (thread) {
     add_to_thread(*thread, addressees);
     details.thread_id = thread->location.id;

@@ -70,6 +70,8 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
       return erase_preferences(store_, AccountId(task.subject), budget);
     case TaskKind::import_mentions:
       return import_mentions(store_, limits_, task, budget);
+    case TaskKind::reserve_for_deferred_changes:
+      return true;  // Not reached, because a Sweep removes the reservation before it runs any task.
   }
   throw_damaged("a stored task has an unknown kind");
 }

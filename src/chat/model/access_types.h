@@ -111,6 +111,9 @@ enum class AuditAction : std::uint8_t {
   disabled = 17,
   set_file_limits = 18,
   deleted_files = 19,
+  set_chat_name = 20,
+  added_default_room = 21,
+  removed_default_room = 22,
 };
 
 struct AuditEntry {
@@ -124,6 +127,8 @@ struct AuditEntry {
   std::string device;
   std::string actor_name;
   std::string subject_name;
+  RoomId room;
+  std::string room_name;  // Empty if the room is private now.
 };
 
 }  // namespace parley::chat

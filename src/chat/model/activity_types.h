@@ -32,7 +32,7 @@ struct ActivityItem {
   ActivityKind kind{};
   Message message;  // For a thread, its first message.
   bool is_unread = false;
-  Position order;                    // The position of the message, edit or reply that made the item unread.
+  Position order;                    // The position of the message, edit, reply or follow behind the item.
   std::uint32_t unread_replies = 0;  // For a thread. At most kMaxUnreadRepliesCounted.
 };
 
@@ -74,6 +74,7 @@ enum class PersonalChangeKind : std::uint8_t {
   thread = 3,
   saved = 4,
   preferences = 5,
+  late_activity = 6,  // A Sweep has applied a deferred change to the account's activity items.
 };
 
 }  // namespace parley::chat

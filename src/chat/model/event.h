@@ -72,8 +72,8 @@ struct ProfileChanged {
   bool operator==(const ProfileChanged&) const = default;
 };
 
-// An account has changed its own activity, threads, saved messages or preferences. Only that account receives
-// the event.
+// An account's activity, threads, saved messages or preferences have changed. Only that account receives the
+// event.
 struct PersonalChange {
   PersonalChangeKind kind{};
   ConversationId conversation;  // None if the change concerns no conversation, or several.

@@ -8,6 +8,25 @@
 #include "chat/tables/visibility_and_views.h"
 
 namespace parley::chat {
+namespace {
+
+ThreadReplies thread_replies_of(const MessageQuery& query) {
+  if (query.only_thread_replies) {
+    return ThreadReplies::only;
+  }
+  return query.hide_thread_replies ? ThreadReplies::hidden : ThreadReplies::included;
+}
+
+// Returns a message that shows which conversation the thread belongs to. That is the first message, or else a
+// reply, because both accounts of a direct conversation may have deleted the first message.
+std::optional<MessageLocation> locate_thread(Store& store, MessageId thread) {
+  return store.messages.location(thread).or_else([&] {
+    const auto newest = store.threads.replies(thread, kMaxMessageId, true, 1);
+    return newest.empty() ? std::nullopt : store.messages.location(newest.front());
+  });
+}
+
+}  // namespace
 
 base::Result<MessageSelection> MessageSelection::of(Store& store, AccountId caller,
                                                     const MessageQuery& query) {
@@ -21,11 +40,13 @@ base::Result<MessageSelection> MessageSelection::of(Store& store, AccountId call
 
 base::Result<void> MessageSelection::select(const MessageQuery& query) {
   Store& store = *store_;
+  const ThreadReplies replies = thread_replies_of(query);
+  const auto select_received = [&](const DirectConversationRow& row) {
+    std::vector<Lane> received = received_lanes(pair_of(caller_, row.peer), caller_, query.unread_only);
+    lanes_.push_back({row.conversation, select_lanes(store, row.conversation, std::move(received), replies)});
+  };
   if (query.peer.empty() && query.conversation.is_none()) {
-    for (const DirectConversationRow& member : store.conversations.of_account(caller_, {}, kNoRowLimit)) {
-      lanes_.push_back(
-          {member.conversation, received_lanes(pair_of(caller_, member.peer), caller_, query.unread_only)});
-    }
+    std::ranges::for_each(store.conversations.of_account(caller_, {}, kNoRowLimit), select_received);
     return {};
   }
   std::optional<ConversationId> conversation;
@@ -44,11 +65,16 @@ base::Result<void> MessageSelection::select(const MessageQuery& query) {
     pair = pair_of(caller_, peer->id);
     conversation = store.conversations.find(*pair);
   }
-  if (conversation && query.pinned_only) {
-    select_pinned(*conversation);
-  } else if (conversation) {
-    lanes_.push_back({*conversation, query.unread_only ? received_lanes(*pair, caller_, true)
-                                                       : visible_lanes(store, caller_, *pair)});
+  if (!conversation) {
+    return {};
+  }
+  const DirectConversationRow row{pair->peer_of(caller_), *conversation};
+  if (query.pinned_only) {
+    select_pinned(row.conversation);
+  } else if (query.unread_only) {
+    select_received(row);
+  } else {
+    lanes_.push_back({row.conversation, visible_lanes(store, caller_, row, replies)});
   }
   return {};
 }
@@ -68,7 +94,8 @@ base::Result<void> MessageSelection::select_room(const MessageQuery& query) {
   if (query.unread_only) {
     only_above_ = membership ? membership->read_up_to : kMaxMessageId;
   }
-  lanes_.push_back({room_, room_lanes(query.hide_thread_replies)});
+  lanes_.push_back(
+      {room_, query.only_thread_replies ? std::vector{kThreadLane} : room_lanes(query.hide_thread_replies)});
   return {};
 }
 
@@ -76,14 +103,14 @@ base::Result<void> MessageSelection::select_room(const MessageQuery& query) {
 // its past can list the replies that were sent after it joined.
 base::Result<void> MessageSelection::select_thread(const MessageQuery& query) {
   thread_ = store_->threads.first_message_for(query.thread);
-  const auto first = store_->messages.location(thread_);
-  const ConversationId conversation = first ? first->conversation : ConversationId();
+  const auto place = locate_thread(*store_, thread_);
+  const ConversationId conversation = place ? place->conversation : ConversationId();
   const bool may_read = is_in_conversation(*store_, caller_, conversation) ||
                         (query.preview && allows_preview(*store_, conversation));
-  if (!first || !may_read || (!query.conversation.is_none() && query.conversation != conversation)) {
+  if (!place || !may_read || (!query.conversation.is_none() && query.conversation != conversation)) {
     return std::unexpected(error_of(Verdict::no_such_message));
   }
-  if (is_room_lane(first->lane)) {
+  if (is_room_lane(place->lane)) {
     room_ = conversation;
     only_above_ = store_->rooms.find_membership(room_, caller_).value_or(RoomMembership{}).visible_after;
   }

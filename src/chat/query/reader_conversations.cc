@@ -17,7 +17,7 @@ constexpr std::size_t kRowOverheadBytes = 64;
 std::optional<MessageId> last_visible_message(Store& store, AccountId caller,
                                               const DirectConversationRow& member, MessageId below) {
   std::optional<MessageId> last;
-  for (const Lane lane : visible_lanes(store, caller, pair_of(caller, member.peer))) {
+  for (const Lane lane : visible_lanes(store, caller, member)) {
     const auto id = store.messages.last_below(member.conversation, lane, below);
     if (id && (!last || *last < *id)) {
       last = id;
@@ -28,7 +28,8 @@ std::optional<MessageId> last_visible_message(Store& store, AccountId caller,
 
 std::uint32_t count_unread(Store& store, AccountId caller, const DirectConversationRow& member) {
   std::int64_t count = 0;
-  for (const Lane lane : received_lanes(pair_of(caller, member.peer), caller, true)) {
+  for (const Lane lane :
+       select_lanes(store, member.conversation, received_lanes(pair_of(caller, member.peer), caller, true))) {
     count += store.messages.count(member.conversation, lane);
   }
   return static_cast<std::uint32_t>(std::min<std::int64_t>(count, std::numeric_limits<std::uint32_t>::max()));

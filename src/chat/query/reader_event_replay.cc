@@ -130,7 +130,7 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_aft
     }
     LaneMerge messages(store.messages, false, MessageId(after.value()));
     for (const DirectConversationRow& member : store.conversations.of_account(account, {}, kNoRowLimit)) {
-      messages.add(member.conversation, visible_lanes(store, account, pair_of(account, member.peer)));
+      messages.add(member.conversation, visible_lanes(store, account, member));
     }
     for (const RoomMembership& membership : store.rooms.memberships_of(account, {}, kNoRowLimit)) {
       messages.add(membership.room, room_lanes(), MessageId(membership.joined_at.value()));

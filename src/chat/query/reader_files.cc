@@ -11,20 +11,21 @@ namespace {
 constexpr std::size_t kMaxFileRowsScanned = 2'000;  // The number of rows after which a query stops scanning.
 
 // Whether `account` can see the message, account or room that uses a file.
-bool sees_holder(Store& store, AccountId account, FileHolder holder) {
+bool sees_holder(Store& store, AccountId account, FileHolder holder, bool room_preview) {
   if (const auto place = store.messages.location(MessageId(holder.value()))) {
-    return can_see(store, account, *place);
+    return can_see(store, account, *place) || (room_preview && allows_preview(store, place->conversation));
   }
   return store.is_alive(AccountId(holder.value())) ||
          !is_room_hidden_from(store, RoomId(holder.value()), account);
 }
 
 // Returns the file if `account` owns it or can see anything that uses it.
-base::Result<FileRow> find_visible_file(Store& store, AccountId account, FileId id) {
+base::Result<FileRow> find_visible_file(Store& store, AccountId account, FileId id, bool room_preview) {
   auto row = store.files.find(id);
-  if (row && (row->owner == account ||
-              std::ranges::any_of(store.files.holders_of(id),
-                                  [&](FileHolder holder) { return sees_holder(store, account, holder); }))) {
+  if (row &&
+      (row->owner == account || std::ranges::any_of(store.files.holders_of(id), [&](FileHolder holder) {
+         return sees_holder(store, account, holder, room_preview);
+       }))) {
     return *std::move(row);
   }
   return std::unexpected(error_of(Verdict::no_such_file));
@@ -56,9 +57,9 @@ std::vector<FileRow> page_of_files(Store& store, AccountId owner, FileId last, s
 
 }  // namespace
 
-base::Result<FileView> Reader::file(AccountId caller, FileId id) {
+base::Result<FileView> Reader::file(AccountId caller, FileId id, bool room_preview) {
   return state_->query([&]() -> base::Result<FileView> {
-    const auto row = find_visible_file(state_->store, caller, id);
+    const auto row = find_visible_file(state_->store, caller, id, room_preview);
     if (!row) {
       return std::unexpected(row.error());
     }
@@ -69,9 +70,10 @@ base::Result<FileView> Reader::file(AccountId caller, FileId id) {
   });
 }
 
-base::Result<std::optional<base::BlobHash>> Reader::chunk(AccountId caller, FileId id, ChunkNumber number) {
+base::Result<std::optional<base::BlobHash>> Reader::chunk(AccountId caller, FileId id, ChunkNumber number,
+                                                          bool room_preview) {
   return state_->query([&]() -> base::Result<std::optional<base::BlobHash>> {
-    const auto row = find_visible_file(state_->store, caller, id);
+    const auto row = find_visible_file(state_->store, caller, id, room_preview);
     if (!row || row->unstored_bytes > 0) {
       return std::unexpected(row ? error_of(Verdict::file_incomplete) : row.error());
     }

@@ -25,7 +25,8 @@ std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& 
   if (!query.thread.is_none()) {
     base::append_le(text, query.thread.value());
   }
-  return text + (query.pinned_only ? "pinned" : "") + (query.hide_thread_replies ? "without threads" : "");
+  return text + (query.pinned_only ? "pinned" : "") + (query.hide_thread_replies ? "without threads" : "") +
+         (query.only_thread_replies ? "only threads" : "");
 }
 
 // Returns the id after which the first page starts, in the order of the list.

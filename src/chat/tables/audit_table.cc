@@ -17,6 +17,12 @@ AuditCategory audit_category_of(const AuditEntry& entry) {
                                                                                    : AuditCategory::users;
 }
 
+// The column `subject` holds the id of an account or of a room. Both ids are log positions, so an id never
+// belongs to both.
+std::uint64_t subject_column_of(const AuditEntry& entry) {
+  return entry.room.is_none() ? entry.subject.value() : entry.room.value();
+}
+
 }  // namespace
 
 void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
@@ -26,8 +32,8 @@ void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
       sql_.first<std::int64_t>("SELECT serial FROM audit WHERE shelf = ? ORDER BY position DESC", category)
           .value_or(0);
   sql_.execute("INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", entry.position, category, serial,
-               entry.at_unix_ms, entry.action, entry.actor, entry.subject, entry.link, entry.address,
-               entry.device);
+               entry.at_unix_ms, entry.action, entry.actor, subject_column_of(entry), entry.link,
+               entry.address, entry.device);
   if (serial > max_entries) {
     sql_.execute("DELETE FROM audit WHERE position = (SELECT min(position) FROM audit WHERE shelf = ?)",
                  category);
@@ -36,9 +42,11 @@ void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
 
 std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, std::size_t limit) {
   return sql_.all<AuditEntry>(
-      "SELECT position, at_unix_ms, action, actor, subject, link, address, device, "
-      "(SELECT name FROM account WHERE id = actor), (SELECT name FROM account WHERE id = subject) "
-      "FROM audit WHERE position < ? AND (NOT ? OR shelf = ?) ORDER BY position DESC LIMIT ?",
+      "SELECT position, at_unix_ms, action, actor, iif(room.id IS NULL, subject, 0), link, address, device, "
+      "(SELECT name FROM account WHERE id = actor), (SELECT name FROM account WHERE id = subject), "
+      "room.id, iif(room.by_invitation, '', room.name) "
+      "FROM audit LEFT JOIN room ON room.id = subject "
+      "WHERE position < ? AND (NOT ? OR shelf = ?) ORDER BY position DESC LIMIT ?",
       position, admins_only, AuditCategory::admins, limit);
 }
 

@@ -16,6 +16,7 @@ constexpr std::uint8_t kKindRoom = 5;
 constexpr std::uint8_t kKindMemberState = 6;
 constexpr std::uint8_t kKindProfile = 7;
 constexpr std::uint8_t kKindPersonal = 8;
+constexpr std::uint8_t kKindLateActivity = 9;
 
 struct PayloadEncoder {
   std::string out;
@@ -61,6 +62,11 @@ struct PayloadEncoder {
     base::append_le(out, change.conversation.value());
     base::append_le(out, change.message.value());
   }
+  void operator()(const EventRecord::LateActivityPayload& late) {
+    out.push_back(static_cast<char>(kKindLateActivity));
+    base::append_le(out, late.room.value());
+    append_ids(out, late.accounts);
+  }
 };
 
 EventRecord::ReadPayload decode_read_payload(ByteReader& in) {
@@ -105,6 +111,10 @@ void decode_payload(EventRecord& record, std::string_view details) {
       record.payload =
           PersonalChange{PersonalChangeKind{in.take<std::uint8_t>()},
                          ConversationId(in.take<std::uint64_t>()), MessageId(in.take<std::uint64_t>())};
+      break;
+    case kKindLateActivity:
+      record.payload =
+          EventRecord::LateActivityPayload{RoomId(in.take<std::uint64_t>()), in.take_ids<AccountId>()};
       break;
     default:
       throw_damaged("a stored event has an unknown kind");

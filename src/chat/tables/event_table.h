@@ -48,12 +48,17 @@ struct EventRecord {
     std::vector<AccountId> accounts;
   };
   struct ProfilePayload {};
+  // The accounts whose activity a Sweep has changed while it applied deferred changes. From format 6 on.
+  struct LateActivityPayload {
+    RoomId room;  // None if the changes were in several rooms.
+    std::vector<AccountId> accounts;
+  };
 
   Position position;
   AccountId author;  // The account that caused the event, or the account that was deleted.
   base::RequestId request_id;
   std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,
-               MemberStateChanged, ProfilePayload, PersonalChange>
+               MemberStateChanged, ProfilePayload, PersonalChange, LateActivityPayload>
       payload;
 };
 

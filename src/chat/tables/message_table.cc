@@ -87,6 +87,7 @@ MessageTable::MessageTable(SQLite::Database& db, RowHashHints& hints)
                   "SELECT id FROM message WHERE conversation = ? AND lane = ? AND id < ? "
                   "ORDER BY id DESC LIMIT 1"),
       oldest_in_lane_(db, "SELECT id FROM message WHERE conversation = ? AND lane = ? ORDER BY id LIMIT ?"),
+      highest_lane_(db, "SELECT lane FROM message WHERE conversation = ? ORDER BY lane DESC LIMIT 1"),
       count_(db, "SELECT count(*) FROM message WHERE conversation = ? AND lane = ?"),
       set_body_(db, "UPDATE message SET body = ? WHERE id = ?"),
       senders_(db,
@@ -165,6 +166,11 @@ std::vector<MessageId> MessageTable::oldest_in_lane(ConversationId conversation,
     ids.push_back(run.id<MessageId>(0));
   }
   return ids;
+}
+
+Lane MessageTable::highest_lane(ConversationId conversation) {
+  StatementRun run(flushed(highest_lane_), conversation);
+  return run.step() ? run.integer(0) : 0;
 }
 
 std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {

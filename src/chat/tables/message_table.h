@@ -102,6 +102,8 @@ class MessageTable {
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
   [[nodiscard]] std::vector<MessageId> oldest_in_lane(ConversationId conversation, Lane lane,
                                                       std::size_t limit);
+  // Returns 0 if the conversation has no messages.
+  [[nodiscard]] Lane highest_lane(ConversationId conversation);
   [[nodiscard]] std::int64_t count(ConversationId conversation, Lane lane);
   // Returns the newest `limit` messages of a room's lane with an id in (after, last], newest first.
   [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, Lane lane, MessageId after,
@@ -126,6 +128,7 @@ class MessageTable {
   PreparedStatement first_above_;
   PreparedStatement last_below_;
   PreparedStatement oldest_in_lane_;
+  PreparedStatement highest_lane_;
   PreparedStatement count_;
   PreparedStatement set_body_;
   PreparedStatement senders_;

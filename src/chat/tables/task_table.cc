@@ -21,9 +21,9 @@ void TaskTable::put(const Task& task) {
                task.actor);
 }
 
-void TaskTable::erase(const Task& task) {
+bool TaskTable::erase(const Task& task) {
   clear_cache();
-  sql_.execute("DELETE FROM task WHERE kind = ? AND subject = ?", task.kind, task.subject);
+  return sql_.execute("DELETE FROM task WHERE kind = ? AND subject = ?", task.kind, task.subject) > 0;
 }
 
 }  // namespace parley::chat

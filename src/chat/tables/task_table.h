@@ -26,6 +26,8 @@ enum class TaskKind : std::uint8_t {
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
+  // From format 6 on. Not work in itself: it reserves the next Sweep for deferred changes.
+  reserve_for_deferred_changes = 13,
 };
 
 // The task kinds in this range are urgent: users wait for their results, so the leader proposes Sweeps for
@@ -53,7 +55,8 @@ class TaskTable {
   }
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.
   void put(const Task& task);
-  void erase(const Task& task);
+  // Returns whether the task existed.
+  bool erase(const Task& task);
 
  private:
   Statements sql_;

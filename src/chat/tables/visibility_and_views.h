@@ -15,8 +15,16 @@ namespace parley::chat {
 [[nodiscard]] bool allows_preview(Store& store, RoomId room);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
+// Returns the lanes of a direct conversation that a list must read. `lanes` must not have kLaneThreadOnly
+// set. Depending on `replies`, the result has these lanes, their counterparts for thread-only replies, or
+// both. It may omit empty lanes.
+[[nodiscard]] std::vector<Lane> select_lanes(Store& store, ConversationId conversation,
+                                             std::vector<Lane> lanes,
+                                             ThreadReplies replies = ThreadReplies::included);
 // Returns the lanes of a direct conversation that `account` can see.
-[[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair);
+[[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account,
+                                              const DirectConversationRow& row,
+                                              ThreadReplies replies = ThreadReplies::included);
 // Returns the account's membership in the room, or the verdict for a non-member. A private room appears not
 // to exist (no_such_room), while an open room gives not_in_room.
 [[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,

@@ -176,6 +176,9 @@ std::string audit_line(const v1::AuditEntry& entry) {
   if (is_failed_login || (entry.subject_id() != 0 && entry.subject_id() != entry.actor_id())) {
     action += ": " + escaped_or(entry.subject(), "an unknown name");
   }
+  if (entry.room_id() != 0) {
+    action += entry.room().empty() ? ": a room that is now private" : ": #" + base::escape_line(entry.room());
+  }
   if (entry.link_id() != 0) {
     action += fmt::format(" (link {})", entry.link_id());
   }

@@ -27,6 +27,7 @@ struct FileArgs {
   bool lists_own_uploads = false;
   bool overwrites = false;
   bool stale = false;
+  bool previews = false;
   std::string request_id;
 };
 
@@ -157,6 +158,7 @@ ExitCode get_file(RpcHelper& rpc, const FileArgs& args) {
   v1::GetFileRequest request;
   request.set_file_id(args.id);
   request.set_stale(args.stale);
+  request.set_room_preview(args.previews);
   const auto found = rpc.read<v1::GetFileResponse>(request);
   if (!found) {
     return found.error();
@@ -202,7 +204,8 @@ void add_file_commands(Command& program) {
        .value_name = {},
        .help = "Overwrite an existing file, or write to a terminal",
        .parse = flag_into(args->overwrites)},
-      stale_option(args->stale)};
+      stale_option(args->stale),
+      preview_option(args->previews)};
   set_handler(getting, with_rpc_helper(args, get_file));
 
   Command& deleting =

@@ -482,7 +482,7 @@ void add_send_command(Command& program) {
        .may_follow_text = false},
       {.name = "--also-to-room",
        .value_name = {},
-       .help = "Show the reply in the room as well as in the thread; must come before the text",
+       .help = "Show the reply in the conversation as well as in the thread; must come before the text",
        .parse = flag_into(sending->also_to_room),
        .may_follow_text = false,
        .needs = "--thread"},

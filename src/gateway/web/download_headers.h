@@ -19,6 +19,7 @@ struct DownloadRequest {
   chat::FileId id;              // Unset if the path contains no valid file id.
   std::string ticket;           // From the query. It replaces the Authorization header in a file link.
   bool force_download = false;  // True if the query contains "download".
+  bool room_preview = false;    // True if the query contains "room_preview". See GetFileRequest in api.proto.
   std::string range;
   // The conditional headers of RFC 9110, section 13.1. A file has no modification date to compare with.
   std::optional<std::string> if_match;

@@ -42,6 +42,7 @@ class Download : public std::enable_shared_from_this<Download> {
   void call(std::string_view method, auto request, void (Download::*on_reply)(ExchangeRef, Reply&)) {
     request.set_file_id(params_.file.id.value());
     request.set_stale(is_stale_);
+    request.set_room_preview(params_.file.room_preview);
     auto on_loop = [this, self = shared_from_this(),
                     on_reply](const base::Result<service::EncodedResponse>& result) {
       if (const auto exchange = params_.exchange.lock()) {

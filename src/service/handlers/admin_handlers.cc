@@ -103,6 +103,8 @@ void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogRespo
       out.set_link_id(entry.link.value());
       out.set_address(entry.address);
       out.set_device(entry.device);
+      out.set_room_id(entry.room.value());
+      out.set_room(entry.room_name);
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);

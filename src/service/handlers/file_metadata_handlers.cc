@@ -31,7 +31,8 @@ void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call) {
   read_as_session(
       call, call->request().stale(),
       [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        const auto view = reader.file(caller.account, chat::FileId(call->request().file_id()));
+        const bool room_preview = call->request().room_preview();
+        const auto view = reader.file(caller.account, chat::FileId(call->request().file_id()), room_preview);
         if (fail_if_error(*call, view)) {
           return;
         }
@@ -40,7 +41,8 @@ void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call) {
         response.set_complete(view->is_complete);
         response.set_written_bytes(view->written_bytes);
         response.set_path(make_download_path(view->file, call->authorization(), *reader.token_key(),
-                                             call->node().server_time_unix_ms()));
+                                             call->node().server_time_unix_ms()) +
+                          (room_preview ? "&room_preview" : ""));
         call->succeed(as_of);
       });
 }

@@ -1,6 +1,7 @@
 // The handlers of RoomService, which manage rooms and room memberships.
 #include <set>
 
+#include "chat/model/errors.h"
 #include "chat/model/format_limits.h"
 #include "chat/model/text_normalization.h"
 #include "service/auth/state_format_gate.h"
@@ -69,16 +70,24 @@ void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& c
 void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
   const chat::RoomId id(call->request().room_id());
   const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::NormalizedName();
-  if (fail_if_error(
-          *call, name,
-          check_field(id.is_none() || call->request().name().empty(), "name", "empty when room_id is set"))) {
+  // No room has an invalid name, so with `allow_missing` such a name gets the same response as an unknown
+  // one.
+  if (!call->request().allow_missing() && fail_if_error(*call, name)) {
+    return;
+  }
+  if (fail_if_error(*call, check_field(id.is_none() || call->request().name().empty(), "name",
+                                       "empty when room_id is set"))) {
     return;
   }
   read_as_viewer(
       call, [call, id, name](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
         const chat::RoomOptions options{.hide_thread_replies = call->request().hide_thread_replies(),
                                         .match_former_name = call->request().match_former_name()};
-        if (const auto view = reader.room(viewer, id, name->key, options); !fail_if_error(*call, view)) {
+        const auto view = name ? reader.room(viewer, id, name->key, options)
+                               : std::unexpected(chat::error_of(chat::Verdict::no_such_room));
+        if (!view && view.error().code == base::Code::not_found && call->request().allow_missing()) {
+          call->succeed(as_of);
+        } else if (!fail_if_error(*call, view)) {
           convert(*view, *call->response().mutable_room());
           call->succeed(as_of);
         }

@@ -144,8 +144,8 @@ void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call) {
       call, call->request().stale(),
       [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
         const auto& request = call->request();
-        const auto hash =
-            reader.chunk(caller.account, chat::FileId(request.file_id()), requested_chunk(request));
+        const auto hash = reader.chunk(caller.account, chat::FileId(request.file_id()),
+                                       requested_chunk(request), request.room_preview());
         if (fail_if_error(*call, hash)) {
           return;
         }

@@ -20,6 +20,11 @@ bool is_legacy_event(const chat::Event& event) {
          std::holds_alternative<chat::AccountDeleted>(event.payload);
 }
 
+bool is_late_activity(const chat::Event& event) {
+  const auto* const change = std::get_if<chat::PersonalChange>(&event.payload);
+  return change != nullptr && change->kind == chat::PersonalChangeKind::late_activity;
+}
+
 // Passes a subscription's events to the stream. The stream owns the subscription, which owns this object, so
 // the pointer back to the stream is weak.
 class WatchFeed : public node::WatchSink {
@@ -27,6 +32,7 @@ class WatchFeed : public node::WatchSink {
   struct Options {
     bool wants_all_events = false;
     bool wants_typing = false;
+    bool wants_late_activity = false;
   };
 
   WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
@@ -35,7 +41,8 @@ class WatchFeed : public node::WatchSink {
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
     if (std::holds_alternative<chat::SessionsEnded>(event->payload) ||
-        !(options_.wants_all_events || is_legacy_event(*event))) {
+        !(options_.wants_all_events || is_legacy_event(*event)) ||
+        (!options_.wants_late_activity && is_late_activity(*event))) {
       return true;
     }
     last_position_ = event->position;
@@ -108,7 +115,8 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
     start.after = base::Position(request.after_position());
   }
   const WatchFeed::Options options{.wants_all_events = request.all_events(),
-                                   .wants_typing = request.typing()};
+                                   .wants_typing = request.typing(),
+                                   .wants_late_activity = request.late_activity()};
   // Check the session with a stale read, so that a watch also works on a node that is cut off from the
   // majority.
   read_with_session(
