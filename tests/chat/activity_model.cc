@@ -163,7 +163,6 @@ bool ActivityModel::send(ModelMessage message, const ModelText& text) {
   }
   ModelMessage& stored = messages[message.id] = message;
   if (conversations.at(message.conversation).kind == ModelConversation::Kind::direct) {
-    stored.is_thread_only = false;
     return true;
   }
   set_text(stored, text, stored.id);
@@ -265,7 +264,9 @@ bool ActivityModel::follow(AccountId caller, MessageId id, bool removes, Message
     state.thread_items.erase(thread);
     state.unfollowed.insert(thread);
   } else {
-    state.followed.try_emplace(thread, now);
+    if (state.followed.try_emplace(thread, now).second) {
+      put_item(caller, {.order = now, .kind = ActivityKind::thread, .message = thread, .is_unread = false});
+    }
     state.unfollowed.erase(thread);
   }
   return true;

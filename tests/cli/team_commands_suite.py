@@ -172,13 +172,18 @@ class TeamCommands(unittest.TestCase):
 
     def test_history_starts_at_a_date_and_previews_a_room(self):
         ann, bob, room = self.ann, self.bob, self.room
-        first, second = ann.send(room, "one"), ann.send(room, "two")
+        with tempfile.NamedTemporaryFile("w") as notes:
+            print("agenda", file=notes, flush=True)
+            first, second = ann.send(room, "--file", notes.name, "one"), ann.send(room, "two")
         self.assertEqual(bob.ids("history", room, "--since", "2020-02-29", "--limit", 1), [first])
         self.assertEqual(bob.ids("history", room, "--since", "2200-01-01 08:00"), [])
         self.assertIn("expected a date", bob.refusal("history", room, "--since", "2021-02-29", code=2))
         self.admin.refusal("history", room)
         self.assertEqual(self.admin.ids("history", room, "--preview"), [first, second])
         self.assertIn(": two", self.admin.run("show", second, "--preview"))
+        file = ann.run("files", room).split()[0]
+        self.admin.refusal("get", file, "-o", "-")
+        self.assertEqual(self.admin.run("get", file, "-o", "-", "--preview"), "agenda\n")
         self.admin.run("join", room)
         ann.send(room, "three")
         for options in ((), ("--limit", 2)):

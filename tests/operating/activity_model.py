@@ -107,6 +107,7 @@ class ActivityModel:
             self.thread_items[user].pop(thread, None)
         elif self.thread_read_positions[user].get(thread) is None:
             self.thread_read_positions[user][thread] = self.last_reply(thread)
+            self.thread_items[user][thread] = False
 
     def mark_thread_read(self, _position: int, user: int, thread: int, up_to: int) -> None:
         if (before := self.thread_read_positions[user].get(thread)) is not None:

@@ -2,13 +2,19 @@
 // over gRPC, Connect with JSON, and Connect with protobuf.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <csignal>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <tuple>
 
+#include "client/watch.h"
 #include "tests/process/api_cases/api_cases.h"
+#include "tests/process/api_cases/result_assertions.h"
+#include "tests/process/api_cases/scripted_calls.h"
 #include "tests/process/support/cluster.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::testing {
 namespace {
@@ -21,24 +27,38 @@ struct DialectParam {
   ApiFactory api;
 };
 
+constexpr const char* kAdminName = "admin";
+
 class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, EntryNode>> {
  protected:
   static std::shared_ptr<Cluster>& cluster() {
     static std::shared_ptr<Cluster> cluster;
     return cluster;
   }
-  static void SetUpTestSuite() { cluster() = std::make_shared<Cluster>(5); }
+  // The first account of a chat is its admin, so that account is created before any case runs.
+  static void SetUpTestSuite() {
+    cluster() = std::make_shared<Cluster>(5);
+    const auto api = grpc_api(*cluster(), {});
+    const CaseContext context{.api = api.get()};
+    PARLEY_ASSERT_OK(TestUser(context, kAdminName).sign_up());
+  }
   static void TearDownTestSuite() { cluster().reset(); }
 
-  // Runs the case called `name`. If the leader changes meanwhile, the case runs through a node with another
-  // role than the test's name says, which is harmless.
-  void run(const std::string& name) {
+  // If the leader changes during a test, the test runs through a node with another role than its name says,
+  // which is harmless.
+  void SetUp() override {
     const int leader = cluster()->wait_for_leader();
     const auto& [dialect, entry_node] = GetParam();
     const bool is_leader = entry_node == EntryNode::leader;
-    const auto api = dialect.api(*cluster(), {is_leader ? leader : cluster()->any_follower(leader)});
-    const CaseContext context{.api = api.get()};
-    for (const Case& test_case : all_cases(context, dialect.prefix + (is_leader ? "l." : "f."))) {
+    node_ = is_leader ? leader : cluster()->any_follower(leader);
+    api_ = dialect.api(*cluster(), {node_});
+    context_.api = api_.get();
+    prefix_ = dialect.prefix + (is_leader ? "l." : "f.");
+  }
+
+  // Runs the case called `name`.
+  void run(const std::string& name) {
+    for (const Case& test_case : all_cases(context_, prefix_)) {
       if (test_case.name != name) {
         continue;
       }
@@ -51,6 +71,11 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, Entry
     }
     FAIL() << "there is no case " << name;
   }
+
+  int node_ = 0;  // The node that receives the calls.
+  std::unique_ptr<ApiUnderTest> api_;
+  CaseContext context_;
+  std::string prefix_;
 };
 
 #define PARLEY_MAIN_CASE(name) \
@@ -72,6 +97,81 @@ PARLEY_MAIN_CASE(Activity)
 PARLEY_MAIN_CASE(Threads)
 PARLEY_MAIN_CASE(PreferencesAndGroups)
 #undef PARLEY_MAIN_CASE
+
+// Waits until the user is a member of the room. A task adds accounts to a default room after the write.
+bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& room) {
+  v1::GetRoomRequest request;
+  request.set_room_id(std::stoull(room));
+  return wait_until([&] {
+    v1::GetRoomResponse response;
+    return api.call("GetRoom", user.token(), request, response) && response.room().has_seat();
+  });
+}
+
+// This test is not one of the shared cases, because it changes settings of the whole chat, and other suites
+// run those cases side by side. ScriptedCalls repeats each write as after a lost reply, so the audit log also
+// shows that a retry has no second effect.
+TEST_P(MainSuite, ChatNameAndDefaultRooms) {
+  TestUser admin(context_, kAdminName);
+  TestUser earlier(context_, prefix_ + "default.earlier");
+  TestUser later(context_, prefix_ + "default.later");
+  PARLEY_ASSERT_OK(admin.log_in());
+  PARLEY_ASSERT_OK(earlier.sign_up());
+  ScriptedCalls calls(context_, prefix_);
+  const std::string room = calls.expect(admin, "CreateRoom", R"(name: "$prefixlobby")");
+  calls.define("$room", room);
+  calls.define("$named", calls.expect(admin, "SetChatName", R"(name: "Team $prefix")"));
+  calls.expect(earlier, "GetRegistration", "", "chat_name: .Team $prefix");
+
+  calls.define("$added", calls.expect(admin, "SetDefaultRoom", "room_id: $room"));
+  EXPECT_TRUE(becomes_member(*api_, earlier, room));
+  PARLEY_ASSERT_OK(later.sign_up());
+  EXPECT_TRUE(becomes_member(*api_, later, room));
+  calls.expect(later, "GetRoom", "room_id: $room", "is_default: true");
+  calls.define("$removed", calls.expect(admin, "SetDefaultRoom", "room_id: $room remove: true"));
+  calls.expect(admin, "ListAuditLog", "admins_only: true page_size: 3",
+               "^entries . position: $removed .*REMOVED_DEFAULT_ROOM .* room: .$prefixlobby. .*"
+               "position: $added .*ADDED_DEFAULT_ROOM .* position: $named .*SET_CHAT_NAME actor: .admin");
+}
+
+// Remembers the conversation and the account of the last typing event.
+class TypingRecorder final : public client::WatchHandler {
+ public:
+  void on_connected(const std::string&, std::uint64_t) override {}
+  void on_event(const v1::WatchResponse& event) override {
+    if (event.has_typing()) {
+      conversation = event.typing().conversation_id();
+      typist = event.typing().account_id();
+    }
+  }
+  void on_resync() override {}
+  void on_stream_error(const std::string&, const base::Error&) override {}
+  void on_end(const base::Error&) override {}
+
+  std::atomic<std::uint64_t> conversation = 0;
+  std::atomic<std::uint64_t> typist = 0;
+};
+
+// SendTyping has no request id. Its event may be lost, so the test repeats the call as a client does.
+TEST_P(MainSuite, TypingReachesAWatchAtAnotherNode) {
+  TestUser ann(context_, prefix_ + "typing.ann");
+  TestUser bob(context_, prefix_ + "typing.bob");
+  PARLEY_ASSERT_OK(ann.sign_up());
+  PARLEY_ASSERT_OK(bob.sign_up());
+  const auto message = ann.send(bob.name(), "hello");
+  PARLEY_ASSERT_OK(message);
+  const auto client = cluster()->client({cluster()->any_follower(node_)});
+  client->set_token(bob.token());
+  TypingRecorder recorder;
+  const client::Watch watch(*client, {.typing = true}, recorder);
+  v1::SendTypingRequest request;
+  request.set_conversation_id(message->conversation_id());
+  EXPECT_TRUE(wait_until([&] {
+    v1::SendTypingResponse response;
+    return api_->call("SendTyping", ann.token(), request, response) && recorder.typist == ann.id();
+  }));
+  EXPECT_EQ(recorder.conversation, message->conversation_id());
+}
 
 // Fails if a case is added without being listed above.
 TEST(MainCases, ListsAllCases) { EXPECT_EQ(all_cases(CaseContext{}, "x").size(), 16U); }

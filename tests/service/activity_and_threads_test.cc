@@ -119,6 +119,24 @@ TEST_F(ActivityApi, OnlyTheAccountsOwnWatchWithAllEventsReportsAPersonalChange) 
   EXPECT_EQ(other.next().message().body(), "end");
 }
 
+TEST_F(ActivityApi, OnlyAWatchThatAsksForLateActivityReceivesIt) {
+  for (int members = 2; members <= 300; ++members) {
+    const User member = api_.create_account(fmt::format("member{}", members));
+    call<v1::JoinRoomResponse>(member, fmt::format("room_id: {}", room_));
+  }
+  post(ann_, "@all");
+  const OpenWatch asking = watch(bob_, "all_events: true late_activity: true");
+  const OpenWatch released = watch(bob_, "all_events: true");
+  EXPECT_THAT(call<v1::ListActivityResponse>(bob_).items(), IsEmpty());
+  sweep();
+  (void)api_.send(ann_, "bob", "end");
+  const v1::PersonalChange change = asking.next().personal_change();
+  EXPECT_EQ(change.kind(), v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY);
+  EXPECT_EQ(change.conversation_id(), room_);
+  EXPECT_THAT(call<v1::ListActivityResponse>(bob_).items(), SizeIs(1));
+  EXPECT_EQ(released.next().message().body(), "end");
+}
+
 TEST_F(ActivityApi, OpenGroupFindsTheSameGroupForEveryMember) {
   const auto open = [this](const User& caller, const User& first, const User& second) {
     return call<v1::OpenGroupResponse>(caller, fmt::format("account_ids: [{}, {}]", first.id, second.id))

@@ -109,6 +109,21 @@ void reply_after_unfollowing(SmallTeam& team) {
   calls.expect(bob, "FollowThread", "thread_id: $root");
   calls.expect(bob, "GetThread", "thread_id: $root",
                "reply_count: 3 .* following: true read_up_to: $thanks ");
+  calls.expect(bob, "ListActivity", "", "^items . kind: ACTIVITY_KIND_THREAD message . id: $root ");
+  calls.expect(bob, "ListActivity", "unread_only: true", "^as_of");
+}
+
+void reply_in_direct_thread(SmallTeam& team) {
+  auto& [ann, bob, cat, calls] = team;
+  calls.define("$direct", calls.expect(ann, "SendMessage", R"(recipient: "$prefixbob" body: "a question")"));
+  calls.define("$aside", calls.expect(bob, "SendMessage",
+                                      R"(recipient: "$prefixann" body: "an answer" thread_id: $direct)"));
+  calls.expect(ann, "ListMessages", R"(peer: "$prefixbob" newest_first: true hide_thread_replies: true)",
+               "^messages . id: $direct ");
+  calls.expect(ann, "ListMessages", "unread_only: true only_thread_replies: true",
+               "^messages . id: $aside .* thread_only: true");
+  calls.expect(ann, "ListMessages", "only_thread_replies: true hide_thread_replies: true", "INVALID_VALUE");
+  calls.expect(ann, "GetUnreadCounts", "", "total: 1 ");
 }
 
 void set_preferences(SmallTeam& team) {
@@ -144,6 +159,8 @@ void look_into_renamed_room(SmallTeam& team) {
   auto& [ann, bob, cat, calls] = team;
   calls.expect(cat, "GetRoom", R"(name: "$prefixroom")", "ROOM_NOT_FOUND");
   calls.expect(cat, "GetRoom", R"(name: "$prefixroom" match_former_name: true)", "^room . id: $room ");
+  calls.expect(cat, "GetRoom", R"(name: "$prefixroom" allow_missing: true)", "^as_of");
+  calls.expect(cat, "GetRoom", R"(name: "" allow_missing: true)", "^as_of");
   calls.expect(cat, "ListMessages", "conversation_id: $room", "NOT_IN_ROOM");
   calls.expect(cat, "ListMessages", "conversation_id: $room preview: true include_joins: true",
                "^messages . id: $first .* joins . position: $joined .* account_ids: $bob count: 1 ");
@@ -153,6 +170,19 @@ void look_into_renamed_room(SmallTeam& team) {
   calls.expect(bob, "ListMessages", "conversation_id: $room start_at { seconds: 9999999999 }", "^as_of");
   calls.expect(bob, "SetChatName", R"(name: "Ours")", "NOT_ADMIN");
   calls.expect(bob, "SetDefaultRoom", "room_id: $room", "NOT_ADMIN");
+}
+
+void read_file_in_preview(SmallTeam& team) {
+  auto& [ann, bob, cat, calls] = team;
+  calls.define("$file", calls.expect(ann, "CreateFile", R"(name: "map.png" size_bytes: 3)"));
+  calls.expect(ann, "WriteFile", R"(file_id: $file data: "map")");
+  calls.expect(cat, "ReadFile", "file_id: $file room_preview: true", "FILE_NOT_FOUND");
+  team.post("$map", ann, "file_ids: $file");
+  calls.expect(cat, "ReadFile", "file_id: $file", "FILE_NOT_FOUND");
+  calls.expect(cat, "ReadFile", "file_id: $file room_preview: true", "data: .map. ");
+  calls.expect(cat, "GetFile", "file_id: $file room_preview: true", "complete: true");
+  calls.expect(ann, "UpdateRoom", "room_id: $room by_invitation: true");
+  calls.expect(cat, "ReadFile", "file_id: $file room_preview: true", "FILE_NOT_FOUND");
 }
 
 // Returns a function that builds a Step from a name and a function. All steps that it builds share one new
@@ -169,17 +199,19 @@ std::vector<Case> activity_cases(const CaseContext& context, const std::string& 
   const auto activity = step_maker(context, prefix + "activity.");
   const auto threads = step_maker(context, prefix + "threads.");
   const auto preferences = step_maker(context, prefix + "groups.");
-  return {{"Activity",
-           {activity("mention and reply", create_activity_items),
-            activity("read, edit and retract", read_and_change_activity_items),
-            activity("mark read and unread", mark_activity_read_and_unread)}},
-          {"Threads",
-           {threads("reply", start_thread), threads("read and unfollow", read_thread),
-            threads("reply again", reply_after_unfollowing)}},
-          {"PreferencesAndGroups",
-           {preferences("save and set", set_preferences),
-            preferences("read back and use the group", read_preferences_and_use_group),
-            preferences("preview", look_into_renamed_room)}}};
+  return {
+      {"Activity",
+       {activity("mention and reply", create_activity_items),
+        activity("read, edit and retract", read_and_change_activity_items),
+        activity("mark read and unread", mark_activity_read_and_unread)}},
+      {"Threads",
+       {threads("reply", start_thread), threads("read and unfollow", read_thread),
+        threads("reply again", reply_after_unfollowing), threads("reply directly", reply_in_direct_thread)}},
+      {"PreferencesAndGroups",
+       {preferences("save and set", set_preferences),
+        preferences("read back and use the group", read_preferences_and_use_group),
+        preferences("preview", look_into_renamed_room),
+        preferences("preview a file", read_file_in_preview)}}};
 }
 
 }  // namespace parley::testing
