@@ -36,6 +36,7 @@ for (const { colorScheme, viewport } of [
       for (const body of ['hello', 'see https://example.org/ for more', 'third'])
         await ben.send(ann.name, body);
       await cleo.send(ann.name, 'unread');
+      await chat.showList();
       await expect(chat.row(cleo.name)).toBeVisible();
       await look('the list');
 
@@ -56,11 +57,7 @@ for (const { colorScheme, viewport } of [
       await look('asked before a deletion');
       await page.keyboard.press('Escape');
 
-      const back = page.getByRole('button', { name: 'Back to conversations' });
-      const toList = async (): Promise<void> => {
-        if (await back.isVisible()) await back.click();
-      };
-      await toList();
+      await chat.showList();
       const roomId = await ben.makeRoom(`plans-${colorScheme}`, [ann]);
       const question = await ann.post(roomId, 'Who has the plan?');
       await ben.replyInThread(roomId, question, `It is ready, @${ann.name}`);
@@ -76,11 +73,11 @@ for (const { colorScheme, viewport } of [
       await expect(page.getByRole('radio', { name: 'Nothing' })).toBeVisible();
       await look('the notification level');
       await page.keyboard.press('Escape');
-      await toList();
+      await chat.showList();
       await chat.list.getByRole('link', { name: 'Saved' }).click();
       await expect(page.getByRole('button', { name: 'Remove from saved' })).toBeVisible();
       await look('Saved');
-      await toList();
+      await chat.showList();
 
       const settings = await chat.openSettings();
       await settings.getByLabel('Quiet hours').check();
@@ -111,7 +108,7 @@ for (const { colorScheme, viewport } of [
       await chat.send('so does this');
       await chat.expectStatus('so does this', 'Queued');
       await look('no majority, with a queue');
-      await toList();
+      await chat.showList();
       await chat.connectionIndicator.click();
       await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('no majority');
       await look('the cluster without a majority');

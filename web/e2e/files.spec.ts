@@ -85,6 +85,7 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   await anns.attach({ name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from('<svg/>') });
   await expect(page.getByRole('list', { name: 'Attached files' }).locator('img')).toHaveCount(1);
   await anns.send('three things');
+  await bens.showList();
   await bens.row(ann.name).click();
   await expect(bens.message('three things').locator('img')).toHaveJSProperty('naturalWidth', 800);
   await expect(link(bens.log(), /^Save logo ?.svg/)).toBeVisible();

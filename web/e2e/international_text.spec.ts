@@ -105,6 +105,7 @@ test('on a phone Return adds a line and the button sends, and no field is small 
   expect(await smallest()).toBeGreaterThanOrEqual(16);
   await chat.logIn(ann.name);
   await chat.expectLive();
+  await chat.showList();
   await chat.page.getByRole('button', { name: 'Find people' }).first().click();
   expect(await smallest()).toBeGreaterThanOrEqual(16);
   await chat.page.keyboard.press('Escape');

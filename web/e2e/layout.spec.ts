@@ -45,6 +45,9 @@ for (const [what, viewport, scale] of [
     };
     await check('the login screen');
     await chat.logIn(ann.name);
+    await chat.expectLive();
+    await check('the start screen');
+    await chat.showList();
     await chat.row(ben.name).click();
     await expect(chat.messages.first()).toBeVisible();
     await check('a conversation');

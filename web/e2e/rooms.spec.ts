@@ -44,6 +44,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
     open({ as: anna, ...kCalm }),
     open({ as: ben, node: 2, ...kPhone }),
   ]);
+  await bens.showList();
   const { page } = annas;
   await button(page, 'Add your name').click();
   await page.getByLabel('Display name').fill('Anna Schmidt');
@@ -126,6 +127,7 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   ]);
   const { page } = anns;
   await anns.row(ben.name).click();
+  await bens.showList();
   await bens.row(ann.name).tap();
   await saying(bens, 'Lunch').locator('.body').tap();
   await button(bens.page, 'More').tap();

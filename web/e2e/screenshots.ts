@@ -148,6 +148,9 @@ test('screenshots', async ({ cluster, open }) => {
     reducedMotion: 'reduce',
   });
   await phone.page.mouse.move(0, 0);
+  await expect(phone.page.getByRole('list', { name: 'Earlier' })).toBeVisible();
+  await picture(phone.page, 'web-app-phone-activity');
+  await phone.showList();
   await expect(phone.row('Kofi Mensah')).toBeVisible();
   await picture(phone.page, 'web-app-phone-list');
   await phone.room('operations').click();

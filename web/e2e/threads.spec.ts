@@ -141,6 +141,7 @@ test('on a phone a long press reacts and opens a thread, and a swipe in either d
       touch('touchEnd'),
     ]);
   };
+  await chat.showList();
   await chat.room(name).tap();
   await expect(page.getByRole('link', { name: 'https://example.org/runbook' })).toBeInViewport({ ratio: 1 });
   await chat.expectBodies([long, hebrew]);

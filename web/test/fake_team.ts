@@ -88,6 +88,12 @@ export class FakeTeam {
     return this.host.emit(this.everyone, sender.id, { case: 'message', value }, requestId);
   }
 
+  // Creates the item for a mention only now, as a busy cluster does.
+  addLateMention(name: string, messageId: bigint): void {
+    this.addItem(name, api.ActivityKind.MENTION, messageId);
+    this.changed(this.account(name), api.PersonalChangeKind.LATE_ACTIVITY);
+  }
+
   // An empty `body` retracts the message.
   edit(id: bigint, body: string): void {
     const message = this.find(id)!;

@@ -274,7 +274,7 @@ const openAlone = async () => {
     unread: () => new Map(),
     rooms: { membership: () => undefined },
     readState: { isEnabled: signal(true), flush: () => undefined },
-    activity: { unreadMessages: signal(new Map()) },
+    activity: { unreadMessages: signal(new Map()), unreadInDirectThreads: () => 0 },
     drafts: new Drafts({ get: () => null, set: () => undefined, onChange: () => () => undefined }, '1'),
     trayOf: () => undefined,
     typing: { in: () => signal([]) },

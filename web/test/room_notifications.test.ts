@@ -33,6 +33,19 @@ test('mentions, replies, followed threads and mentions added by an edit notify, 
   expect(await shown()).toEqual([]);
 });
 
+test('a mention whose item is created late is counted and notifies once', async () => {
+  const { chat, shown } = await start();
+  const messageId = chat.post('@alice in a rush');
+  chat.server.of('alice').items.length = 0;
+  expect(await shown()).toEqual([]);
+  expect(chat.team.activity.unreadCount.value).toBe(0);
+  chat.server.addLateMention('alice', messageId);
+  expect(await shown()).toEqual(['bob in #general: @alice in a rush']);
+  expect(chat.team.activity.unreadCount.value).toBe(1);
+  chat.server.addLateMention('alice', messageId);
+  expect(await shown()).toEqual([]);
+});
+
 test('levels decide what notifies, and muting silences @all but not a name', async () => {
   const { chat, shown } = await start();
   await chat.team.rooms.mute(chat.roomId, true);

@@ -46,6 +46,15 @@ export class ChatPage {
     return this.page.getByRole('navigation', { name: 'Conversations' });
   }
 
+  // Shows the conversation list in a narrow window, where it is a tab beside Activity. Does nothing in a wide
+  // window, which always shows the list.
+  async showList(): Promise<void> {
+    if (await this.page.evaluate(() => matchMedia('(min-width: 45em)').matches)) return;
+    const back = this.page.getByRole('button', { name: /^Back to (conversations|Activity|Saved)$/ });
+    if (await back.isVisible()) await back.click();
+    await this.list.getByRole('link', { name: /^Conversations/ }).click();
+  }
+
   row(peer: string): Locator {
     return this.list.getByRole('link', { name: new RegExp(`^${escaped(peer)}([, ]|$)`) });
   }

@@ -138,6 +138,7 @@ export class Watch {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
       allEvents: true,
+      lateActivity: true,
       typing: true,
     });
     async function* requests() {

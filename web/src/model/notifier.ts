@@ -3,7 +3,7 @@
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import { ActivityKind, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
-import { changesText, repliesTo } from './activity/activity_events';
+import { changesText, isLateActivity, repliesTo } from './activity/activity_events';
 import type { ActivityModel } from './activity/activity_model';
 import { isQuietAt, type StoredPreferences } from './activity/preferences';
 import type { NotificationCenter } from './browser/browser_notifications';
@@ -18,6 +18,7 @@ import { mentions } from './rooms/room_unread_counts';
 
 const kBatchDelay_ms = 400;
 const kReplayAge_ms = 120_000;
+const kMaxAwaitingItem = 100;
 const kMinSoundInterval_ms = 3_000; // The minimum time between two sounds.
 
 // Returns a message's text without its Markdown syntax.
@@ -48,6 +49,9 @@ interface Candidate {
 
 export class Notifier {
   private readonly waiting = new Map<bigint, Candidate>(); // By message id, in order of arrival.
+  // The newest candidates in rooms that deserved no notification, by message id. A busy cluster creates
+  // activity items late, so these candidates are examined again when it reports such items.
+  private readonly awaitingItem = new Map<bigint, Candidate>();
   private readonly stopWatching: () => void;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private sounded_ms = 0;
@@ -55,7 +59,9 @@ export class Notifier {
   constructor(private readonly context: NotifierContext) {
     const { tabs, notifications } = context;
     tabs.listen((message) => {
-      if (message.kind === 'in_front') this.waiting.clear();
+      if (message.kind !== 'in_front') return;
+      this.waiting.clear();
+      this.awaitingItem.clear();
     });
     // The ids are joined into a string so that the effect below runs only when they change, and not for every
     // message in a busy room.
@@ -73,7 +79,9 @@ export class Notifier {
     this.context.notifications.close(() => true);
   }
 
-  apply({ event, position }: WatchResponse): void {
+  apply(response: WatchResponse): void {
+    const { event, position } = response;
+    if (isLateActivity(response)) for (const candidate of this.awaitingItem.values()) this.#add(candidate);
     if (event.case === 'message' && this.#mayNotify(event.value)) this.#add({ message: event.value });
     if (event.case === 'deleted') this.#withdraw(event.value.messageIds);
     const message = event.case === 'messageChanged' && changesText(event.value) && event.value.message;
@@ -84,6 +92,8 @@ export class Notifier {
 
   #onEdited(message: Message, position: bigint): void {
     const { account, tabs, notifications, plainText } = this.context;
+    const awaiting = this.awaitingItem.get(message.id);
+    if (awaiting) awaiting.message = message;
     const candidate = this.waiting.get(message.id);
     if (candidate) candidate.message = message;
     else if (mentions(message, account)) this.#add({ message, editedAt: position });
@@ -93,7 +103,10 @@ export class Notifier {
 
   // Cancels the waiting notifications for deleted messages, and closes those that are already shown.
   #withdraw(ids: readonly bigint[]): void {
-    for (const id of ids) this.waiting.delete(id);
+    for (const id of ids) {
+      this.waiting.delete(id);
+      this.awaitingItem.delete(id);
+    }
     if (this.context.tabs.isLeader.peek())
       this.context.notifications.close(({ messageId }) => ids.includes(messageId));
   }
@@ -140,8 +153,11 @@ export class Notifier {
   #reasonFor({ message, editedAt }: Candidate): 'activity' | 'conversation' | undefined {
     const { account, activity, preferences, unread } = this.context;
     const id = message.conversationId;
-    if (message.roomId === 0n)
-      return preferences.levelOf(id) !== 'nothing' && unread.peek().get(id) ? 'conversation' : undefined;
+    if (message.roomId === 0n) {
+      if (preferences.levelOf(id) === 'nothing' || !unread.peek().get(id)) return undefined;
+      // Treat a thread-only reply like an item, so that a click on the notification opens its thread.
+      return message.details?.threadOnly ? 'activity' : 'conversation';
+    }
     const row = this.#rowOf(message);
     if (!row?.room || row.level === 'nothing') return undefined;
     const item = activity.unreadMessages.peek().get(message.id);
@@ -165,13 +181,25 @@ export class Notifier {
     // Choose one message per conversation: the newest activity item, or else the newest message.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
-      const reason = this.waiting.has(candidate.message.id) ? this.#reasonFor(candidate) : undefined;
+      if (!this.waiting.has(candidate.message.id)) continue;
+      const reason = this.#reasonFor(candidate);
       const id = candidate.message.conversationId;
+      if (!reason && candidate.message.roomId !== 0n) this.#awaitItem(candidate);
       if (reason === 'activity' || (reason && !chosen.get(id)?.isActivity))
         chosen.set(id, { candidate, isActivity: reason === 'activity' });
     }
+    // One notification stands for all earlier messages of its conversation.
+    for (const [id, { message }] of this.awaitingItem) {
+      const notified = chosen.get(message.conversationId);
+      if (notified && id <= notified.candidate.message.id) this.awaitingItem.delete(id);
+    }
     for (const { candidate, isActivity } of chosen.values()) await this.#notify(candidate, isActivity);
     for (const { message } of due) this.waiting.delete(message.id);
+  }
+
+  #awaitItem(candidate: Candidate): void {
+    this.awaitingItem.set(candidate.message.id, candidate);
+    for (const id of [...this.awaitingItem.keys()].slice(0, -kMaxAwaitingItem)) this.awaitingItem.delete(id);
   }
 
   async #notify(candidate: Candidate, isActivity: boolean): Promise<void> {
@@ -192,7 +220,8 @@ export class Notifier {
     const sender = displayName ? `${displayName} (${message.sender})` : message.sender;
     const place = this.#rowOf(message)?.group ? 'a group' : peer;
     const thread = threadIdOf(message) === 0n ? '' : 'a thread in ';
-    const title = message.roomId === 0n ? sender : `${sender} in ${thread}${place}`;
+    const directTitle = thread === '' ? sender : `${sender} in a thread`;
+    const title = message.roomId === 0n ? directTitle : `${sender} in ${thread}${place}`;
     const { conversationId, id: messageId } = message;
     if (settings.notify.peek())
       notifications.show({ conversationId, messageId, isActivity, peer, title, body, silent });

@@ -127,21 +127,22 @@ function Shell() {
   useEffect(preloadWithoutServiceWorker, []);
   const hasConversation = useComputed(() => view.opened.value !== null).value;
   const search = view.searchPanel.value;
+  // A narrow window shows a screen as a tab of the sidebar, in place of the conversation list.
+  const tab = view.isNarrow.value ? view.screen.value : null;
   return (
     <div
       class="shell"
       data-at={view.at.value}
       data-both={view.clusterShown.value && hasConversation}
       data-search={search !== 'closed' && !view.clusterShown.value}
-      data-start={!hasConversation && view.screen.value === null && view.linkedMessage.value === null}
     >
       <main class="panes">
         <h1 class="vh">Parley</h1>
         <Banner />
-        <Sidebar />
+        <Sidebar screen={tab !== null && tab !== 'conversations' ? <MainArea /> : undefined} />
         {search !== 'closed' && <SearchPanel />}
         {search === 'behind' && <SearchReturn />}
-        <MainArea />
+        {tab === null && <MainArea />}
       </main>
       {view.clusterShown.value && <ClusterPane />}
       <GlobalDialog />

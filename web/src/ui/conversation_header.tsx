@@ -5,7 +5,8 @@ import { useState } from 'preact/hooks';
 import type { Timeline } from '../model/contract/messages';
 import type { Room } from '../model/contract/team';
 import { Avatar, Name } from './controls/avatar';
-import { BackIcon, ClusterIcon, FileIcon, MoreIcon, PeopleIcon, PinIcon } from './controls/icons';
+import { BackButton } from './controls/back_button';
+import { ClusterIcon, FileIcon, MoreIcon, PeopleIcon, PinIcon } from './controls/icons';
 import { lazyComponent } from './state/on_demand';
 import { LinkedText } from './controls/linked_text';
 import { Menu, menuItem } from './messages/menu';
@@ -135,17 +136,9 @@ function Buttons({ timeline, room }: HeaderProps) {
 }
 
 export function ConversationHeader(props: HeaderProps) {
-  const view = useView();
   return (
     <header class="bar conversation-bar">
-      <button
-        type="button"
-        class="icon-button only-narrow"
-        aria-label="Back to conversations"
-        onClick={() => view.closeConversation()}
-      >
-        <BackIcon />
-      </button>
+      <BackButton />
       <Title {...props} />
       <Buttons {...props} />
     </header>

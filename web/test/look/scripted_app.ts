@@ -316,6 +316,8 @@ const team: Team = {
     markUnread: refuse,
     markAllRead: refuse,
     unreadReplies: () => 0,
+    directThreads: signal([]),
+    unreadInDirectThreads: () => 0,
   },
   saved: { ids: signal(new Set()), set: refuse, list: refuse },
   preferences: {

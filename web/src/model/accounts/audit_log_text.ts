@@ -1,10 +1,11 @@
 // Describes an audit log entry in a sentence.
 import { Action, type AuditEntry } from '../../gen/parley/v1/api_pb';
 
-export function describeAuditEntry({ action, actor, subject, linkId }: AuditEntry): string {
+export function describeAuditEntry({ action, actor, subject, linkId, room }: AuditEntry): string {
   const who = actor || 'The operator';
   const owner = subject || actor;
   const link = `link ${linkId.toString()}`;
+  const roomName = room === '' ? 'a room that is now private' : `#${room}`;
   switch (action) {
     case Action.REGISTERED:
       return `${owner} created an account${linkId === 0n ? '' : ` with ${link}`}.`;
@@ -44,6 +45,12 @@ export function describeAuditEntry({ action, actor, subject, linkId }: AuditEntr
       return `${who} changed the file limits.`;
     case Action.DELETED_FILES:
       return `${who} deleted files uploaded by ${subject}.`;
+    case Action.SET_CHAT_NAME:
+      return `${who} changed the chat's name.`;
+    case Action.ADDED_DEFAULT_ROOM:
+      return `${who} added ${roomName} to the default rooms.`;
+    case Action.REMOVED_DEFAULT_ROOM:
+      return `${who} removed ${roomName} from the default rooms.`;
     default:
       return `${who} performed an action that this version of the app doesn't recognize.`;
   }

@@ -18,7 +18,14 @@ const kActivityChanges = [
   PersonalChangeKind.ACTIVITY_READ,
   PersonalChangeKind.MARKED_UNREAD,
   PersonalChangeKind.THREAD,
+  PersonalChangeKind.LATE_ACTIVITY,
 ];
+// These changes can make the user follow a thread that the event does not name.
+const kMayFollowAnyThread = [PersonalChangeKind.MARKED_UNREAD, PersonalChangeKind.LATE_ACTIVITY];
+
+// Whether the event reports that the cluster has created or removed the items of earlier messages.
+export const isLateActivity = ({ event }: WatchResponse): boolean =>
+  event.case === 'personalChange' && event.value.kind === PersonalChangeKind.LATE_ACTIVITY;
 
 // Whether a message in a room quotes one of the account's messages. Every reply in a thread refers to the
 // thread's first message, which does not count as quoting it.
@@ -64,7 +71,7 @@ export class ActivityEvents {
         return true;
       }
       case 'personalChange':
-        if (event.value.kind === PersonalChangeKind.MARKED_UNREAD) this.reset();
+        if (kMayFollowAnyThread.includes(event.value.kind)) this.reset();
         else this.follows.delete(event.value.messageId);
         return kActivityChanges.includes(event.value.kind);
       case 'roomChanged': {

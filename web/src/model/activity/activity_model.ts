@@ -3,21 +3,25 @@
 // views have opened up to date.
 import { computed, effect } from '@preact/signals';
 
-import { pause, type FailoverCaller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
-import type { ClusterReader } from '../common/cluster_reader';
 import { toEmptyOutcome } from '../common/outcomes';
 import { stableList } from '../common/stable_list';
-import type { Activity, ActivityItem, ActivityKind, ActivityList, ListedMessage } from '../contract/activity';
+import type {
+  Activity,
+  ActivityItem,
+  ActivityKind,
+  ActivityList,
+  DirectThread,
+  ListedMessage,
+} from '../contract/activity';
 import type { Outcome } from '../contract/common';
 import { ActivityEvents } from './activity_events';
 import { ActivityPages } from './activity_pages';
+import { DirectReplies, type DirectRepliesContext } from './direct_replies';
 import type { ReadState } from './read_state';
 
 const kPageSize = 30;
-// The activity is reloaded once more this long after a message with @all. In a large room, the items for @all
-// are created after the message, and no event announces them.
-const kAllItemsDelay_ms = 2_000;
 const kKinds: Readonly<Partial<Record<api.ActivityKind, ActivityKind>>> = {
   [api.ActivityKind.REPLY]: 'reply',
   [api.ActivityKind.ALL]: 'all',
@@ -33,11 +37,8 @@ const itemsOf = (pages: ActivityPages): readonly Item[] =>
 const byMessageId = (items: readonly Item[]): ReadonlyMap<bigint, Item> =>
   new Map(items.map((item) => [item.message.id, item]));
 
-export interface ActivityContext {
+export interface ActivityContext extends DirectRepliesContext {
   readonly caller: FailoverCaller;
-  readonly reader: ClusterReader;
-  readonly account: bigint;
-  readonly lifetime: AbortSignal;
   readonly readState: ReadState;
   readonly listed: (message: api.Message) => ListedMessage;
 }
@@ -55,6 +56,16 @@ export class ActivityModel implements Activity {
       counts.set(message.roomId, (counts.get(message.roomId) ?? 0) + 1);
     return counts;
   });
+  readonly directThreads = computed(() =>
+    [...this.directReplies.byThread.value]
+      .flatMap(([threadId, replies]): DirectThread[] =>
+        replies
+          .slice(-1)
+          .map((newest) => ({ ...this.context.listed(newest), threadId, unreadReplies: replies.length })),
+      )
+      .sort((a, b) => Number((b.message.id ?? 0n) - (a.message.id ?? 0n))),
+  );
+  private readonly directReplies: DirectReplies;
   private readonly unread = computed(() => itemsOf(this.unreadPages).filter((item) => this.#isUnread(item)));
   private readonly unreadThreads = computed(() => byMessageId(this.unread.value.filter(isThread)));
   private readonly unreadPages: ActivityPages;
@@ -67,6 +78,7 @@ export class ActivityModel implements Activity {
     const { reader, account, lifetime, readState } = context;
     this.unreadPages = new ActivityPages({ reader, lifetime, unreadOnly: true, pageSize: Infinity });
     this.allPages.add(this.unreadPages);
+    this.directReplies = new DirectReplies(context);
     this.isAvailable = this.unreadPages.isAvailable;
     this.events = new ActivityEvents(reader, account, () => [...this.allPages].flatMap(itemsOf));
     const stopPruning = effect(() => {
@@ -81,17 +93,15 @@ export class ActivityModel implements Activity {
   restart(position: bigint): void {
     this.changedAt = position;
     this.events.reset();
+    this.directReplies.restart(position);
     for (const pages of this.allPages) this.#track(pages.refetcher.restart(position));
   }
 
   apply(event: api.WatchResponse): void {
+    this.directReplies.apply(event);
     const changes = this.events.changesActivity(event);
     if (changes === false) return;
     this.#track(Promise.resolve(changes).then((yes) => (yes ? this.#reload(event.position) : undefined)));
-    const { case: kind, value } = event.event;
-    const message = kind === 'message' ? value : kind === 'messageChanged' ? value.message : undefined;
-    if (message?.details?.mentionsAll)
-      void pause(kAllItemsDelay_ms, this.context.lifetime).then(() => this.#reload(event.position));
   }
 
   // Resolves when all reloads that earlier events have caused have succeeded or failed.
@@ -100,7 +110,14 @@ export class ActivityModel implements Activity {
   }
 
   unreadReplies(threadId: bigint): number {
-    return this.unreadThreads.value.get(threadId)?.unreadReplies ?? 0;
+    const item = this.unreadThreads.value.get(threadId);
+    return item?.unreadReplies ?? this.directReplies.byThread.value.get(threadId)?.length ?? 0;
+  }
+
+  unreadInDirectThreads(conversationId: bigint | undefined): number {
+    return this.directThreads.value
+      .filter(({ peer }) => peer.conversationId === conversationId)
+      .reduce((sum, { unreadReplies }) => sum + unreadReplies, 0);
   }
 
   list(unreadOnly: boolean): ActivityList {

@@ -5,8 +5,8 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { ListPage, Outcome } from './common';
 import type { ConversationRef, ShownMessage } from './messages';
 
-// Why an item exists: a mention by name or with @here, a reply that quotes the user, @all, or new replies in
-// a followed thread.
+// Why an item exists: a mention by name or with @here, a reply that quotes the user, @all, or a followed
+// thread.
 export type ActivityKind = 'mention' | 'reply' | 'all' | 'thread';
 
 // A message that is shown outside its conversation.
@@ -21,6 +21,13 @@ export interface ActivityItem extends ListedMessage {
   readonly kind: ActivityKind;
   readonly unread: boolean;
   readonly unreadReplies: number; // Only for a thread. Counting stops at 100.
+}
+
+// A thread in a direct conversation, with unread replies that the conversation itself does not show. `message`
+// is the newest of those replies.
+export interface DirectThread extends ListedMessage {
+  readonly threadId: bigint;
+  readonly unreadReplies: number;
 }
 
 // The user's activity items, newest first. The list stays current until it is closed.
@@ -38,15 +45,18 @@ export interface Activity {
   // messages or preferences, so the views should not offer them.
   readonly isAvailable: ReadonlySignal<boolean>;
   readonly unreadCount: ReadonlySignal<number>;
+  readonly directThreads: ReadonlySignal<readonly DirectThread[]>; // Newest first. They are not items.
   list(unreadOnly: boolean): ActivityList;
   // Marks the item as read when the user presses its "Mark as read" button. No call is needed when the item's
   // message has been on screen, because the timeline then marks the item.
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;
-  // Returns the number of unread replies in a thread, or zero if the user does not follow it. Reactive: reads
-  // a signal.
+  // Returns the number of unread replies in a thread, or zero for a room's thread that the user does not
+  // follow. Reactive: reads a signal.
   unreadReplies(threadId: bigint): number;
+  // Returns how many of a direct conversation's unread messages belong only in threads. Reactive.
+  unreadInDirectThreads(conversationId: bigint | undefined): number;
 }
 
 export interface SavedMessages {

@@ -86,7 +86,7 @@ export class ClusterFiles implements Files {
   fetchUrl(fileId: bigint) {
     const { token } = this.caller;
     const expires_ms = Date.now() + kLinkLifetime_ms;
-    return toOutcome(this.#read(methods.getFile, { fileId }), ({ path }) => {
+    return toOutcome(this.#read(methods.getFile, { fileId, roomPreview: true }), ({ path }) => {
       const unexpired = [...this.links.peek()].filter(([, link]) => link.expires_ms > Date.now());
       this.links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
       return `${this.caller.nodes.pick()}/${path}`;
@@ -204,7 +204,11 @@ export class ClusterFiles implements Files {
     return this.reads.run(async () => {
       stop.throwIfAborted();
       return (
-        await this.#read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts)
+        await this.#read(
+          methods.readFile,
+          { fileId, offsetBytes: BigInt(at), preview, roomPreview: true },
+          kChunkTimeouts,
+        )
       ).data as BlobPart;
     });
   }

@@ -9,7 +9,8 @@ import {
   type Message,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
-import { changesText } from '../activity/activity_events';
+import { CallError } from '../../api/errors';
+import { changesText, isLateActivity } from '../activity/activity_events';
 import { markedUnreadBy } from '../activity/read_state';
 import { kMaxPosition, positionAsOf } from '../common/cluster_reader';
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
@@ -120,8 +121,14 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
       });
       return { data: { message, following: false, readUpTo: 0n }, position: kMaxPosition };
     }
-    const data = await reader.read(ActivityService.method.getThread, (stale) => ({ threadId, stale }));
-    return { data, position: positionAsOf(data.asOf) };
+    try {
+      const data = await reader.read(ActivityService.method.getThread, (stale) => ({ threadId, stale }));
+      return { data, position: positionAsOf(data.asOf) };
+    } catch (error) {
+      // In a direct conversation, the user may have deleted the first message and still see the replies.
+      if (this.isInRoom || !(error instanceof CallError) || error.reason !== 'MESSAGE_NOT_FOUND') throw error;
+      return { data: { following: false, readUpTo: 0n }, position: kMaxPosition };
+    }
   }
 
   #setState(state: ThreadState, position: bigint): void {
@@ -147,6 +154,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     const { account } = this.context;
     if (!this.isInRoom) return false;
     if (markedUnreadBy(response)?.conversationId === this.identity.roomId) return true;
+    if (isLateActivity(response)) return true;
     if (event.case === 'personalChange')
       return event.value.kind === PersonalChangeKind.THREAD
         ? event.value.messageId === this.threadId

@@ -51,7 +51,7 @@ export interface TimelineContext extends PeerContext, LoaderContext, ReadingCont
   readonly caller: FailoverCaller;
   readonly outbox: Outbox;
   readonly rooms: Pick<RoomList, 'rows' | 'membership'>;
-  readonly activity: Pick<ActivityModel, 'unreadMessages' | 'unreadReplies'>;
+  readonly activity: Pick<ActivityModel, 'unreadMessages' | 'unreadReplies' | 'unreadInDirectThreads'>;
   readonly unread: () => ReadonlyMap<bigint, number>; // The unread counts of direct conversations.
   readonly drafts: Drafts;
   readonly trayOf: (draftName: string) => DraftTray;
@@ -191,7 +191,9 @@ export class ConversationTimeline implements Timeline {
 
   protected unreadCount(): number {
     const id = this.conversationId.peek() ?? 0n;
-    return this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0;
+    const { rooms, unread, activity } = this.context;
+    const inThreads = activity.unreadInDirectThreads(id);
+    return rooms.membership(id)?.unreadCount ?? Math.max((unread().get(id) ?? 0) - inThreads, 0);
   }
 
   // Returns the fields that place a message which is being sent in a thread. Outside a thread there are none.

@@ -74,8 +74,8 @@ export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean =>
 export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'failed' && !awaitsFiles(entry);
 
 // Whether the entry is a reply that its conversation will not show.
-export const isThreadOnly = ({ threadId, roomId, alsoToRoom }: OutboxEntry): boolean =>
-  threadId !== undefined && roomId !== undefined && !alsoToRoom;
+export const isThreadOnly = ({ threadId, alsoToRoom }: OutboxEntry): boolean =>
+  threadId !== undefined && !alsoToRoom;
 
 // Returns the text that the recipients will see.
 export const textOf = (entry: OutboxEntry | undefined): string | undefined =>

@@ -1,12 +1,11 @@
 // Implements the `Rooms` interface: browsing, creating, joining and managing rooms.
-import { create } from '@bufbuild/protobuf';
-
 import type { FailoverCaller } from '../../api/failover_caller';
-import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
+import { MemberChange, RoomService } from '../../gen/parley/v1/api_pb';
 import { profileOf, type Profiles } from '../accounts/profiles_and_presence';
 import type { ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { Rooms } from '../contract/team';
+import type { Outcome } from '../contract/common';
+import type { Room, Rooms } from '../contract/team';
 import { roomOf, type RoomList } from './room_list';
 
 const kChanges = {
@@ -17,15 +16,23 @@ const kChanges = {
 };
 const rooms = RoomService.method;
 
-const findRoom = (reader: ClusterReader, name: string, roomId?: bigint) =>
-  toOutcome(
+// `allowMissing` makes the call succeed for an unknown room. A browser logs every failed request as an error,
+// and any #word in a message is looked up here.
+async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): Promise<Outcome<Room>> {
+  const found = await toOutcome(
     reader.read(rooms.getRoom, (stale) => ({
       ...(roomId ? { roomId } : { name, matchFormerName: true }),
       hideThreadReplies: true,
+      allowMissing: true,
       stale,
     })),
-    ({ room }) => roomOf(room ?? create(RoomSchema)),
+    ({ room }) => room,
   );
+  if (!found.ok) return found;
+  return found.value
+    ? { ok: true, value: roomOf(found.value) }
+    : { ok: false, unknown: false, reason: 'ROOM_NOT_FOUND', message: "The room doesn't exist." };
+}
 
 export function createRooms(
   caller: FailoverCaller,

@@ -1,5 +1,5 @@
 // The entries of the Activity screen. One click on an entry opens its message.
-import type { ActivityItem, ActivityKind } from '../../model/contract/activity';
+import type { ActivityItem, ActivityKind, DirectThread } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
 import { Avatar, Name } from '../controls/avatar';
 import { IconButton } from '../controls/form_controls';
@@ -10,7 +10,7 @@ import { LastMessage } from '../sidebar/conversation_row';
 import { nowSignal } from '../state/clock';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
-import { badgeText } from '../text/labels';
+import { badgeText, plural } from '../text/labels';
 
 const kReasons: Readonly<Record<ActivityKind, string>> = {
   mention: 'Mention',
@@ -30,6 +30,7 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
       isActivity: true,
     });
   };
+  const canToggle = kind !== 'thread' || message.thread !== undefined; // Only replies can be unread.
   const toggleRead = async (): Promise<void> => {
     const outcome = await (unread ? activity.markRead(item) : activity.markUnread(item));
     if (!outcome.ok) view.showToast(outcome.message);
@@ -47,9 +48,26 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
         {kind === 'reply' && <QuotedLine of={message.replyTo} />}
         <MessageCard message={message} />
       </button>
-      <IconButton label={unread ? 'Mark as read' : 'Mark as unread'} click={() => void toggleRead()}>
-        {unread ? <ReadIcon /> : <InboxIcon />}
-      </IconButton>
+      {canToggle && (
+        <IconButton label={unread ? 'Mark as read' : 'Mark as unread'} click={() => void toggleRead()}>
+          {unread ? <ReadIcon /> : <InboxIcon />}
+        </IconButton>
+      )}
+    </li>
+  );
+}
+
+// The entry for a direct conversation's thread. A click opens it at the first unread reply.
+export function DirectThreadRow({ thread }: { readonly thread: DirectThread }) {
+  const view = useView();
+  const { peer, threadId, message, unreadReplies } = thread;
+  const open = (): void => view.openMessage({ peer, threadId, messageId: threadId });
+  return (
+    <li class="hit-row activity-unread">
+      <button type="button" class="hit activity-item" onClick={open}>
+        <span class="hit-header">{plural(unreadReplies, 'new reply', 'new replies')} in a thread</span>
+        <MessageCard message={message} />
+      </button>
     </li>
   );
 }

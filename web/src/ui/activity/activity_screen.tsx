@@ -1,17 +1,18 @@
 // The Activity screen, which is also the start screen: unread direct conversations, mentions, replies, and
 // followed threads.
+import type { ComponentChild } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import type { ActivityItem } from '../../model/contract/activity';
 import { Onboarding } from '../account/onboarding';
 import { ErrorNotice, RadioGroup, SmallButton } from '../controls/form_controls';
 import { Logo } from '../controls/icons';
 import { LoadMore } from '../controls/load_more';
-import { PaneHeader } from '../controls/pane_header';
-import { isDirect } from '../sidebar/sections';
+import { conversationsInActivity } from '../sidebar/sections';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView, type ActivityFilter } from '../state/view_state';
-import { ItemRow, UnreadConversationRow } from './activity_rows';
+import { DirectThreadRow, ItemRow, UnreadConversationRow } from './activity_rows';
+import { ScreenHeader } from './screen_header';
 
 const kFilters: Readonly<Record<ActivityFilter, string>> = {
   all: 'All',
@@ -24,7 +25,7 @@ const kEmptyTexts: Readonly<Record<ActivityFilter, string>> = {
   all: 'Mentions, replies to you, threads that you follow and unread direct messages appear here.',
   unread: 'You have read everything that is meant for you.',
   mentions: 'Messages that mention you or reply to you appear here.',
-  threads: 'A thread appears here when you follow it and someone replies.',
+  threads: 'A thread appears here when you follow it, or when someone replies to you in it.',
 };
 
 const matches = ({ kind }: ActivityItem, filter: ActivityFilter): boolean =>
@@ -44,10 +45,19 @@ function useItems(unreadOnly: boolean, isWanted: boolean) {
   };
 }
 
-function ItemList({ title, items }: { readonly title: string; readonly items: readonly ActivityItem[] }) {
+interface ItemListProps {
+  readonly title: string;
+  readonly items: readonly ActivityItem[];
+  readonly button?: ComponentChild; // Shown beside the title.
+}
+
+function ItemList({ title, items, button }: ItemListProps) {
   return items.length === 0 ? null : (
     <>
-      <h3>{title}</h3>
+      <div class="screen-heading">
+        <h3>{title}</h3>
+        {button}
+      </div>
       <ul class="hits" aria-label={title}>
         {items.map((item) => (
           <ItemRow key={item.key} item={item} />
@@ -59,9 +69,10 @@ function ItemList({ title, items }: { readonly title: string; readonly items: re
 
 // Unread items are loaded as a separate list and shown first, so that newer items that are already read
 // cannot push them out of view.
-function Entries({ filter }: { readonly filter: ActivityFilter }) {
-  const { app } = useView();
-  const hasItems = useTeam().activity.isAvailable.value;
+function Entries({ filter, markAll }: { readonly filter: ActivityFilter; readonly markAll: ComponentChild }) {
+  const { app, isNarrow } = useView();
+  const { activity } = useTeam();
+  const hasItems = activity.isAvailable.value;
   const unread = useItems(true, hasItems);
   const all = useItems(false, hasItems && filter !== 'unread');
   const fresh = unread.items.filter((item) => matches(item, filter));
@@ -69,26 +80,29 @@ function Entries({ filter }: { readonly filter: ActivityFilter }) {
   const earlier = all.items.filter(
     (item) => !item.unread && !freshKeys.has(item.key) && matches(item, filter),
   );
-  // A cluster whose upgrade is unfinished has no items, so the rooms with mentions are listed instead.
-  const conversations = app.conversations.value.filter(
-    (row) => row.forMe > 0 && (isDirect(row) || !hasItems) && (filter === 'all' || filter === 'unread'),
-  );
+  const conversations =
+    filter === 'all' || filter === 'unread' ? conversationsInActivity(app.conversations.value, activity) : [];
+  const threads = filter === 'mentions' ? [] : activity.directThreads.value;
+  const hasDirect = conversations.length + threads.length > 0;
   const isLoaded = unread.isLoaded && all.isLoaded && app.conversationsLoaded.value;
-  const isEmpty = conversations.length + fresh.length + earlier.length === 0 && !unread.more && !all.more;
+  const isEmpty = !hasDirect && fresh.length + earlier.length === 0 && !unread.more && !all.more;
   const error = unread.error ?? all.error;
   return (
     <div class="screen-body">
-      {conversations.length > 0 && (
+      {hasDirect && (
         <>
-          <h3>Unread conversations</h3>
+          <h3 class="screen-heading">Unread conversations</h3>
           <ul class="hits" aria-label="Unread conversations">
             {conversations.map((row) => (
               <UnreadConversationRow key={row.key} row={row} />
             ))}
+            {threads.map((thread) => (
+              <DirectThreadRow key={thread.threadId} thread={thread} />
+            ))}
           </ul>
         </>
       )}
-      <ItemList title="New" items={fresh} />
+      <ItemList title="New" items={fresh} button={isNarrow.value && markAll} />
       {unread.more || (
         <>
           <ItemList title="Earlier" items={earlier} />
@@ -112,13 +126,12 @@ export function ActivityScreen() {
   const { activity, rooms } = useTeam();
   const { run, problem } = useAction();
   const isNew = rooms.isLoaded.value && app.conversationsLoaded.value && app.conversations.value.length === 0;
+  const markAll = activity.unreadCount.value > 0 && (
+    <SmallButton click={() => run(() => activity.markAllRead())}>Mark all as read</SmallButton>
+  );
   return (
     <section class="main-pane screen" aria-label="Activity">
-      <PaneHeader title="Activity">
-        {activity.unreadCount.value > 0 && (
-          <SmallButton click={() => run(() => activity.markAllRead())}>Mark all as read</SmallButton>
-        )}
-      </PaneHeader>
+      <ScreenHeader title="Activity">{markAll}</ScreenHeader>
       {isNew ? (
         <div class="empty">
           <Logo size={44} />
@@ -140,7 +153,7 @@ export function ActivityScreen() {
             />
           )}
           <ErrorNotice text={problem} />
-          <Entries filter={activityFilter.value} />
+          <Entries filter={activityFilter.value} markAll={markAll} />
         </>
       )}
     </section>

@@ -2,10 +2,10 @@
 import { IconButton } from '../controls/form_controls';
 import { CloseIcon } from '../controls/icons';
 import { PagedList } from '../controls/paged_list';
-import { PaneHeader } from '../controls/pane_header';
 import { HitRow } from '../search/hit_row';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { ScreenHeader } from './screen_header';
 
 export function SavedScreen() {
   const view = useView();
@@ -17,7 +17,7 @@ export function SavedScreen() {
   };
   return (
     <section class="main-pane screen" aria-label="Saved">
-      <PaneHeader title="Saved" subtitle="Only you can see this list" />
+      <ScreenHeader title="Saved" subtitle="Only you can see this list" />
       <div class="screen-body">
         <PagedList
           loadPage={(page) => saved.list(page)}

@@ -131,7 +131,13 @@ function AlsoToRoom({ thread, title }: { readonly thread: ThreadTimeline; readon
         }}
       />
       <span>
-        Also send to <bdi>{title}</bdi>
+        {thread.isInRoom ? (
+          <>
+            Also send to <bdi>{title}</bdi>
+          </>
+        ) : (
+          'Also send to the conversation'
+        )}
       </span>
     </label>
   );
@@ -242,9 +248,7 @@ export function Composer(props: ComposerProps) {
           {tray && <AttachButtons tray={tray} done={refocus} peer={title} hasCamera={isTouch()} />}
           <SendButton isEdit={editing !== null} disabled={composer.empty || isTooLong} />
         </div>
-        {isThread(timeline) && timeline.isInRoom && !editing && (
-          <AlsoToRoom thread={timeline} title={title} />
-        )}
+        {isThread(timeline) && !editing && <AlsoToRoom thread={timeline} title={title} />}
         <Footer timeline={timeline} text={text} id={`${id}-note`} />
       </form>
       {pickerAt && (

@@ -1,7 +1,6 @@
-// The header of a screen in the main pane. On a phone it has a button that returns to the conversation list.
+// The header of a screen in the main pane. On a phone it has a button that leaves the screen.
 import type { ComponentChild, ComponentChildren } from 'preact';
-import { useView } from '../state/view_state';
-import { BackIcon } from './icons';
+import { BackButton } from './back_button';
 
 interface PaneHeaderProps {
   readonly title: ComponentChild;
@@ -11,17 +10,9 @@ interface PaneHeaderProps {
 }
 
 export function PaneHeader({ title, icon, subtitle, children }: PaneHeaderProps) {
-  const view = useView();
   return (
     <header class="bar">
-      <button
-        type="button"
-        class="icon-button only-narrow"
-        aria-label="Back to conversations"
-        onClick={() => view.closeConversation()}
-      >
-        <BackIcon />
-      </button>
+      <BackButton />
       {icon}
       <div class="bar-title">
         <h2>{title}</h2>

@@ -1,8 +1,10 @@
-// The buttons that jump to the newest message, to the first unread one, and to the next mention.
+// The buttons that jump to the newest message, to the first unread one, to the next mention, and to a
+// thread with unread direct messages.
 import { batch } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { Timeline } from '../../model/contract/messages';
 import { DownIcon, ReadIcon, UpIcon } from '../controls/icons';
+import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { badgeText } from '../text/labels';
 import type { ListViewport } from './list_viewport';
@@ -42,6 +44,27 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
       <span class="vh">Jump to </span>Next mention <span class="badge badge-at">@{badgeText(count)}</span>
     </button>
   );
+}
+
+// The unread count of a direct conversation includes replies in threads, whose first messages may be far from
+// the visible messages. This button opens the next of those threads.
+function NextDirectThread({ timeline, viewport }: JumpProps) {
+  const view = useView();
+  // The newest message shows its own unread replies, at the place that the button would cover.
+  const inSight = viewport.scrollState.value.isAway ? undefined : timeline.messages.value.at(-1)?.id;
+  const threads = useTeam().activity.directThreads.value.filter(
+    ({ peer, threadId }) =>
+      peer.conversationId === timeline.conversationId.value &&
+      threadId !== view.thread.value &&
+      threadId !== inSight,
+  );
+  const next = threads.at(-1);
+  const count = threads.reduce((sum, { unreadReplies }) => sum + unreadReplies, 0);
+  return next ? (
+    <button type="button" class="jump" onClick={() => view.openThread(next.threadId)}>
+      <span class="badge">{badgeText(count)}</span>New in {threads.length === 1 ? 'a thread' : 'threads'}
+    </button>
+  ) : null;
 }
 
 export function JumpButtons({ timeline, viewport }: JumpProps) {
@@ -84,6 +107,7 @@ export function JumpButtons({ timeline, viewport }: JumpProps) {
       )}
       <div class="jumps">
         {mentions > 0 && <NextMention timeline={timeline} viewport={viewport} count={mentions} />}
+        {timeline.threadId === undefined && <NextDirectThread timeline={timeline} viewport={viewport} />}
         {isAway && (
           <button type="button" class="jump to-newest" onClick={go('newest')}>
             <DownIcon />

@@ -73,8 +73,8 @@ function replyContext({ message, active, actions, rules }: MessageProps) {
           {quotesThread && <Quote of={replyTo} withoutSender />}
         </button>
       )}
-      {threadId !== undefined && !isFromThread && rules.inRoom && !threadOnly && (
-        <span class="thread-marker">Also sent to the room</span>
+      {threadId !== undefined && !isFromThread && !threadOnly && (
+        <span class="thread-marker">Also sent to the {rules.inRoom ? 'room' : 'conversation'}</span>
       )}
       {replyTo && !quotesThread && (
         <button type="button" class="quote" tabIndex={tab} onClick={() => actions.jump(replyTo.messageId)}>

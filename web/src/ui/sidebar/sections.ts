@@ -1,4 +1,5 @@
 // Decides in which section of the sidebar each conversation appears, and in which order.
+import type { Activity } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
 
 export const kSections = ['unread', 'favorites', 'rooms', 'direct'] as const;
@@ -15,6 +16,19 @@ const kShortList = 10;
 
 export const isUnread = (row: ConversationRow): boolean => row.unread > 0 || row.forMe > 0;
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
+
+// Returns the conversations that Activity lists as unread. Their `forMe` leaves out the replies in threads,
+// which have their own entries. A cluster whose upgrade is unfinished has no activity items, so the rooms with
+// mentions are then listed too.
+export function conversationsInActivity(
+  rows: readonly ConversationRow[],
+  activity: Activity,
+): ConversationRow[] {
+  return rows
+    .filter((row) => row.forMe > 0 && (isDirect(row) || !activity.isAvailable.value))
+    .map((row) => ({ ...row, forMe: row.forMe - activity.unreadInDirectThreads(row.id) }))
+    .filter(({ forMe }) => forMe > 0);
+}
 
 const homeOf = (row: ConversationRow): SectionName =>
   row.favorite ? 'favorites' : isDirect(row) ? 'direct' : 'rooms';

@@ -1,65 +1,21 @@
 // The sidebar: the chat's name, the links to Activity and Saved, the conversations, and the user's own status.
-import { useComputed } from '@preact/signals';
-import type { ComponentChildren } from 'preact';
+// In a narrow window it fills the screen, and shows Activity, the conversations and Saved as tabs.
+import type { JSX } from 'preact';
 import { NotificationPrompt } from '../account/notification_prompt';
 import { Avatar } from '../controls/avatar';
 import { IconButton, SmallButton } from '../controls/form_controls';
-import {
-  BookmarkIcon,
-  HelpIcon,
-  InboxIcon,
-  Logo,
-  PeopleIcon,
-  SearchIcon,
-  SettingsIcon,
-} from '../controls/icons';
+import { HelpIcon, Logo, PeopleIcon, SearchIcon, SettingsIcon } from '../controls/icons';
 import { kCommandKey } from '../controls/keyboard';
-import type { Screen } from '../state/routes';
 import { useProfile, useTeam } from '../state/team_context';
 import { useView, type DialogName } from '../state/view_state';
-import { badgeText } from '../text/labels';
 import { ConversationList } from './conversation_list';
-import { onPlainClick } from './conversation_row';
-import { isDirect } from './sections';
+import { ScreenLinks } from './screen_links';
 
 function useDialogOpener(): (name: DialogName) => () => void {
   const { dialog } = useView();
   return (name) => () => {
     dialog.value = name;
   };
-}
-
-function ScreenLink({ screen, children }: { readonly screen: Screen; readonly children: ComponentChildren }) {
-  const view = useView();
-  const isCurrent = useComputed(() => view.screen.value === screen);
-  return (
-    <a
-      class={`screen-link screen-link-${screen}`}
-      href={`#/${screen}`}
-      aria-current={isCurrent.value ? 'page' : undefined}
-      onClick={onPlainClick(() => view.openScreen(screen))}
-    >
-      {children}
-    </a>
-  );
-}
-
-// Counts the unread entries of the Activity screen: its items, and the unread direct conversations.
-function ActivityBadge() {
-  const { app } = useView();
-  const { activity } = useTeam();
-  const count = useComputed(
-    () =>
-      activity.unreadCount.value +
-      app.conversations.value.filter((row) => row.forMe > 0 && (isDirect(row) || !activity.isAvailable.value))
-        .length,
-  ).value;
-  return count === 0 ? null : (
-    <span class="badge badge-for-me">
-      {badgeText(count)}
-      <span class="vh"> new</span>
-    </span>
-  );
 }
 
 function AdminButtons() {
@@ -128,10 +84,24 @@ function Footer() {
   );
 }
 
-export function Sidebar() {
+function FindButton() {
+  const show = useDialogOpener();
+  return (
+    <button type="button" class="find" onClick={show('switcher')}>
+      <PeopleIcon />
+      <span>Find people or rooms</span>
+      <kbd class="kbd with-keys" aria-hidden="true">
+        {kCommandKey} K
+      </kbd>
+    </button>
+  );
+}
+
+// If `screen` is given, it replaces the conversation list.
+export function Sidebar({ screen }: { readonly screen: JSX.Element | undefined }) {
   const view = useView();
   const show = useDialogOpener();
-  const { activity } = useTeam();
+  const isNarrow = view.isNarrow.value;
   return (
     <nav class="list-pane" aria-label="Conversations">
       <div class="list-head">
@@ -155,27 +125,10 @@ export function Sidebar() {
           <SettingsIcon />
         </IconButton>
       </div>
-      <button type="button" class="find" onClick={show('switcher')}>
-        <PeopleIcon />
-        <span>Find people or rooms</span>
-        <kbd class="kbd with-keys" aria-hidden="true">
-          {kCommandKey} K
-        </kbd>
-      </button>
-      <div class="screen-links">
-        <ScreenLink screen="activity">
-          <InboxIcon />
-          <span>Activity</span>
-          <ActivityBadge />
-        </ScreenLink>
-        {activity.isAvailable.value && (
-          <ScreenLink screen="saved">
-            <BookmarkIcon />
-            <span>Saved</span>
-          </ScreenLink>
-        )}
-      </div>
-      <ConversationList />
+      {!isNarrow && <FindButton />}
+      <ScreenLinks />
+      {isNarrow && !screen && <FindButton />}
+      {screen ?? <ConversationList />}
       <NotificationPrompt />
       <AdminButtons />
       <Footer />

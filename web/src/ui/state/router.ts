@@ -56,6 +56,8 @@ export class Router {
   readonly opened = signal<OpenConversation | null>(null);
   readonly thread = signal<bigint | null>(null);
   readonly screen = signal<Screen | null>(null);
+  // The screen that was shown last. A link can open a conversation before any screen has been shown.
+  readonly lastScreen = signal<Screen>('conversations');
   readonly linkedMessage = signal<bigint | null>(null);
   readonly clusterShown = signal(false);
   readonly accountLink = signal(parseAccountLink(location.hash));
@@ -76,6 +78,7 @@ export class Router {
         this.opened.value = { visit: ++this.#visits, peer: detailed };
       this.thread.value = threadId ?? null;
       this.screen.value = screen ?? null;
+      if (detailed === undefined && messageId === undefined) this.lastScreen.value = screen ?? 'activity';
       this.linkedMessage.value = messageId ?? null;
     });
   }

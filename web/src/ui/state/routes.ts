@@ -1,6 +1,7 @@
 // Converts between routes and URL fragments:
-//   #/                             the start screen
+//   #/                             the start screen, which is Activity
 //   #/activity, #/saved            the Activity and Saved screens
+//   #/conversations                the conversation list of a narrow window. A wide window shows Activity.
 //   #/with/bob, #/with/bob/123     a direct conversation, by name and then by conversation id
 //   #/room/general/45              a room. The id is optional, and takes precedence over the name.
 //   #/room/general/45/thread/67    a conversation with an open thread
@@ -9,7 +10,7 @@
 // Any of them, except the last two, may end in "/cluster".
 import { pathOf } from '../../model/common/names';
 
-export type Screen = 'activity' | 'saved';
+export type Screen = 'activity' | 'conversations' | 'saved';
 
 export interface Route {
   readonly screen?: Screen;
@@ -50,7 +51,8 @@ export function parseRoute(fragment: string): Route {
       ...(rest[0] === 'activity' && { isActivity: true }),
       cluster: false,
     };
-  if (kind === 'activity' || kind === 'saved') return { screen: kind, cluster: name === 'cluster' };
+  if (kind === 'activity' || kind === 'conversations' || kind === 'saved')
+    return { screen: kind, cluster: name === 'cluster' };
   const cluster = (name === undefined ? kind : rest.at(-1)) === 'cluster';
   if ((kind !== 'with' && kind !== 'room') || name === undefined || name === '') return { cluster };
   let peer: string;

@@ -17,6 +17,7 @@ export type DialogName =
   | 'invitations'
   | 'people'
   | 'log'
+  | 'health'
   | 'profile'
   | 'rooms'
   | 'new_room'
@@ -51,7 +52,7 @@ interface Navigation {
   openThread(threadId: bigint, replyId?: bigint): void; // Opens a thread of the open conversation.
   closeThread(): void;
   openScreen(screen: Screen): void;
-  closeConversation(): void; // Returns to the start screen, which is the conversation list on a phone.
+  closeConversation(): void; // Shows the conversation list, which a wide window has beside Activity.
   toggleCluster(shown?: boolean): void;
 }
 
@@ -76,11 +77,13 @@ export interface View extends Navigation, Transient {
   readonly app: App;
   readonly opened: ReadonlySignal<OpenConversation | null>;
   readonly thread: ReadonlySignal<bigint | null>; // The id of the open thread's first message.
-  readonly screen: ReadonlySignal<Screen | null>;
+  readonly screen: ReadonlySignal<Screen | null>; // Null while a conversation or a message link is open.
+  readonly lastScreen: ReadonlySignal<Screen>; // The screen that a conversation's Back button returns to.
+  readonly isNarrow: ReadonlySignal<boolean>; // Whether the window has room for only one pane.
   readonly linkedMessage: ReadonlySignal<bigint | null>; // Set while a message link is being looked up.
   readonly clusterShown: ReadonlySignal<boolean>;
   readonly toast: ReadonlySignal<string>;
-  // The pane that a narrow window shows.
+  // The pane that a narrow window shows. There, 'list' is the sidebar, whose tabs hold all screens.
   readonly at: ReadonlySignal<'list' | 'conversation' | 'search' | 'cluster'>;
   readonly accountLink: ReadonlySignal<AccountLink | null>;
   // Removes the link's code from the URL, once the link has been used or declined.
@@ -130,6 +133,16 @@ function createToast(): Pick<View, 'toast' | 'showToast'> {
   return { toast, showToast };
 }
 
+// The width must match the first breakpoint in styles/shell.css.
+function watchNarrowWindow(): ReadonlySignal<boolean> {
+  const wide = matchMedia('(min-width: 45em)');
+  const isNarrow = signal(!wide.matches);
+  wide.addEventListener('change', () => {
+    isNarrow.value = !wide.matches;
+  });
+  return isNarrow;
+}
+
 const createTransient = (): Transient => ({
   dialog: signal(null),
   profileCard: signal(null),
@@ -143,7 +156,7 @@ const createTransient = (): Transient => ({
   searchFocus: signal(0),
 });
 
-function createNavigation(router: Router, state: Transient): Navigation {
+function createNavigation(router: Router, state: Transient, isNarrow: View['isNarrow']): Navigation {
   const go = (place: Place, jump?: bigint, threadJump?: bigint, isActivity = false): void => {
     // Replace a message link's history entry with its target. Otherwise Back would return to the link, which
     // would redirect forward again.
@@ -184,7 +197,7 @@ function createNavigation(router: Router, state: Transient): Navigation {
     closeThread: () => setThread(null, null),
     openScreen: (screen) => go({ screen }),
     closeConversation: () => {
-      router.show({});
+      router.show(isNarrow.peek() ? { screen: 'conversations' } : {});
       router.pushUrl();
     },
     toggleCluster: (shown) => {
@@ -211,16 +224,23 @@ function reset(router: Router, state: Transient, keepsLink: boolean): void {
 
 export function createView(app: App): View {
   const router = new Router(app);
-  const { opened, thread, screen, linkedMessage, clusterShown, accountLink } = router;
+  const { opened, thread, lastScreen, linkedMessage, clusterShown, accountLink } = router;
   const state = createTransient();
+  const isNarrow = watchNarrowWindow();
+  const screen = computed(() => {
+    if ((opened.value ?? linkedMessage.value) !== null) return null;
+    return lastScreen.value === 'conversations' && !isNarrow.value ? 'activity' : lastScreen.value;
+  });
   return {
     ...state,
-    ...createNavigation(router, state),
+    ...createNavigation(router, state, isNarrow),
     ...createToast(),
     app,
     opened,
     thread,
     screen,
+    lastScreen,
+    isNarrow,
     linkedMessage,
     clusterShown,
     accountLink,
@@ -231,7 +251,7 @@ export function createView(app: App): View {
     at: computed(() => {
       if (clusterShown.value) return 'cluster';
       if (state.searchPanel.value === 'front') return 'search';
-      return (opened.value ?? screen.value ?? linkedMessage.value) === null ? 'list' : 'conversation';
+      return screen.value === null ? 'conversation' : 'list';
     }),
     isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,

@@ -20,7 +20,7 @@ function FollowButton({ thread }: { readonly thread: ThreadTimeline }) {
     void thread.setFollowing(!isFollowing).then((outcome) => {
       const success = isFollowing
         ? "You won't be notified of new replies."
-        : 'New replies will appear in your Activity.';
+        : 'The thread is now in your Activity.';
       view.showToast(outcome.ok ? success : outcome.message);
     });
   };
@@ -94,11 +94,16 @@ export function ThreadPanel({ threadId, conversation, room, rules: conversationR
   const rules = useMemo(() => ({ ...conversationRules, threadId }), [conversationRules, threadId]);
   const props = { timeline: thread, room, actions, rules };
   const isMissing =
-    thread.error.value !== null && thread.loading.value === null && !thread.firstMessage.value;
+    thread.loading.value === null &&
+    !thread.firstMessage.value &&
+    (thread.error.value !== null || !thread.isInRoom);
   return (
     <section class="thread-panel" aria-label="Thread">
       <ThreadHeader thread={thread} room={room} />
       <MessageList {...props} />
+      {isMissing && thread.error.value === null && (
+        <p class="list-note">You deleted the first message of this thread, so you can't reply in it.</p>
+      )}
       {!rules.isClosed && !isMissing && <Composer {...props} inThread />}
     </section>
   );

@@ -1,0 +1,93 @@
+// The user's unread replies that belong only in a thread of a direct conversation. They are ordinary unread
+// direct messages and have no activity items. The conversation does not show them, so the views need this
+// list to lead the user to their threads.
+import { computed, signal } from '@preact/signals';
+
+import { MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import { kMaxPosition, minPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { newerCopy, threadIdOf } from '../common/message_versions';
+import { Refetcher } from '../common/refetcher';
+import type { EventFeed } from '../connection/event_feed';
+import { markedUnreadBy } from './read_state';
+
+const kPageSize = 500;
+
+export interface DirectRepliesContext {
+  readonly reader: ClusterReader;
+  readonly account: bigint;
+  readonly feed: Pick<EventFeed, 'since'>;
+  readonly lifetime: AbortSignal;
+}
+
+export class DirectReplies {
+  // The replies of each thread, oldest first, by the id of the thread's first message.
+  readonly byThread = computed(() => {
+    const threads = new Map<bigint, Message[]>();
+    for (const reply of this.replies.value) {
+      const id = threadIdOf(reply);
+      if (!threads.get(id)?.push(reply)) threads.set(id, [reply]);
+    }
+    return threads;
+  });
+  private readonly replies = signal<readonly Message[]>([]); // Oldest first.
+  private readonly refetcher;
+  private asOf = 0n; // The log position of the last load.
+
+  constructor(private readonly context: DirectRepliesContext) {
+    this.refetcher = new Refetcher({
+      lifetime: context.lifetime,
+      load: () => this.#load(),
+      onLoaded: (loaded: readonly Message[], position) => {
+        this.asOf = position;
+        this.replies.value = context.feed
+          .since(position)
+          .reduce((replies, event) => this.#withEvent(replies, event), loaded);
+      },
+    });
+  }
+
+  restart(position: bigint): void {
+    this.asOf = 0n;
+    void this.refetcher.restart(position);
+  }
+
+  apply(event: WatchResponse): void {
+    if (event.position <= this.asOf) return;
+    this.replies.value = this.#withEvent(this.replies.peek(), event);
+    if (markedUnreadBy(event)) void this.refetcher.request(event.position);
+  }
+
+  #withEvent(replies: readonly Message[], { event }: WatchResponse): readonly Message[] {
+    if (event.case === 'message') {
+      const { id, recipientId, read, details } = event.value;
+      const isNew = recipientId === this.context.account && !read && id > (replies.at(-1)?.id ?? 0n);
+      return isNew && details?.threadOnly ? [...replies, event.value] : replies;
+    }
+    if (replies.length === 0) return replies;
+    if (event.case === 'read' || event.case === 'deleted')
+      return replies.filter(({ id }) => !event.value.messageIds.includes(id));
+    const changed = event.case === 'messageChanged' && event.value.message;
+    return changed ? replies.map((reply) => newerCopy(reply, changed)) : replies;
+  }
+
+  async #load(): Promise<{ data: Message[]; position: bigint }> {
+    const data: Message[] = [];
+    let position = kMaxPosition;
+    let pageToken = '';
+    do {
+      const page = await this.context.reader.read(MessageService.method.listMessages, (stale) => ({
+        unreadOnly: true,
+        onlyThreadReplies: true,
+        pageSize: kPageSize,
+        pageToken,
+        stale,
+      }));
+      position = minPosition(position, positionAsOf(page.asOf));
+      // A node of an older release ignores `onlyThreadReplies`. Its cluster has no such replies.
+      if (page.messages.some(({ details }) => !details?.threadOnly)) break;
+      data.push(...page.messages);
+      pageToken = page.nextPageToken;
+    } while (pageToken !== '');
+    return { data, position };
+  }
+}

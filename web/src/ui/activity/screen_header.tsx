@@ -1,0 +1,15 @@
+// The header of the Activity and Saved screens. In a narrow window, the selected tab above the screen already
+// shows its name, so only screen readers get the title.
+import type { ComponentChildren } from 'preact';
+import { PaneHeader } from '../controls/pane_header';
+import { useView } from '../state/view_state';
+
+interface ScreenHeaderProps {
+  readonly title: string;
+  readonly subtitle?: string;
+  readonly children?: ComponentChildren; // The buttons, which only a wide window shows.
+}
+
+export function ScreenHeader(props: ScreenHeaderProps) {
+  return useView().isNarrow.value ? <h2 class="vh">{props.title}</h2> : <PaneHeader {...props} />;
+}
