@@ -29,6 +29,22 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
   });
 }
 
+// After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that were
+// rolled back. It is kept for a month, so that an operator who chose the wrong backup can still go back.
+void keep_newest_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
+                                 std::vector<bool>& is_kept) {
+  constexpr std::int64_t kGracePeriod_s = 30 * 86'400;
+  if (creation_time_of(backups.front()) > ownership.since_unix_s + kGracePeriod_s) {
+    return;
+  }
+  std::set<base::ClusterId> seen{ownership.cluster_id};
+  for (std::size_t i = 0; i < backups.size(); ++i) {
+    if (seen.insert(backups[i].summary->contents.cluster_id).second) {
+      is_kept[i] = true;
+    }
+  }
+}
+
 // Returns true for an unreferenced data object, and for the remains of an interrupted write to a folder.
 // Files that Parley has not written are never garbage.
 bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
@@ -59,7 +75,8 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
   }
   std::vector<std::int64_t> times;
   std::ranges::transform(*backups, std::back_inserter(times), creation_time_of);
-  const std::vector<bool> is_kept = select_kept(policy, times);
+  std::vector<bool> is_kept = select_kept(policy, times);
+  keep_newest_of_predecessors(*backups, ownership, is_kept);
   const auto newest_complete = std::ranges::find(
       *backups, 0U, [](const ListedBackup& backup) { return backup.summary->contents.missing_blobs; });
   for (std::size_t i = 0; i < backups->size(); ++i) {

@@ -29,8 +29,8 @@ struct PruneResult {
   std::vector<std::string> damaged;  // The backups whose manifests are damaged. They are never deleted.
 };
 
-// Whatever the policy says, keeps `verified_name` and the newest backup that lacks no blob. Deletes nothing
-// unless the backup `verified_name` is present.
+// Whatever the policy says, keeps `verified_name`, the newest backup that lacks no blob, and for 30 days the
+// newest backup of each predecessor. Deletes nothing unless the backup `verified_name` is present.
 [[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
                                                 const Ownership& ownership, const std::string& verified_name);
 
