@@ -37,6 +37,7 @@ Faults on real processes
 Operations
   upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
+  s3 [MB]                   make, damage and restore scheduled backups of MB of files on SeaweedFS (default 5,000)
   ca_rotation [N]           rotate the CA N times under load; fail on any loss or a pause of a second (default 20)
   acme [TEST…]              issue and renew certificates from pebble on three nodes, while the leader or pebble fails
   manual                    run the commands of the operator's manual on bare Debian 12 machines (needs root)
@@ -173,6 +174,19 @@ soak_upgrade() {
   PARLEY_RELEASED=$folder/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
+# Debian 12 packages no S3 server, so SeaweedFS comes from the PATH or from conda-forge.
+soak_s3() {
+  local weed
+  weed=$(command -v weed) || weed=$REPO_ROOT/build/seaweedfs/bin/weed
+  if [[ ! -x $weed ]]; then
+    command -v micromamba >/dev/null ||
+      die "this test needs SeaweedFS: put its program weed on the PATH, or install micromamba, which can fetch it"
+    heading "installing SeaweedFS from conda-forge"
+    micromamba create -y -p "$REPO_ROOT/build/seaweedfs" --override-channels -c conda-forge seaweedfs
+  fi
+  build_targets release backup_s3_soak
+  PARLEY_WEED=$weed run_python_soak s3 "$@"
+}
 soak_ca_rotation() { run_python_soak ca_rotation "$@"; }
 soak_acme() { run_python_soak acme "$@"; }
 soak_manual() { require_packages manual && run_python_soak manual; }

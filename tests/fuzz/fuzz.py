@@ -49,6 +49,10 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
         "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout for backup in backups],
         "backup": backups,
+        "repository": [b"<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>a</Key><Size>1</Size></Contents></ListBucketResult>",
+                       b"<Error><Code>A</Code><Message>b</Message></Error>", b"[default]\naws_access_key_id = a\naws_secret_access_key = b",
+                       b"s3://bucket/prefix", b"https://s3.eu-west-1.example.org:1", b"daily=7, 4 weekly", b"PARLEYREPO\1" + bytes(34), b"data/00/" + b"0" * 38,
+                       b"\1\x28\xb5\x2f\xfd\x20\1\x09\0\0a", bytes(52) + b"\1" + bytes(55) + b"\1" + bytes(27)],
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
         "acme": [b'{"status":"pending","authorizations":["u"],"finalize":"u","error":{"type":"t","subproblems":[{"detail":"d"}]},'
                  b'"challenges":[{"type":"http-01","url":"u","token":"t"}],"newNonce":"u","newAccount":"u","newOrder":"u",'

@@ -16,6 +16,7 @@
 #include "acme/messages.h"
 #include "acme/times.h"
 #include "backup/backup_format.h"
+#include "backup_repository_fuzz.h"
 #include "base/ensure.h"
 #include "base/os/file_descriptor.h"
 #include "chat/commands/command.h"
@@ -293,11 +294,22 @@ void fuzz_acme(std::string_view bytes) {
 auto select_parser() {
   google::protobuf::SetLogHandler(nullptr);
   const std::map<std::string_view, void (*)(std::string_view)> parsers = {
-      {"http", fuzz_http},     {"connect", fuzz_connect},     {"peer_frame", fuzz_peer_frame},
-      {"log", fuzz_log},       {"command", fuzz_command},     {"snapshot", fuzz_snapshot},
-      {"backup", fuzz_backup}, {"config", fuzz_config},       {"page_token", fuzz_page_token},
-      {"acme", fuzz_acme},     {"glob", fuzz_glob},           {"text", fuzz_text},
-      {"http2", fuzz_http2},   {"peer_wire", fuzz_peer_wire}, {"lab_trace", fuzz_lab_trace}};
+      {"http", fuzz_http},
+      {"connect", fuzz_connect},
+      {"peer_frame", fuzz_peer_frame},
+      {"log", fuzz_log},
+      {"command", fuzz_command},
+      {"snapshot", fuzz_snapshot},
+      {"backup", fuzz_backup},
+      {"repository", fuzz_backup_repository},
+      {"config", fuzz_config},
+      {"page_token", fuzz_page_token},
+      {"acme", fuzz_acme},
+      {"glob", fuzz_glob},
+      {"text", fuzz_text},
+      {"http2", fuzz_http2},
+      {"peer_wire", fuzz_peer_wire},
+      {"lab_trace", fuzz_lab_trace}};
   const char* const name = std::getenv("PARLEY_PARSER");
   base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
   return parsers.at(name);

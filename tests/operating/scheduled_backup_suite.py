@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Tests scheduled backups of real nodes to a folder, and restoring from there."""
+import os
+import unittest
+
+from scheduled_backup_fixture import ScheduledBackupTest
+
+
+class BackupsInFolder(ScheduledBackupTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.repository = self.folder / "my backups"
+        self.location = self.repository
+        self.access = ["--backup-key-file", self.folder / "key"]
+        (self.folder / "key").write_text("correct horse battery staple\n")
+        self.contents = os.urandom(600_000)
+
+    def start_chat_with_file(self) -> None:
+        self.schedule(self.nodes, "--backup-keep", "2")
+        self.nodes.start()
+        self.wait_for_first_backup()
+        self.run_as("ann", "register", "ann")
+        (self.folder / "photo").write_bytes(self.contents)
+        self.run_as("ann", "send", "ann", "--file", "photo")
+
+    def test_cluster_is_rebuilt_from_its_backups_and_continues_them_once_confirmed(self) -> None:
+        self.start_chat_with_file()
+        self.assertGreater(int(self.back_up_now()["lastGoodWrittenBytes"]), len(self.contents))
+        self.assertLess(int(self.back_up_now("n2")["lastGoodWrittenBytes"]), len(self.contents) // 4)
+        self.assertIn("The next backup is due", self.parley("cluster", "backups", "--data", "n3", *self.access))
+        self.assertEqual(list(self.folder.glob("n*/copy-*")), [])
+        self.nodes.stop()
+        original = self.listed()
+        self.assertEqual([backup["fileBytes"] for backup in original], ["600000", "600000"])
+
+        (self.folder / "key").write_bytes(b"\xef\xbb\xbfcorrect horse battery staple \r\n")
+        self.nodes = self.cluster(1, "new")
+        self.assertIn(original[0]["stateHash"], self.restore("new/n1"))
+        self.schedule(self.nodes, "--backup-keep", "2")
+        for node in (1, 2):
+            self.nodes.start_node(node)
+        self.run_as("ann", "get", self.json_rows("ann", "files", "--mine")[0]["id"], "-o", "restored")
+        self.assertEqual((self.folder / "restored").read_bytes(), self.contents)
+        self.assertIn("confirm-restore", self.parley("cluster", "backups", "now", "--data", "new/n1", code=1))
+        self.assertEqual(self.listed(), original)
+        self.assertIn("now replaces", self.parley("--timeout", 60, "cluster", "confirm-restore", "--data", "new/n1"))
+        self.wait_for_first_backup("new/n1")
+        newest, previous = self.listed()
+        self.assertEqual(previous, original[0])
+        self.assertLess(int(newest["addedBytes"]), len(self.contents) // 4)
+        self.nodes.stop()
+
+    def test_wrong_key_and_flipped_bit_are_reported_and_the_next_backup_repairs_the_damage(self) -> None:
+        self.nodes = self.cluster(1)
+        self.start_chat_with_file()
+        name = self.back_up_now()["lastGoodName"]
+        (self.folder / "key").write_text("another key of enough length")
+        self.assertIn("wrong key", self.parley("cluster", "backups", "now", "--data", "n1", code=1))
+        self.assertIn("wrong key", self.restore("fresh", code=1))
+        self.assertIn("are encrypted", self.restore("fresh", code=1, access=[]))
+        (self.folder / "key").write_text("correct horse battery staple")
+
+        blob = max(self.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)
+        intact = blob.read_bytes()
+        blob.write_bytes(intact[:-1] + bytes([intact[-1] ^ 1]))
+        self.assertIn(f"{blob} is damaged", self.restore("fresh", code=1))
+        self.assertIn("1 of their 3 chunks missing", self.restore("forced", "--force"))
+        self.assertIn(f"{name}: {blob} is damaged", self.backups("verify", code=1))
+        self.back_up_now()
+        self.assertIn("found no damage", self.backups("verify"))
+        self.nodes.stop()
+
+
+if __name__ == "__main__":
+    unittest.main()
