@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/hex.h"
 #include "base/os/temporary_folder.h"
 #include "operations/ca_rotation/rotation_record.h"
 #include "operations/public_certificate/public_certificate_task.h"
@@ -242,6 +243,16 @@ TEST_F(PublicCertificate, KeepsAFinalizedOrderThroughALongOutage) {
   EXPECT_TRUE(presents_newest());
 }
 
+TEST_F(PublicCertificate, KeepsAFinalizedOrderThatTheServerRefusesForAWhile) {
+  server.before = [this](const std::string& resource) {
+    const bool is_refused = resource == "order" && !server.issued.empty() && now() < server.issued[0] + 60;
+    return is_refused ? AcmeReplacement(acme::FakeServer::problem(403, "unauthorized")) : std::nullopt;
+  };
+  run(200, 10);
+  EXPECT_EQ(server.orders.size(), 1U);
+  EXPECT_TRUE(presents_newest());
+}
+
 TEST_F(PublicCertificate, ReportsAndThenReplacesAnOrderThatNeverAdvances) {
   fail_requests("tls-alpn-01", outbound::Response{.status = 200});
   run(180, 10);
@@ -445,6 +456,10 @@ TEST(PublicCertificateSettingsOfNodes, AFollowerOrdersIfTheLeaderDoesNotUseAcme)
 
 TEST_F(PublicCertificate, IsOrderedAgainAfterARestoreButOnlyOnceThatIsConfirmed) {
   obtain_first();
+  // The backup contains a CA rotation that the restored cluster will never finish.
+  ASSERT_TRUE(
+      write_rotation(cluster.node(1), {.phase = RotationPhase::distributing,
+                                       .cluster_id = base::to_string(cluster.node(1).status().cluster_id)}));
   cluster.restore();
   create_ca();
   restart_all();

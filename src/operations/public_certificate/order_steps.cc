@@ -225,6 +225,24 @@ void download_certificate(StepContext& context, const acme::Order& order) {
   }
 }
 
+// An order that may have been finalized is given up only after a while, because the server's refusal may be
+// temporary. Its certificate then counts towards the rate limit, although it never arrived.
+void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
+  const bool may_be_issued = !context.state.order.key_pem.empty();
+  const bool is_refused = error.is_refusal() || error.http_status == 404;
+  const bool is_worth_retrying = may_be_issued && error.problem_type != "accountDoesNotExist" &&
+                                 order_age_s(context) <= kOrderPatience_s;
+  if (!is_refused || is_worth_retrying) {
+    back_off(context, "fetch the order", error);
+    return;
+  }
+  if (may_be_issued) {
+    record_issuance(context.state.history, context.situation.now_unix_s);
+  }
+  context.state.order = {};
+  back_off_or_forget_account(context, "fetch the order", error);
+}
+
 void handle_invalid_order(StepContext& context, const acme::Order& order) {
   State& state = context.state;
   // An order with a key has passed validation, and one without a challenge has not attempted it.
@@ -281,15 +299,7 @@ void start_order(StepContext& context) {
 void advance_order(StepContext& context) {
   const auto order = context.client.fetch_order(account_of(context), context.state.order.url);
   if (!order) {
-    // A 404 without a problem document may come from a proxy, so it is believed only after a while.
-    const acme::Error& error = order.error();
-    const bool is_gone = error.is_refusal() ||
-                         (error.http_status == 404 &&
-                          (context.state.order.key_pem.empty() || order_age_s(context) > kOrderPatience_s));
-    if (is_gone) {
-      context.state.order = {};
-    }
-    back_off_or_forget_account(context, "fetch the order", error);
+    handle_unfetchable_order(context, order.error());
     return;
   }
   switch (order->status) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/hex.h"
 #include "operations/ca_rotation/rotation_record.h"
 #include "operations/public_certificate/advice.h"
 #include "operations/public_certificate/key_retirement.h"
@@ -101,8 +102,14 @@ bool PublicCertificateTask::advance(const std::stop_token& stop) {
     return false;
   }
   const auto rotation = read_rotation(cluster_, node::ReadMode::linearizable);
-  if (!rotation || (stored->is_unreadable && rotation->is_in_progress())) {
-    return false;  // During a rotation, this node may only lack the new cluster key for the moment.
+  if (!rotation) {
+    return false;
+  }
+  // During a rotation, this node may lack the new cluster key only for the moment. A rotation that a restore
+  // copied from another cluster never finishes, so it is no reason to wait.
+  if (stored->is_unreadable && rotation->is_in_progress() &&
+      rotation->cluster_id == base::to_string(cluster_.status().cluster_id)) {
+    return false;
   }
   const Situation situation{settings_, rotation->finished_rotations, cluster_.now_unix_s()};
   acme::Client client(sender_, {settings_.directory_url, settings_.trusted_cas_pem}, session_,
