@@ -6,10 +6,9 @@ namespace parley::cli::setup {
 namespace {
 
 std::unexpected<base::Error> conflict(const std::string& problem) {
-  return refusal("ALREADY_SET_UP",
-                 problem +
-                     ". To go on, add --start-over, which stops this machine's node and sets its data aside "
-                     "without deleting it");
+  return refusal("ALREADY_SET_UP", problem +
+                                       ". To replace what is on this machine, add --start-over, which stops "
+                                       "the node and sets its data aside without deleting it");
 }
 
 bool has_ca_of(const JoinLine& line, const Machine& machine) {

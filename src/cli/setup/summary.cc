@@ -37,7 +37,7 @@ std::string describe_membership(const NodeState& node) {
   }
   if (node.members.size() == 2) {
     return fmt::format(
-        "This is node {} of 2 nodes. The second node has a full copy of the chat, but stays a "
+        "This is node {}, in a cluster of 2 nodes. The second node has a full copy of the chat, but stays a "
         "learner (it does not vote) until a third joins, because two voters tolerate no failure. "
         "Add a third with `parley cluster invite`.",
         node.id.value());
@@ -67,12 +67,16 @@ std::string describe_certificate(const Summary& summary) {
   if (summary.is_rehearsal) {
     return "From the cluster's private CA, because a rehearsal orders no certificate.";
   }
+  // The node's own error includes the remedy.
+  const std::string cause =
+      ordered.last_error.empty()
+          ? "The domain must lead to this machine, and port 443 must be open to the internet."
+          : ordered.last_error + (ordered.last_error.ends_with('.') ? "" : ".");
+  const bool knows_retry = !ordered.last_error.empty() && !ordered.next_attempt.empty();
   return fmt::format(
-      "Not issued yet{}. Until it is, the chat works, but browsers show a warning. The domain must "
-      "lead to this machine, and port 443 must be open to the internet. Parley tries again by "
-      "itself{}, and `parley cluster doctor` shows the result.",
-      ordered.last_error.empty() ? "" : ": " + ordered.last_error,
-      ordered.last_error.empty() || ordered.next_attempt.empty() ? "" : " at " + ordered.next_attempt);
+      "Not issued yet. {} The chat works meanwhile, but browsers show a warning. Parley tries again "
+      "by itself{}, and `parley cluster doctor` shows the result.",
+      cause, knows_retry ? " at " + ordered.next_attempt : "");
 }
 
 std::string describe_backups(const Summary& summary) {
