@@ -3,10 +3,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "base/hex.h"
 #include "base/os/atomic_file.h"
@@ -78,6 +80,23 @@ Result<void> remove_matching(const std::string& folder, bool (*matches)(std::str
   return error ? std::unexpected("cannot list " + folder + ": " + error.message()) : Result<void>();
 }
 
+// Makes space for one more offer. Every failed attempt to start a rotation leaves an offer behind. Several
+// are kept, because nodes may start rotations at the same time, and any of those may succeed.
+void remove_oldest_offers(const std::string& folder) {
+  constexpr std::size_t kMaxOffers = 16;
+  std::error_code ignored;
+  std::vector<std::pair<std::filesystem::file_time_type, std::string>> offers;
+  for (const auto& file : std::filesystem::directory_iterator(folder, ignored)) {
+    if (file.path().filename().native().starts_with(kOfferFilePrefix)) {
+      offers.emplace_back(file.last_write_time(ignored), file.path().native());
+    }
+  }
+  std::ranges::sort(offers);
+  for (std::size_t oldest = 0; offers.size() - oldest >= kMaxOffers; ++oldest) {
+    std::filesystem::remove(offers[oldest].second, ignored);
+  }
+}
+
 // authority.crt and authority.key cannot be replaced in one step. A switch therefore first writes the file
 // with the previous CA. While that file exists beside the one with the next CA, load() ignores the pair.
 Result<void> complete_switch(const std::string& folder, const CertificateAuthority& current) {
@@ -133,6 +152,7 @@ Result<void> CaSet::check_writable() const {
 }
 
 Result<void> CaSet::store_offer(const CertificateAuthority& offered) const {
+  remove_oldest_offers(folder_);
   return write_tls_file(offer_file(folder_, offered.fingerprint()), offered.to_pem_with_key());
 }
 

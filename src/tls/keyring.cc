@@ -231,7 +231,7 @@ bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
   // If no rotation has begun this long after an offer, the offer has probably been abandoned.
   constexpr std::int64_t kPauseAfterOffer_s = 10;
   const std::scoped_lock lock(mutex_);
-  return cas_.is_rotating() ||
+  return cas_.is_rotating() || is_rotation_unfinished_ ||
          (offered_unix_s_ && std::abs(now_unix_s - *offered_unix_s_) <= kPauseAfterOffer_s);
 }
 

@@ -71,6 +71,8 @@ class Keyring {
   // Runs one step of a CA rotation on the set of CAs. New connections then use the resulting set.
   [[nodiscard]] Result<void> change_cas(const std::function<Result<void>(CaSet&)>& step,
                                         std::int64_t now_unix_s);
+  // Keeps joins refused after this node has completed its own steps, while other members have not.
+  void set_rotation_unfinished(bool is_unfinished) { is_rotation_unfinished_ = is_unfinished; }
   // Returns true during a CA rotation. A machine that joined then would not have the new CA.
   [[nodiscard]] bool refuses_joins(std::int64_t now_unix_s) const;
 
@@ -90,6 +92,7 @@ class Keyring {
 
   const KeyringOptions options_;
   std::atomic<bool> are_files_refused_{false};
+  std::atomic<bool> is_rotation_unfinished_{false};
 
   // Serializes all changes, and guards the fields up to mutex_. It is held during disk I/O.
   std::mutex update_mutex_;

@@ -234,6 +234,54 @@ TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
   }
 }
 
+TEST(CaRotationTest, PausesJoinsAfterAnOfferByTheMachinesOwnClock) {
+  RotatingCluster cluster;
+  const std::int64_t before_s = std::time(nullptr);
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  EXPECT_TRUE(cluster.keyrings[2]->refuses_joins(before_s) ||
+              cluster.keyrings[2]->refuses_joins(std::time(nullptr)));
+}
+
+TEST(CaRotationTest, RefusesJoinsUntilEveryMemberHasFinished) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.run(RotationPhase::retiring);
+  cluster.fake.kill(3);
+  cluster.run();
+  cluster.restart(2);
+  cluster.run();
+  for (const std::uint32_t id : {1U, 2U}) {
+    ASSERT_FALSE(cluster.keyrings[id]->cas().is_rotating());
+    EXPECT_TRUE(cluster.keyrings[id]->refuses_joins(std::time(nullptr)));
+  }
+  cluster.fake.revive(3);
+  cluster.run();
+  EXPECT_EQ(cluster.tasks[2]->status()->phase, RotationPhase::finished);
+  (void)cluster.tasks[3]->run_once({});
+  for (const auto& [id, keyring] : cluster.keyrings) {
+    EXPECT_FALSE(keyring->refuses_joins(std::time(nullptr)));
+  }
+}
+
+TEST(CaRotationTest, FailingSecondRotationBacksOffAndKeepsFewKeys) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.remove(3);
+  cluster.fake.on_write([](base::NodeId, const Record& record) {
+    return record.value.starts_with("phase 1") && record.value.contains("recipients 1 2\n")
+               ? WriteFault::refused
+               : WriteFault::none;
+  });
+  cluster.run();
+  for (int attempt = 0; attempt < 20; ++attempt) {
+    EXPECT_GE(cluster.tasks[1]->run_once({}), std::chrono::seconds(5));
+  }
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(cluster.folder(2)), {}), 2 + 16);
+  cluster.fake.on_write([](base::NodeId, const Record&) { return WriteFault::none; });
+  cluster.run();
+  cluster.expect_finished();
+}
+
 TEST(CaRotationTest, MemberThatJoinedAfterTheStartNeverGetsTheKey) {
   RotatingCluster cluster;
   ASSERT_TRUE(cluster.tasks[1]->start());

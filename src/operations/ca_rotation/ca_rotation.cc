@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "base/hex.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kRotationIdlePoll{1'000};
 constexpr std::chrono::milliseconds kRotationActivePoll{100};
 constexpr std::chrono::milliseconds kRotationRetry{500};
+// Each attempt to rotate a second time makes every member store a new key, so those attempts are rarer.
+constexpr std::chrono::milliseconds kSecondRotationRetry{5'000};
 
 std::set<base::NodeId> rotation_members(const node::NodeStatus& status) {
   std::set<base::NodeId> ids;
@@ -43,6 +46,11 @@ std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
   return awaited;
 }
 
+bool is_second_rotation_due(const RotationRecord& rotation, const std::set<base::NodeId>& members) {
+  return rotation.phase == RotationPhase::retiring && was_recipient_removed(rotation, members) &&
+         awaited_members(rotation, members).empty();
+}
+
 base::Result<void> change_trusted_cas(tls::Keyring& keyring, std::int64_t now_unix_s,
                                       const std::function<tls::Result<void>(tls::CaSet&)>& step) {
   if (const auto changed = keyring.change_cas(step, now_unix_s); !changed) {
@@ -62,11 +70,12 @@ CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
     : cluster_(cluster), settings_(std::move(settings)) {
   // The handler does not refer to this object, because `cluster` may call it after this object is gone.
   cluster.set_handler(std::string(kCaOfferTopic),
-                      [&cluster, keyring = settings_.keyring, allows_plaintext = settings_.allows_plaintext](
+                      [keyring = settings_.keyring, allows_plaintext = settings_.allows_plaintext](
                           base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
                         auto done = check_uses_only_tls(keyring.get(), allows_plaintext);
                         if (done) {
-                          done = receive_ca_offer(*keyring, request, cluster.now_unix_s());
+                          // The keyring compares this time with this machine's clock.
+                          done = receive_ca_offer(*keyring, request, std::time(nullptr));
                         }
                         return done ? base::Result<std::string>() : std::unexpected(done.error());
                       });
@@ -99,6 +108,10 @@ base::Result<RotationStatus> CaRotation::status(node::ReadMode mode) const {
   const auto rotation = read_rotation(cluster_, mode);
   if (!rotation) {
     return std::unexpected(rotation.error());
+  }
+  // A caller that sees the rotation finish may add a machine before the task's next poll.
+  if (mode == node::ReadMode::linearizable && !is_active(*rotation)) {
+    settings_.keyring->set_rotation_unfinished(false);
   }
   return describe(*rotation);
 }
@@ -155,6 +168,9 @@ std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) 
   // A stale read sends nothing to other nodes, so an idle task uses only that kind.
   if (!settings_.keyring->cas().is_rotating()) {
     const auto seen = read_rotation(cluster_, node::ReadMode::stale);
+    if (seen) {
+      settings_.keyring->set_rotation_unfinished(is_active(*seen));
+    }
     if (!seen || !is_active(*seen)) {
       return kRotationIdlePoll;
     }
@@ -162,10 +178,16 @@ std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) 
   const auto rotation = read_rotation(cluster_, node::ReadMode::linearizable);
   const auto result = rotation ? advance(*rotation) : std::unexpected(rotation.error());
   log_failure(result);
-  return result || result.error().reason == kRecordChanged ? kRotationActivePoll : kRotationRetry;
+  if (result || result.error().reason == kRecordChanged) {
+    return kRotationActivePoll;
+  }
+  return rotation && is_second_rotation_due(*rotation, rotation_members(cluster_.status()))
+             ? kSecondRotationRetry
+             : kRotationRetry;
 }
 
 base::Result<void> CaRotation::advance(RotationRecord rotation) {
+  settings_.keyring->set_rotation_unfinished(is_active(rotation));
   if (!is_active(rotation)) {
     if (!settings_.keyring->cas().is_rotating()) {
       return {};
@@ -207,6 +229,7 @@ base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
   rotation.finished_rotations += is_last_phase ? 1 : 0;
   auto stored = store_progress(cluster_, rotation);
   if (stored && is_last_phase) {
+    settings_.keyring->set_rotation_unfinished(false);
     spdlog::info("the CA rotation has finished; every member refuses the old CA");
   }
   return stored;
