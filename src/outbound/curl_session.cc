@@ -138,6 +138,12 @@ Failure describe_failure(CURLcode code, const std::string& host, std::string_vie
       return {FailureKind::cancelled, fmt::format("the request to {} was cancelled", host)};
     case CURLE_OPERATION_TIMEDOUT:
       return {FailureKind::timed_out, fmt::format("{} did not respond in time", host)};
+    case CURLE_COULDNT_RESOLVE_PROXY:
+      // libcurl's own text may quote the proxy's URL, including the password.
+      return {FailureKind::unreachable,
+              fmt::format("the request to {} failed: the proxy's URL is malformed or its host name was not "
+                          "found; check the setting outgoing-proxy",
+                          host)};
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CONNECT_ERROR:
     case CURLE_SSL_CACERT_BADFILE:

@@ -23,6 +23,14 @@ std::string without_credentials(std::string url) {
   return url;
 }
 
+// Returns true if the URL's "USER:PASSWORD" contains a character that ends that part of a URL.
+bool has_unencoded_credentials(std::string_view url) {
+  const std::size_t start = url.find("://");
+  const std::size_t at = url.rfind('@');
+  return start != std::string_view::npos && at != std::string_view::npos && at > start &&
+         url.find_first_of("/?#@ \t", start + 3) < at;
+}
+
 Parsed<void> fill_outgoing(const Settings& settings, Options& options) {
   auto allowed = networks_of(settings, "outgoing-allow");
   if (!allowed) {
@@ -34,7 +42,12 @@ Parsed<void> fill_outgoing(const Settings& settings, Options& options) {
     return {};
   }
   options.outgoing.proxy = base::trimmed(proxy.text);
-  // The message does not quote the URL, because the URL may contain a password.
+  // The messages do not quote the URL, because the URL may contain a password.
+  if (has_unencoded_credentials(options.outgoing.proxy)) {
+    return setting_error(proxy,
+                         "the user name or password contains /, ?, #, @ or a space; percent-encode these "
+                         "characters, for example / as %2F");
+  }
   if (const auto parsed = outbound::parse_destination(without_credentials(options.outgoing.proxy)); !parsed) {
     return setting_error(proxy, parsed.error().message + "; use the form http://proxy.example.org:3128");
   }

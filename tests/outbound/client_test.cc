@@ -255,6 +255,16 @@ TEST_F(OutboundClient, IgnoresProxyInTheEnvironment) {
   EXPECT_FALSE(proxy.has_connection());
 }
 
+TEST_F(OutboundClient, FailureDoesNotQuoteAMalformedProxyUrl) {
+  ClientOptions with_proxy = options("127.0.0.1");
+  with_proxy.proxy = "http://127.0.0.1:hunter2/x@127.0.0.1:" + server_.port();
+  Client client(with_proxy);
+  const auto result = start(client, secure()).get();
+  ASSERT_FALSE(result);
+  EXPECT_THAT(result.error().message, ::testing::HasSubstr("outgoing-proxy"));
+  EXPECT_FALSE(result.error().message.contains("hunter2"));
+}
+
 TEST_F(OutboundClient, AsksNamedProxyForTheCheckedAddressInsteadOfTheName) {
   ClientOptions with_proxy = options("127.0.0.1");
   with_proxy.proxy = "http://127.0.0.1:" + server_.port();

@@ -64,6 +64,7 @@ TEST(OperationsOptions, AMistakeIsReportedWithItsSettingAndItsCause) {
       {{"--outgoing-allow", "10.0.0.0/8, intranet"}, "--outgoing-allow: intranet is not an IP address"},
       {{"--outgoing-allow", "10.0.0.1", "--outgoing-allow", "10.0.0.2"}, "commas between the networks"},
       {{"--outgoing-proxy", "proxy.invalid:3128"}, "--outgoing-proxy: .*must begin with https:// or http://"},
+      {{"--outgoing-proxy", "http://ann:pa/ss@proxy.invalid:3128"}, "--outgoing-proxy: .*percent-encode"},
       {{"--backup-to", "/backups", "--backup-every", "often"}, "--backup-every: "},
       {{"--backup-to", "s3://bucket/chat"}, "s3-endpoint"},
       {{"--restore-name", "a"}, "--restore-name: requires --restore"},
