@@ -71,6 +71,13 @@ TEST(NodeIdReservation, AReservationThatLosesARaceGetsTheNextId) {
   EXPECT_EQ(faster, base::NodeId(4));
 }
 
+TEST(NodeIdReservation, StopsAtTheHighestIdThatANodeAccepts) {
+  FakeCluster cluster;
+  cluster.add_member(999'999);
+  EXPECT_EQ(reserve_node_id(cluster.node(1)), base::NodeId(1'000'000));
+  EXPECT_FALSE(reserve_node_id(cluster.node(1)).has_value());
+}
+
 TEST(NodeIdReservation, DoesNotWrapAround) {
   FakeCluster cluster;
   cluster.add_member(std::numeric_limits<std::uint32_t>::max());

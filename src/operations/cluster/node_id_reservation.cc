@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <string>
 
 namespace parley::operations {
@@ -12,6 +11,8 @@ namespace {
 constexpr std::string_view kReservedIdRecord = "node-id/highest-reserved";
 // Each conflict means that another reservation succeeded, so this many reservations can run at once.
 constexpr int kMaxReservationAttempts = 64;
+// The highest id that parleyd accepts (kMaxNodeId in parleyd/options.cc).
+constexpr base::NodeId::rep kHighestUsableNodeId = 1'000'000;
 
 base::Result<base::NodeId> try_to_reserve_node_id(ClusterAccess& cluster) {
   const auto highest_member = cluster.highest_node_id();
@@ -25,7 +26,7 @@ base::Result<base::NodeId> try_to_reserve_node_id(ClusterAccess& cluster) {
   base::NodeId::rep highest_reserved = 0;  // Stays 0 if the record does not exist yet.
   std::from_chars(record->value.data(), record->value.data() + record->value.size(), highest_reserved);
   const base::NodeId highest = std::max(*highest_member, base::NodeId(highest_reserved));
-  if (highest.value() == std::numeric_limits<base::NodeId::rep>::max()) {
+  if (highest.value() >= kHighestUsableNodeId) {
     return std::unexpected(base::refused(base::Code::out_of_range, "NO_NODE_ID_LEFT",
                                          "A node of this cluster has used the highest possible id. Choose an "
                                          "unused id for the new node yourself."));
