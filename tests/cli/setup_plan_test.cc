@@ -29,7 +29,7 @@ TEST(ChatAddress, AcceptsDomainsAsPeopleTypeThem) {
            {"chat.example.org.:443", "https://chat.example.org/"},
            {"https://chat.example.org:8443/#/rooms", "https://chat.example.org:8443/"},
            {"Chat.BÜCHER.de", "https://chat.xn--bcher-kva.de/"},
-           {"bu\u0308cher.de", "https://xn--bcher-kva.de/"},
+           {"mu\u0308nchen.de", "https://xn--mnchen-3ya.de/"},
            {"straße.de", "https://xn--strae-oqa.de/"},
            {"例え。テスト", "https://xn--r8jz45g.xn--zckzah/"},
            {"XN--bcher-kva.de", "https://xn--bcher-kva.de/"},
@@ -214,6 +214,14 @@ TEST_F(SetupPlan, SecondRunChangesOnlyWhatFlagsName) {
             (SettingChanges{{"advertise-client", "192.0.2.8:7700"}, {"advertise-peer", "192.0.2.8:7701"}}));
 }
 
+TEST_F(SetupPlan, EncryptingLaterNeedsANewLocation) {
+  carry_out();
+  request_.new_backup_key = "key";
+  EXPECT_THAT(refusal_message(), HasSubstr("--backup-to"));
+  request_.settings["backup-to"] = "/encrypted";
+  EXPECT_TRUE(plan().creates_backup_key);
+}
+
 TEST_F(SetupPlan, AnotherDomainNeedsStartOver) {
   carry_out();
   request_ = {.chat = *parse_chat_address("chat.lan")};
@@ -240,8 +248,8 @@ TEST_F(SetupPlan, ContinuesWithTheDataOfAnInterruptedRun) {
 }
 
 TEST_F(SetupPlan, RefusesAFolderThatSystemdHides) {
-  request_.settings["backup-to"] = "/root/backups";
-  EXPECT_THAT(refusal_message(), HasSubstr("/root/backups"));
+  request_.settings["backup-to"] = "/var/tmp/backups";
+  EXPECT_THAT(refusal_message(), HasSubstr("/var/tmp/backups"));
 }
 
 TEST_F(SetupPlan, JoinTakesTheClustersSettingsAndFiles) {

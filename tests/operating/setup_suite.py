@@ -189,6 +189,7 @@ class Setup(ProgramTest):
         self.assertIn("backup-every", self.refused(host, *host.domain, "--backup-every", "sometimes"))
         self.assertIn("as it was before", self.refused(host, *host.domain, "--encrypt-backups", "--log", "missing/log"))
         self.assertIn("does not exist", self.refused(host, *host.domain, "--restore", "missing", "--real"))
+        self.assertIn("does not belong to a Parley node", self.refused(host, *host.domain, "--data", host.folder))
         host.config.write_text("data = \n")
         self.assertIn("line 1", self.refused(host, *host.domain))
 
@@ -245,7 +246,7 @@ class Setup(ProgramTest):
         self.assertIn("--rehearsal", self.refused(other, *restore, code=2))
         self.assertIn("key", self.refused(other, *restore, "--real"))
         restore += ["--backup-key-file", first.folder / "backup.key"]
-        self.assertIn("confirm-restore", self.run_on_terminal("rehearsal\n", *other.flags, *restore))
+        self.assertRegex(self.run_on_terminal("rehearsal\n", *other.flags, *restore), r"(?s)Reading the backup .*Restored: .*confirm-restore")
         self.assertTrue(self.set_up(other, *restore, "--rehearsal")["rehearsal"])
         first.kill()
         self.assertFalse(self.set_up(other, *restore, "--real")["changed"])

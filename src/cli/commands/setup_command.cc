@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -118,6 +119,8 @@ ExitCode report_setup_error(const CliContext& context, const base::Error& error)
 
 base::Result<setup::Summary> run_with_progress(CliContext& context, const setup::Request& request,
                                                const setup::Machine& machine) {
+  // A closed output, as after a dropped SSH connection, must not end the process between two steps.
+  std::signal(SIGPIPE, SIG_IGN);
   // A second Ctrl-C must not end the process while it reverses its changes.
   Progress progress("checking this machine", {.second_signal_terminates = false});
   const auto begin_step = [&](const std::string& text) {

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <ctime>
 #include <filesystem>
+#include <sstream>
 
 #include "base/os/read_file.h"
 #include "base/os/temporary_folder.h"
@@ -45,6 +46,20 @@ std::vector<std::string> list_set_aside_folders(const std::string& data) {
     }
   }
   return folders;
+}
+
+// Returns the name of an entry of `folder` that begins with none of `own_prefixes`, or an empty string.
+// Hidden entries and lost+found do not count, because file systems create them.
+std::string find_foreign_entry(const std::string& folder, const std::vector<std::string_view>& own_prefixes) {
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, ignored)) {
+    std::string name = entry.path().filename();
+    if (!name.starts_with('.') && name != "lost+found" &&
+        std::ranges::none_of(own_prefixes, [&name](std::string_view own) { return name.starts_with(own); })) {
+      return name;
+    }
+  }
+  return {};
 }
 
 class Installation {
@@ -113,6 +128,17 @@ class Installation {
 
   base::Result<void> make_folders() {
     base::Result<void> made;
+    // Reversing a setup deletes what has appeared in the data folder, so no other program may be using it.
+    if (const std::string foreign = find_foreign_entry(
+            paths_.data,
+            {"log", "blobs", "lock", "joins", "restoring", "search.db", "state", "admin.sock", "set-aside-"});
+        !machine_.has_data && !foreign.empty()) {
+      return refusal(
+          "FOREIGN_DATA",
+          fmt::format(
+              "{} contains {}, which does not belong to a Parley node; name an empty folder with --data",
+              paths_.data, foreign));
+    }
     if (plan_.data_step != DataStep::keep) {
       made = undo_.make_folder(paths_.data, 0700, machine_.service_user);
       made = made ? undo_.make_folder(paths_.tls, 0755, machine_.service_user) : made;
@@ -140,14 +166,25 @@ class Installation {
 
   // Backups that were copied to this machine for a restore usually belong to root. The node must own them to
   // add further backups. A rehearsal leaves a folder elsewhere alone, because the real cluster may be using
-  // it.
+  // it. A folder that also holds other files keeps its owner too.
   [[nodiscard]] bool takes_over_backup_folder() const {
     const std::string backups = backup_folder_of(plan_.settings);
     return plan_.data_step == DataStep::restore && backups == request_.restore->location &&
-           (request_.restore->is_real || backups == paths_.default_backups);
+           (request_.restore->is_real || backups == paths_.default_backups) &&
+           find_foreign_entry(backups,
+                              {"parley-repository", "full-check-requested", "backups", "data", "locks"})
+               .empty();
   }
 
   base::Result<void> set_old_data_aside() {
+    // The old settings expose the node, so a reboot must not start it before the new data is ready.
+    if (request_.starts_over && plan_.data_step != DataStep::keep && machine_.uses_systemd &&
+        run_program({"systemctl", "is-enabled", "parleyd"})) {
+      undo_.on_undo([this] { return service_.enable(); });
+      if (const auto disabled = run_program({"systemctl", "disable", "parleyd"}); !disabled) {
+        return std::unexpected(disabled.error());
+      }
+    }
     if (plan_.sets_data_aside) {
       const std::vector<std::string> before = list_set_aside_folders(paths_.data);
       const auto moved = run_program({paths_.parleyd, "--data", paths_.data, "--set-aside"});
@@ -216,11 +253,13 @@ class Installation {
   base::Result<void> write_files() {
     base::Result<void> written;
     for (const auto& [path, contents] : plan_.files) {
-      // Older backups can be read only with the key that they were written with.
-      if (written && path == value_of(plan_.settings, "backup-key-file") &&
-          base::read_regular_file(path).value_or(contents) != contents) {
+      // The previous file may be the only copy of a key, such as the one that older backups need. A symbolic
+      // link is moved too, so that the file it points to stays untouched.
+      std::error_code ignored;
+      if (written && (std::filesystem::is_symlink(path, ignored) ||
+                      base::read_regular_file(path).value_or(contents) != contents)) {
         const std::string kept = unused_dated_path(path + ".until-");
-        reporter_.begin_step("Keeping the previous backup key as " + kept);
+        reporter_.begin_step(fmt::format("Keeping the previous {} as {}", path, kept));
         written = undo_.move(path, kept);
       }
       written = written ? undo_.write_file(path, contents, 0600, machine_.service_user) : written;
@@ -252,17 +291,17 @@ class Installation {
   }
 
   // Runs parleyd with the draft of the settings. Its messages name the real file, which the operator knows.
-  base::Result<void> run_parleyd_with_draft(const char* reason, std::vector<std::string> words) {
+  base::Result<std::string> run_parleyd_with_draft(const char* reason, std::vector<std::string> words) {
     UndoLog draft;
     if (auto written = draft.write_file(draft_file(), new_settings_text(), 0600, machine_.service_user);
         !written) {
-      return written;
+      return std::unexpected(written.error());
     }
     words.insert(words.begin(), {paths_.parleyd, "--config", draft_file()});
     const auto done = run_program(words, reporter_.stop);
     ::unlink(draft_file().c_str());
     if (done) {
-      return {};
+      return *done;
     }
     std::string message = done.error().message;
     message.resize(std::min(message.find("\nRun parleyd --help"), message.size()));
@@ -273,8 +312,11 @@ class Installation {
   }
 
   base::Result<void> check_new_settings() {
-    return plan_.changes_nothing() ? base::Result<void>()
-                                   : run_parleyd_with_draft("SETTINGS", {"check-config"});
+    if (plan_.changes_nothing()) {
+      return {};
+    }
+    const auto checked = run_parleyd_with_draft("SETTINGS", {"check-config"});
+    return checked ? base::Result<void>() : std::unexpected(checked.error());
   }
 
   base::Result<void> prepare_data() {
@@ -312,8 +354,14 @@ class Installation {
     if (restore.skips_damaged_files) {
       words.emplace_back("--force");
     }
-    if (auto restored = run_parleyd_with_draft("RESTORE", words); !restored) {
-      return restored;
+    const auto output = run_parleyd_with_draft("RESTORE", words);
+    if (!output) {
+      return std::unexpected(output.error());
+    }
+    // parleyd names the backup and its contents first. The rest of its output is about restoring by hand.
+    std::istringstream lines(*output);
+    for (std::string line; std::getline(lines, line) && !line.starts_with("Accounts,");) {
+      reporter_.begin_step(line);
     }
     if (takes_over_backup_folder()) {
       // A network file system may refuse this. `parley cluster doctor` then reports the failing backups.

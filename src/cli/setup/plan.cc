@@ -278,6 +278,25 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
   return {};
 }
 
+// All backups in one location share one key, or have none.
+base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
+  if (!machine.has_data || request.join || request.restore || !is_turned_on(plan.settings, "backup-to") ||
+      plan.changes.contains("backup-to") ||
+      !plan.files.contains(value_of(plan.settings, "backup-key-file"))) {
+    return {};
+  }
+  const std::string location = plan.settings.at("backup-to");
+  if (plan.creates_backup_key) {
+    return refusal("BACKUP_KEY", location +
+                                     " is in use for unencrypted backups; name a new, empty location for the "
+                                     "encrypted ones with --backup-to");
+  }
+  plan.warnings.push_back(
+      {"BACKUP_KEY", "backups will fail unless those in " + location +
+                         " were written with this key; a new key needs a new location in --backup-to"});
+  return {};
+}
+
 void warn_about_dns(const Machine& machine, Plan& plan) {
   const std::string host = chat_address_of(plan.settings).value_or(base::WebAddress()).host_port.host;
   const std::vector<std::string>& found = machine.domain_addresses;
@@ -316,6 +335,9 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
     }
   }
   if (const auto checked = check_planned_settings(machine, *plan); !checked) {
+    return std::unexpected(checked.error());
+  }
+  if (const auto checked = check_backup_key_change(request, machine, *plan); !checked) {
     return std::unexpected(checked.error());
   }
   // The domain of a cluster need not lead to every member.
