@@ -42,9 +42,10 @@ void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
 
 std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, std::size_t limit) {
   return sql_.all<AuditEntry>(
-      "SELECT position, at_unix_ms, action, actor, iif(room.id IS NULL, subject, 0), link, address, device, "
+      "SELECT position, at_unix_ms, action, actor, "
+      "CASE WHEN room.id IS NULL THEN subject ELSE 0 END, link, address, device, "
       "(SELECT name FROM account WHERE id = actor), (SELECT name FROM account WHERE id = subject), "
-      "room.id, iif(room.by_invitation, '', room.name) "
+      "room.id, CASE WHEN room.by_invitation THEN '' ELSE room.name END "
       "FROM audit LEFT JOIN room ON room.id = subject "
       "WHERE position < ? AND (NOT ? OR shelf = ?) ORDER BY position DESC LIMIT ?",
       position, admins_only, AuditCategory::admins, limit);
