@@ -54,7 +54,9 @@ struct Progress {
   Index match;              // The peer has stored the leader's log up to this index.
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
-  // The first heartbeat round sent after the unacknowledged append or offer. Zero if there is none.
+  // The first heartbeat round that was sent after the unacknowledged append or offer, or zero if there is
+  // none. If the peer answers this round first, the append or offer may have been lost, and the leader
+  // retries.
   std::uint64_t awaited_round = 0;
   // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
   bool wants_empty_append = false;

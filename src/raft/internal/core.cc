@@ -39,7 +39,8 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     return true;  // A pre-vote request never raises the term, and is handled whatever its term is.
   } else if (message.term > state.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
-      // The grant belongs to an old attempt, for a term that has already passed.
+      // Drop a granted pre-vote from a voter in a newer term. It answers an old attempt, for a term that has
+      // already begun.
       if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {

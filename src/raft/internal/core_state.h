@@ -33,7 +33,8 @@ struct Vote {
 
 struct Follower {
   std::optional<Member> leader;
-  std::uint64_t last_leader_contact = 0;  // A tick. Meaningful only while `leader` is set.
+  // The tick of the last message from the leader. Meaningful only while `leader` is set.
+  std::uint64_t last_leader_contact = 0;
   FollowerReads reads;
   bool operator==(const Follower&) const = default;
 };

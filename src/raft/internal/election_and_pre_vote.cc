@@ -85,9 +85,9 @@ void become_follower(CoreState& state, Term term, std::optional<Member> leader) 
   restart_election_timer(state);
 }
 
-// A voter that an uncommitted configuration removes may still have to lead in order to commit that
-// configuration (Raft thesis 4.2.2). The remaining voters may have shorter logs. They then need the removed
-// voter's vote and cannot get it. The removed voter does not count its own vote.
+// A voter may still campaign while the configuration that removes it is uncommitted (Raft thesis 4.2.2). It
+// may be the only node that can win: if the remaining voters have shorter logs, they need its vote and cannot
+// get it. In such an election, the removed voter does not count its own vote.
 bool may_lead(const CoreState& state) {
   return state.campaign_allowed && state.is_bootstrapped() &&
          state.membership.may_vote(state.self(), state.commit);

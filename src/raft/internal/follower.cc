@@ -84,8 +84,8 @@ void handle(CoreState& state, const Message& message, const AppendRequest& reque
 
 void handle(CoreState& state, const Message& message, const HeartbeatRequest& request) {
   follow_leader(state, message.from);
-  // This is safe without a log check, because the leader never sends a commit index above the index that this
-  // node has acknowledged in this term.
+  // Adopt the leader's commit index. Unlike an append, a heartbeat needs no check that the logs match,
+  // because its commit index is never above the index that this node has acknowledged in this term.
   if (request.commit <= state.log.last()) commit_up_to(state, request.commit);
   if (request.round != 0) state.send(message.from, HeartbeatResponse{.round = request.round});
 }

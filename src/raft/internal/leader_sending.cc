@@ -67,10 +67,12 @@ void send_appends(CoreState& state, Progress& peer) {
   }
 }
 
-// Sends a new commit index without waiting for the next heartbeat, because the follower needs it to apply
-// entries and to serve reads. If the follower has acknowledged the committed entries, a heartbeat of round 0
-// is enough. A heartbeat may not name an unacknowledged index, so if acknowledgements are outstanding, this
-// schedules an empty append instead.
+// Sends a new commit index without waiting for the next periodic heartbeat, because the follower needs the
+// index to apply entries and to serve reads. The message depends on what the follower has acknowledged:
+//   - If newly committed entries were pipelined to the follower and are still unacknowledged, this schedules
+//     an empty append. A heartbeat must not carry a commit index above the acknowledged index.
+//   - Otherwise it sends a heartbeat of round 0, which needs no response, with the highest index that is both
+//     committed and acknowledged. It sends nothing if that index was sent before.
 void send_commit_notice(CoreState& state, Progress& peer) {
   if (state.may_defer_commit_notice) return;
   const Index sent = previous_index(peer.next);

@@ -7,8 +7,9 @@
 namespace parley::raft {
 namespace {
 
-// A follower must be ahead of the leader's disk by at least this long, because after a common stall the disks
-// do not all resume within the same tick.
+// A follower's disk counts as better only if the leader's write is still blocked this long after the follower
+// stored the probe. The margin is needed because disks that stall together do not all resume in the same
+// tick.
 constexpr std::uint64_t kMinLeadTicks = 2;
 // How long a follower's slowest write is remembered, in election timeouts. This is five minutes by default.
 constexpr std::uint64_t kSlowWriteMemoryTimeouts = 1'000;
@@ -34,7 +35,9 @@ void DiskComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   for (const PeerStatus& peer : status.peers) {
     measure(followers_[peer.member], peer, status.last, timeout_ticks);
   }
-  // The probe is sent early enough for its result to be known by the time the write counts as stalled.
+  // Append a probe, an empty entry that times the followers' disks, once the leader's write has been blocked
+  // for a third of an election timeout. The result can then be known by half a timeout, when the write counts
+  // as stalled.
   if (!probe_ && blocked_ticks > 0 && blocked_ticks >= timeout_ticks / 3) {
     if (const auto index = core.propose_no_op()) probe_ = TimedEntry{*index, now_ticks_};
   }
@@ -72,8 +75,13 @@ void DiskComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index l
   if (!disk.sample && peer.match < last) disk.sample = TimedEntry{last, now_ticks_};
 }
 
-// "Better" means at least twice as fast, both for the probe and for the follower's slowest recent write. The
-// second condition keeps leadership from circling among disks that all stall now and then.
+// Returns true if the follower's disk is at least twice as fast as the leader's blocked disk. Both of these
+// must hold:
+//   - The follower has stored the probe, and the leader has since stayed blocked for as long as the follower
+//     took to store it, and for at least kMinLeadTicks.
+//   - The leader has been blocked for twice as long as the follower's slowest recent write. This keeps
+//     leadership from circling among disks that all stall now and then.
+// Neither wait exceeds kMaxDelayTimeouts election timeouts.
 bool DiskComparison::is_better(const FollowerDisk& disk, std::uint64_t blocked_ticks,
                                std::uint64_t timeout_ticks) const {
   if (!probe_ || !disk.probe_stored_tick) return false;

@@ -14,9 +14,11 @@
 
 namespace parley::raft {
 
-// States that `member` had stored `term`, and its log up to `index`, either as the leader of that term or in
-// an acknowledgement to that leader. Within `term`, the member's log never ends before `index`. In a later
-// term it may, because a new leader can overwrite uncommitted entries, even with entries of earlier terms.
+// A lower bound on what `member` has on its disk: it had stored the term `term`, and its log up to `index`.
+// This is known because the member led that term, or acknowledged the entries to that term's leader.
+//
+// While the member stays in `term`, its log never ends before `index`. In a later term the log may be
+// shorter, because a new leader can overwrite uncommitted entries, even with entries of earlier terms.
 struct DurablePosition {
   Member member;
   Term term;
@@ -26,7 +28,7 @@ struct DurablePosition {
 
 class DurablePositions {
  public:
-  // `remembered` is the result of all() that was last saved to disk.
+  // `saved` is the result of all() that was last saved to disk.
   DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
 
   // Call this periodically. On a leader, records how far each member has stored the log. In every role,

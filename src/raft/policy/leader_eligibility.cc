@@ -46,7 +46,8 @@ std::string_view LeaderEligibility::trouble() const {
 
 void LeaderEligibility::look(Core& core) {
   const auto timeout_ticks = static_cast<std::uint64_t>(core.config().timing.election_timeout_ticks);
-  // Only the age of the oldest batch matters, because under load some batch is always in flight.
+  // The disk is stalled if the oldest unfinished batch is older than half an election timeout. An unfinished
+  // batch alone is no sign of a stall, because under load some batch is always in flight.
   is_disk_stalled_ = !in_flight_.empty() && ticks_ - in_flight_.front().submitted_tick > timeout_ticks / 2;
   const bool should_yield = core.role() != Role::leader || comparison_.are_others_better() ||
                             blocked_ticks() > kMaxBlockedTimeouts * timeout_ticks;

@@ -165,8 +165,10 @@ void MembershipPolicy::track_leader(const Core& core) {
 
 void MembershipPolicy::observe_peers(const Status& status, const Candidacies& candidacies) {
   std::erase_if(peer_health_, [&](const auto& health) { return find_peer(status, health.first) == nullptr; });
-  // The configuration does not say whether a learner has been a voter. A leader assumes so of every learner
-  // that it inherits, because promoting a new member early costs less than promoting a former voter late.
+  // Only members that are added after this leader's first observation count as new, and must wait for
+  // `settled_ticks` before promotion. The learners that the leader inherits count as former voters. The
+  // configuration does not say which of them have voted before, and promoting a new member early costs less
+  // than promoting a former voter late.
   const bool is_new = std::exchange(tenure_->has_observed_peers, true);
   for (const PeerStatus& peer : status.peers) {
     // A new peer counts as just heard from, so it gets the full timeout.
@@ -183,9 +185,9 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
   }
 }
 
-// If the handover ended and this node still leads, the target could not take over, for a reason that is not
-// visible here. Each attempt briefly blocks proposals, so the failure counts as a lost leadership and
-// lengthens the wait before the next attempt.
+// Detects a failed automatic handover: the transfer has ended, and this node still leads. The failure counts
+// as a lost leadership of the target, which lengthens the wait before the next handover to that target.
+// Attempts should be rare, because each one briefly blocks proposals.
 void MembershipPolicy::track_failed_handover(const Status& status) {
   if (!handover_target_ || status.is_transferring) return;
   ++histories_[handover_target_->id].leaderships_lost;
@@ -213,9 +215,11 @@ MembershipPolicy::NodeHistory MembershipPolicy::history_of(NodeId id) const {
 
 // ---- The leader's automatic decisions ----
 
-// A new member must first stay healthy for `settled_ticks`. A former voter is promoted without that wait,
-// because until then the cluster tolerates fewer failures than its size promises. A node that comes and goes
-// still causes at most two changes per `gone_ticks`.
+// Returns true if the learner is ready to become a voter:
+//   - A new member must have been healthy and eligible to lead for `settled_ticks`.
+//   - A former voter need not wait, because the cluster tolerates fewer failures until it votes again. Even
+//     so, a node that keeps failing and returning causes at most one demotion and one promotion per
+//     `gone_ticks`.
 bool MembershipPolicy::may_promote(const Status& status, const Member& learner) const {
   const auto health = peer_health_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);
@@ -273,9 +277,14 @@ std::optional<Decision> MembershipPolicy::decide_membership_change(const Status&
   return *result;
 }
 
-// A leader that is not sound (see Candidacy) hands over as soon as a peer reports that it is sound. It waits
-// for an explicit report, because otherwise unsound nodes would pass leadership around in a circle. A sound
-// leader hands over only to a higher priority, and not if an operator chose it.
+// Decides whether this leader should hand over to a better node. A node is "sound" if it has enough free disk
+// space and an intact state (see Candidacy).
+//   - A leader that is not sound hands over to a peer that has reported being sound. Without an explicit
+//     report, unsound nodes would pass leadership around in a circle. A peer that has lost leadership before
+//     must first stay healthy for a while.
+//   - A sound leader that an operator chose keeps leading.
+//   - Any other sound leader hands over to a voter with a higher priority that has been healthy for long
+//     enough.
 std::optional<Decision> MembershipPolicy::decide_handover(const Status& status,
                                                           const Candidacies& candidacies) {
   const PeerStatus* best = nullptr;

@@ -42,7 +42,11 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
   term_ = core.term();
 }
 
-// The delay exceeds kRankStep_us, because the other node must sync its disk before it requests votes.
+// Postpones this node's next attempt, so that the node to which it has just granted a pre-vote can finish its
+// election. The attempt moves to a fifth of an election timeout from now, or to the time of the last attempt
+// if that is sooner, plus jitter. It never moves to an earlier time. The usual gap between two followers'
+// attempts, kRankStep_us, would be too short, because a candidate must sync its disk before it requests
+// votes.
 void RankedCampaign::give_way(std::int64_t now_us) {
   if (due_us_) {
     due_us_ =
@@ -60,7 +64,7 @@ bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
   }
   const bool is_last = now_us >= last_attempt_at_us_;
   if (core.is_disk_behind() && !is_last) {
-    // The core does not campaign until its log and vote are stored.
+    // The core does not campaign until its log and vote are stored, so try again shortly.
     due_us_ = now_us + kRankStep_us + jitter_us();
     return false;
   }

@@ -17,10 +17,11 @@ std::vector<PeerStatus> active_voters(const Status& status) {
 
 }  // namespace
 
-// A target that has not taken over after an election timeout may be unhealthy itself, so the next voter is
-// tried. When all have been tried, another round begins if any voter is still catching up, because this node
-// may be the only one that has the missing entries. Otherwise this node steps down and leaves the election to
-// the others.
+// Tries one handover per `timeout_ticks`, each to another active voter, because a target that has not taken
+// over by then may be unhealthy itself. When all active voters have been tried:
+//   - If any of them has advanced during this round (see has_advanced()), another round begins, because this
+//     node may be the only one that has the entries which that voter still lacks.
+//   - Otherwise this node steps down and leaves the election to the others.
 std::optional<std::optional<Member>> StepDownProcedure::next(const Status& status, std::uint64_t now_ticks,
                                                              std::uint64_t timeout_ticks,
                                                              const IsBetter& is_better) {
