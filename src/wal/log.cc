@@ -19,12 +19,15 @@
 namespace parley::wal {
 namespace {
 
-// The kind of a batch, which determines how much space the batch must leave free in its segment. When the
-// disk is full and no new segment can be created, this reserve still fits votes and seals, and after those
-// the compaction records that free space.
+// The end of each segment is reserved, so that the node can still vote and compact its log when the disk is
+// full and no new segment can be created. The kind of a batch determines how much of the reserve it may use:
+//   - `entries` may use none of it.
+//   - `votes`, which includes seals, may use half of it.
+//   - `compaction` may use all of it, because a compaction frees space.
 enum class BatchKind : std::uint8_t { entries, votes, compaction };
 
-// Enough for one compaction record of the largest cluster, and a few votes.
+// The limits on a segment's reserve. The minimum fits one compaction record of the largest cluster, and a few
+// votes.
 constexpr std::uint64_t kMinReserveBytes = 1024;
 constexpr std::uint64_t kMaxReserveBytes = 64UL * 1024;
 
@@ -151,7 +154,8 @@ void Log::State::add_hard_state(const raft::HardState& next) {
   hard_state = next;
 }
 
-// Must be called before the batch's entries are added, because they follow the compaction point.
+// Adds a compaction record to the batch that is being built. Call this before adding the batch's entries,
+// because those entries follow the compaction point.
 void Log::State::add_compaction(const raft::CompactionPoint& point) {
   const raft::CompactionPoint& before = index.compaction();
   base::ensure(!point.index.is_none() && !point.term.is_none(),
@@ -279,8 +283,8 @@ DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
 // Adds the batch, which is now on stable storage, to the index, and so makes it visible to readers.
 void Log::State::publish_batch() {
   const std::scoped_lock guard(mutex);
-  // Preallocate further segments only now: recovery expects a log without batches to have at most two
-  // segments.
+  // Once a segment has its first batch, preallocate the next two. This must not happen earlier, because
+  // recovery expects a log without batches to have at most two segments.
   if (segments.try_emplace(current.header.number, current).second)
     allocator.request_up_to(current.header.number + 2);
   bool is_valid = !hard_state || index.set_hard_state(*hard_state).has_value();

@@ -12,7 +12,9 @@
 namespace parley::wal {
 namespace {
 
-constexpr std::size_t kDigits = 20;  // Fits any 64-bit number, so that names sort numerically.
+// The length of the zero-padded number in a segment's name. It fits any 64-bit number, so names sort
+// numerically.
+constexpr std::size_t kDigits = 20;
 constexpr std::string_view kSuffixes[] = {".log", ".tail", ".tmp"};  // Indexed by SegmentFileKind.
 constexpr std::uint64_t kFirstSizeBytes = 1024 * 1024;
 constexpr std::size_t kFillBytes = 1024 * 1024;

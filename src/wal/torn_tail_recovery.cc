@@ -256,8 +256,8 @@ RecoveryStatus LogRecovery::check_end() {
   if (segments_.empty()) return {};
   const std::uint64_t newest = segments_.back().segment.header.number;
   if (!any_used_) {
-    // A crash interrupted the creation of the log, which creates segments 1 and 2 and then writes the first
-    // batch.
+    // No segment has a batch. That is valid only if a crash interrupted the creation of the log, which
+    // creates segments 1 and 2 and then writes the first batch. Any other set of segments is damage.
     const std::size_t segment_count = segments_.size();
     if (segments_.front().segment.header.number != 1 || segment_count > 2 ||
         (segment_count == 2 && segments_[1].has_garbage)) {
@@ -374,8 +374,8 @@ LogIndex::UpdateResult LogRecovery::apply_compaction(const ScannedSegment& scann
   return {};
 }
 
-// The first step of recovery that changes the disk. After a crash at any point in it, the log recovers to the
-// same contents.
+// Deletes temporary files, discards a torn tail and makes the last batch durable. Recovery changes nothing on
+// the disk before this step. After a crash at any point in the step, the log recovers to the same contents.
 RecoveryStatus LogRecovery::repair() {
   for (const std::string& name : temporaries_) {
     if (auto removed = files_.remove(path(name)); !removed) return disk_failed(removed.error());
