@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kTick{50};  // The step interval while a put, fetch or survey is running.
 constexpr std::chrono::milliseconds kReadPeerTimeout{500};
-// A peer whose disk hangs delays this node's readiness for this long.
+// How long a catch-up waits for the peers' scrubber rounds. The wait restarts whenever a peer that lacks
+// blobs reports progress. A peer whose disk hangs therefore delays this node's readiness for this long.
 constexpr std::chrono::seconds kPeerRoundTimeout{10};
 constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshRequests = 64;
@@ -128,7 +129,9 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   if (const auto* const put_request = std::get_if<PutRequest>(&message.body)) {
     env_.send(from, {correlation_id, is_intact(put_request->blob) ? store_.put_if_space(put_request->blob)
                                                                   : PutResult::failed});
-    scrubber_.schedule_round();  // The blob's file may have been deleted since the sender uploaded it.
+    // The uploaded file that this blob belongs to may have been deleted in the meantime. A scrubber round
+    // then removes the blob again.
+    scrubber_.schedule_round();
   } else if (const auto* const put_result = std::get_if<PutResult>(&message.body)) {
     replicator_.on_put_result(from, correlation_id, *put_result);
   } else if (const auto* const fetch_request = std::get_if<FetchRequest>(&message.body)) {

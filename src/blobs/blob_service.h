@@ -33,7 +33,8 @@ class BlobService {
   // rounds. If the deadline comes first, `done` receives their progress so far.
   void survey(const ScrubRequest& request, Time deadline, SurveyDone done);
   [[nodiscard]] Scrubber& scrubber() { return scrubber_; }
-  // See CatchUp.
+  // Starts a catch-up, during which is_behind() returns true and the node does not report ready (see
+  // CatchUp).
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
   // Checks whether the blob folder was emptied, which no message would announce. Returns whether the disk has
@@ -53,8 +54,9 @@ class BlobService {
     ScrubReports reports;
     Time next_request_at;
   };
-  // The round that was started for a fresh ScrubRequest. A survey repeats its request until the round has
-  // finished, and all repetitions must refer to the same round.
+  // The scrubber round that was started for a ScrubRequest with `is_fresh` set. Such a request demands a new
+  // round. A survey repeats its request until that round has finished, so this record keeps each repetition
+  // from starting yet another round.
   struct FreshRequest {
     base::NodeId from;
     CorrelationId correlation_id;
@@ -78,8 +80,9 @@ class BlobService {
   std::map<CorrelationId, Survey> surveys_;
   CorrelationId catch_up_survey_;            // The key in surveys_ of the catch-up's survey, if any.
   std::deque<FreshRequest> fresh_requests_;  // The most recent ones, oldest first.
-  // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards reuses
-  // its id, and so continues the same rounds. Otherwise no retry could succeed if a store takes long to scan.
+  // The id of the last survey with `is_fresh` set that reached its deadline while a node's round was still
+  // running. A retry before `resumable_until_` reuses the id, and so waits for the same rounds instead of
+  // starting new ones. Otherwise no retry could succeed if a round takes longer than the deadline allows.
   CorrelationId unfinished_survey_;
   Time resumable_until_;
 };

@@ -5,7 +5,9 @@
 namespace parley::blobs {
 namespace {
 
-// Without a limit, one lost blob and one peer that keeps restarting would keep this node out of service.
+// How often a catch-up repeats its scrubber round because blobs are still missing and a peer has connected or
+// disconnected. Without a limit, one lost blob and one peer that keeps restarting would keep this node out of
+// service.
 constexpr unsigned kMaxRepeatedRounds = 2;
 
 }  // namespace
@@ -22,7 +24,8 @@ bool CatchUp::step() {
   }
   const ScrubReport report = scrubber_.report_of(required_round_);
   if (report.missing > 0 && scrubber_.have_links_changed() && repeats_left_ > 0) {
-    // A peer that connected during the round was not asked for the blobs that the round had already passed.
+    // Repeat the round. A peer that connected during the round may have the missing blobs, but was not asked
+    // for those that the round had already passed.
     --repeats_left_;
     required_round_ = scrubber_.request_round();
     return false;

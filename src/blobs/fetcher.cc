@@ -59,7 +59,8 @@ bool Fetcher::ask_next_peer(CorrelationId correlation_id, Fetch& pending) {
     }
     last_timeout_at_[pending.current_peer] = now;
     if (!pending.timed_out.insert(pending.current_peer).second) {
-      pending.peer_timeout *= 2;  // This node has timed out before, so the connection may just be slow.
+      // This peer has timed out before in this fetch. The connection may just be slow, so allow more time.
+      pending.peer_timeout *= 2;
     }
   }
   std::vector<base::NodeId> others(env_.members().others.begin(), env_.members().others.end());

@@ -51,7 +51,8 @@ struct ScrubReport {
   std::uint64_t blobs = 0;     // Blobs checked so far that this node should have.
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
-  // Set only in response to a fresh request. The sender will not report ready until the round has finished.
+  // True if the sender will not report ready until the requested round has finished, so that a requester
+  // which is catching up need not wait for the round. Set only in response to a request with `is_fresh`.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

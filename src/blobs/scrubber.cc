@@ -79,8 +79,8 @@ std::uint64_t Scrubber::missing_count() const {
     return checked_.report.missing;
   }
   const std::uint64_t seen = round_->report.missing + round_->to_fetch.size() + round_->fetching;
-  // Hashes are evenly distributed, so assume that the remaining buckets lack as many blobs each as those so
-  // far.
+  // Estimate how many blobs are missing in the buckets that the round has not reached. Hashes are evenly
+  // distributed, so assume the same number per bucket as in the buckets that it has checked.
   const std::uint64_t unseen = (seen + round_->report.repaired) * (base::kBucketCount - round_->next_bucket);
   return std::max(checked_.report.missing, seen + (unseen + round_->next_bucket - 1) / round_->next_bucket);
 }
@@ -113,8 +113,9 @@ void Scrubber::step() {
     end_round(*std::exchange(round_, std::nullopt));
   } else {
     round_->is_reading_state = true;
-    // Start tracking writes before the read (rule 21). A blob that was written earlier was in the log even
-    // earlier, so the read will include it.
+    // From here on, the store protects newly written blobs from deletion, because the read of the state may
+    // not list them yet (rule 21). Blobs that were written earlier need no protection: their hashes were in
+    // the log before they were written, so the read includes them.
     store_.begin_collecting();
     env_.read_referenced_blobs(round_->next_bucket);
   }
@@ -186,7 +187,8 @@ void Scrubber::process_buckets(Round& round) {
   if (!round.to_fetch.empty() && (round.store_failures >= kMaxStoreFailures || !store_.has_free_space())) {
     round.report.missing += round.to_fetch.size();
     std::ranges::copy(std::exchange(round.to_fetch, {}), std::back_inserter(round.unrepaired));
-    round.is_refilling = false;  // A node with a full disk stays in service.
+    // The round cannot store the missing blobs, so it must not keep the node from reporting ready.
+    round.is_refilling = false;
   }
   for (; round.fetching < kMaxRoundFetches && !round.to_fetch.empty(); ++round.fetching) {
     const base::BlobHash hash = pop_hash(round.to_fetch);

@@ -46,8 +46,10 @@ class Scrubber {
   [[nodiscard]] ScrubReport report_of(RoundNumber round) const;
   // Whether a node has connected or disconnected since the latest round began.
   [[nodiscard]] bool have_links_changed() const { return have_links_changed_; }
-  // Whether the running round has found a source for blobs that this node has lacked for a while. Fetching a
-  // blob that was uploaded a moment ago is normal replication lag, and does not count.
+  // Whether the running round has fetched a blob that this node has lacked for a while: one that the previous
+  // round could not repair, or one that was lost when the folder was emptied. The node then counts as behind
+  // (see CatchUp). Fetching a blob that was uploaded a moment ago is normal replication lag, and does not
+  // count.
   [[nodiscard]] bool is_refilling() const { return round_ && round_->is_refilling; }
   // Requests a round if the store's folder was emptied while this process ran.
   void check_folder();
@@ -104,7 +106,9 @@ class Scrubber {
   RoundNumber begun_;
   RoundNumber finished_;
   RoundNumber requested_;
-  RoundNumber refill_round_;             // The last round that fetches into an emptied folder.
+  // The round that was requested when the blob folder was last found emptied. Blobs that are fetched up to
+  // and including this round count for is_refilling().
+  RoundNumber refill_round_;
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;
   bool have_links_changed_ = false;

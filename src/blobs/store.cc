@@ -26,8 +26,10 @@ base::BlobHash hash_of(std::string_view data) {
   return hash;
 }
 
-// Returns how much free space blobs must leave on the disk. The first term keeps the node above the level at
-// which it starts saving space (see node/api/disk_space_level.h). The second term is for future messages.
+// Returns how much free space blobs must leave on the disk. It is the sum of two amounts:
+//   - Up to 256 MiB keep the node above the level at which it starts saving space (see
+//     node/api/disk_space_level.h).
+//   - Up to 2 GiB are left for future chat messages.
 std::uint64_t reserved_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(256U << 20U, disk.size_bytes / 2) +
          std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);

@@ -16,7 +16,8 @@ class Replicator {
 
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
-  // Handles the response to a probe. If the PutRequest that was sent before the probe is still unanswered, it
+  // Handles the response to a probe, a small request that follows a PutRequest which has been unanswered for
+  // a while. Both use the same connection. So if the PutRequest is still unanswered now, it or its response
   // was lost, and the next step() sends it again.
   void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
     in_flight_[from].erase(correlation_id);
