@@ -43,9 +43,11 @@ void collect_commands(const CommandPath& parent, std::vector<CommandPath>& all) 
   }
 }
 
-// The commands that the user may have meant by `typed`, which is not a command at `at`. An exact name
-// elsewhere is more likely than a typing error, and a typing error at this level more likely than one
-// elsewhere.
+// Returns the commands that the user may have meant by `typed`, which is not a subcommand of `at`. The first
+// of these rules that finds a command applies:
+//   - The commands anywhere in the program that have exactly this name.
+//   - The subcommand of `at` with the closest name, if one is close.
+//   - The commands anywhere in the program with the closest name, if one is close.
 std::vector<CommandPath> likely_commands(std::string_view typed, const CommandPath& at) {
   std::vector<CommandPath> all;
   collect_commands({at.front()}, all);
@@ -112,7 +114,9 @@ class CommandLineParser {
       return {.action = ParseAction::help, .path = help_path()};
     }
     if (syntax_ == Syntax::standard) {
-      check_complete();  // A required option may be missing because it was mistyped, so report that first.
+      // Report unexpected words before missing options, because a required option may just have been
+      // mistyped.
+      check_complete();
       check_option_rules();
     } else {
       check_option_rules();

@@ -63,8 +63,8 @@ std::string format_help(const CommandPath& path) {
   std::string commands;
   std::string group;
   for (const Command& subcommand : command.subcommands) {
-    // Scripts and completions read the lines up to the next blank line, and take those that are indented by
-    // exactly two spaces for commands. A heading must therefore be indented further.
+    // Indent a group's heading by four spaces, and put no blank line before it. The scripts that parse the
+    // help stop at a blank line, and treat each line that is indented by exactly two spaces as a command.
     if (std::exchange(group, subcommand.group) != subcommand.group) {
       commands += fmt::format("    --- {} ---\n", subcommand.group);
     }
