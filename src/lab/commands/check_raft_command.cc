@@ -27,7 +27,7 @@ struct CheckRaftOptions {
   model_checker::Options search;
 };
 
-// A group of presets has the name "quick" or "soak".
+// Returns the preset with this name. The names "quick" and "soak" select all presets of that size.
 std::vector<Preset> presets_named(std::string_view name) {
   std::vector<Preset> presets;
   for (const Preset& preset : model_checker::all_presets()) {
@@ -53,7 +53,8 @@ args::Option preset_option(std::vector<Preset>& into) {
           .parse = args::list_of(parse)};
 }
 
-// The model checker validates the range of each bound.
+// Returns the options that override single bounds. Each given option appends to `changes` a function that
+// sets its bound. The model checker validates the values later.
 std::vector<args::Option> bound_options(std::vector<std::function<void(Bounds&)>>& changes) {
   const auto number = [&changes](std::string name, std::uint32_t Bounds::* field, std::string_view help) {
     const auto store = [&changes, field](std::uint64_t value) {

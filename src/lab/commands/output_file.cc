@@ -8,7 +8,8 @@
 namespace parley::lab {
 
 std::expected<void, std::string> write_output_file(const std::string& path, std::string_view contents) {
-  // Renaming the new file into place would destroy a device, a pipe or a link such as /dev/stdout.
+  // Refuse to replace anything but a regular file. The new file is renamed into place, which would destroy a
+  // device, a pipe or a link such as /dev/stdout.
   std::error_code ignored;
   const auto existing = std::filesystem::symlink_status(path, ignored);
   if (std::filesystem::exists(existing) && !std::filesystem::is_regular_file(existing)) {

@@ -26,7 +26,8 @@ struct PageOptions {
 // Without a display, xdg-open would start a text browser in this terminal.
 bool has_display() { return std::getenv("DISPLAY") != nullptr || std::getenv("WAYLAND_DISPLAY") != nullptr; }
 
-// Does not wait for the browser. A failure is not reported, because the user can open the printed address.
+// Opens `url` in the user's browser, without waiting for the browser. A failure is not reported, because the
+// user can open the printed address.
 void start_browser(std::string url) {
   posix_spawn_file_actions_t redirections;
   ::posix_spawn_file_actions_init(&redirections);

@@ -41,7 +41,8 @@ Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t 
       const auto survivors = static_cast<std::uint32_t>(std::popcount(alive));
       const Schedule schedule = schedule_with_survivors(alive, derive_seed({seed, round, alive}));
       Availability& availability = gains.availability[survivors - 1];
-      // This includes the requests that a stopped run never began.
+      // Every step except the crashes is a request. Count them in the schedule and not in the history, so
+      // that requests which never began because the simulator stopped the run count as unanswered.
       availability.requests += schedule.steps.size() - (kSimulatedServers - survivors);
       const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
       for (const Operation& operation : run.history.operations) {

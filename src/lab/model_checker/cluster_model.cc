@@ -114,8 +114,10 @@ std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
   return term;
 }
 
-// Any run can be sorted by the term in which each step ends, provided that no step depends on a step of a
-// later term. A step depends only on the same node's previous step, and on the step that sent its message.
+// Checks the assumption behind Reductions::term_order, and sets `term_disorder_` if this step breaks it. The
+// reduction explores only runs whose steps are sorted by the term in which they end. Any run can be sorted
+// that way, provided that no step depends on a step of a later term. A step depends only on the same node's
+// previous step, and on the step that sent its message.
 void ClusterModel::verify_term_order(NodeStateId before, const Step& step, const Transition& transition) {
   if (term_disorder_) return;
   const std::uint64_t term = nodes_.facts(transition.next).term;
@@ -190,8 +192,9 @@ void ClusterModel::send(ClusterState& state, MessageSetId sent) {
   }
 }
 
-// A delivery that leaves the node unchanged can only add messages, so the state after it subsumes the state
-// before it. Taking such steps at once avoids a separate state for each subset of them.
+// If delivering `message` would leave the node unchanged, sends the node's responses at once instead of in a
+// separate step. Such a delivery only adds messages, so the state after it allows every step that the state
+// before it allows. This avoids a separate state for each subset of these deliveries.
 void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, MessageId message) {
   if (!reductions_.subsumption || nodes_.facts(state.nodes[node]).term < open_term(state)) return;
   const Transition transition = nodes_.transition(state.nodes[node], {.message = message});
@@ -199,8 +202,10 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 }
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
-  // If a node's term is older than open_term(), its next step must begin a new term, so only the state in
-  // NodeKey::lasting matters. The exception is TimeoutNow, which a node accepts only from its current leader.
+  // A node is "left behind" if its term is older than open_term(). Its next step must begin a new term, so
+  // the key needs only the part of its state that outlasts a term (NodeKey::lasting). A node with a
+  // TimeoutNow in its inbox keeps its full state, because it accepts that message only from its current
+  // leader.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

@@ -30,7 +30,8 @@ class LogTable {
   [[nodiscard]] bool starts_with(LogId log, LogId start) const {
     return length(start) <= length(log) && prefix(log, length(start)) == start;
   }
-  // Applies the permutation at the given position of the symmetry.
+  // Returns the same log with the node ids in its entries permuted. `permutation` is an index into the
+  // Symmetry (see node_ids.h).
   [[nodiscard]] LogId image(LogId log, std::size_t permutation);
 
  private:

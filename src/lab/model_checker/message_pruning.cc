@@ -11,8 +11,9 @@ bool has_body(const raft::Message& message) {
   return (std::holds_alternative<Bodies>(message.body) || ...);
 }
 
-// `message` must have the receiver's term. A node is a candidate, and then perhaps the leader, only once in a
-// term, so it never needs the responses for a role that it has left.
+// Returns true if `message` is a response that can no longer affect the receiver. `message` must have the
+// receiver's term. Within a term, a node is a candidate, and then perhaps the leader, only once, so it never
+// needs the responses for a role that it has left.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
   if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {
@@ -21,7 +22,8 @@ bool is_useless_response(const raft::Message& message, const NodeFacts& receiver
   const auto* response = std::get_if<raft::AppendResponse>(&message.body);
   if (response == nullptr) return false;
   if (receiver.role != raft::Role::leader) return true;
-  // The acknowledged index never decreases, unless the peer is removed and then added again.
+  // The leader ignores a rejection at or below the index that the peer has acknowledged. That index never
+  // decreases, unless the peer is removed and then added again, which takes two membership changes.
   return response->rejected && bounds.membership_changes < 2 &&
          response->rejected_prev.value() <= receiver.match[index_of(message.from)];
 }

@@ -35,7 +35,8 @@ class MessageTable {
   [[nodiscard]] std::uint32_t signature(MessageSetId set) const { return sets_[set].signature; }
   [[nodiscard]] bool has_timeout_now(MessageSetId set) const { return sets_[set].has_timeout_now; }
 
-  // These apply the permutation at the given position of the symmetry.
+  // These return the same message, or set of messages, with the node ids permuted. `permutation` is an index
+  // into the Symmetry (see node_ids.h).
   [[nodiscard]] MessageId image(MessageId id, std::size_t permutation);
   [[nodiscard]] MessageSetId image(MessageSetId id, std::size_t permutation);
 

@@ -132,7 +132,8 @@ void ModelNode::expire_lease() {
   core_.may_campaign(true);
 }
 
-// Without Bounds::pre_vote, the other nodes grant the pre-vote at once, whatever their state.
+// Acts as if the election timeout had expired, so that the node campaigns. Without Bounds::pre_vote, it also
+// passes the core a granted pre-vote from the other nodes at once, whatever their state.
 void ModelNode::time_out() {
   expire_lease();
   core_.campaign();

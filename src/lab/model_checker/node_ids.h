@@ -47,7 +47,8 @@ inline constexpr std::size_t kMaxPermutations = 6;
 template <class Value>
 using PerPermutation = std::array<Value, kMaxPermutations>;
 
-// A group of permutations. The first is the identity.
+// The permutations of the node ids under which states count as equivalent. They form a group, and the first
+// is the identity.
 using Symmetry = std::vector<Permutation>;
 
 // Returns the permutations that map voters to voters.

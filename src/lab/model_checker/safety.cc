@@ -57,7 +57,9 @@ std::optional<Problem> record_commit(const LogTable& logs, const ObservedStep& s
                     describe_log(logs.entries(committed)), describe_log(logs.entries(history.committed)))};
   }
   history.committed = committed;
-  // One step can append a configuration and commit entries, in either order.
+  // Record which voters committed the entries. One step can both append a configuration and commit entries,
+  // in either order. So use the voters from before the step if a quorum of them has synced the entries, and
+  // otherwise the voters from after the step.
   const bool used_earlier_voters =
       is_quorum(nodes_that_synced(logs, step, committed), step.actor_before.voters);
   history.committed_by = used_earlier_voters ? step.actor_before.voters : actor.voters;

@@ -15,7 +15,8 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// A node state holds a whole core, which takes about as much memory as this many cluster states.
+// A node state counts as this many cluster states towards `max_states`. It holds a whole raft::Core, whereas
+// a cluster state holds little more than ids.
 constexpr std::uint64_t kStatesPerNodeState = 60;
 
 class BreadthFirstSearch {

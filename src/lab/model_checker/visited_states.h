@@ -46,7 +46,8 @@ class VisitedStates {
     StateId parent = StateId::none;
     Step step;
   };
-  // The parts of a state that are not in its key.
+  // One state in a list of `lists_`. All states in a list share a CanonicalState::Key, so this holds only the
+  // parts in which they differ.
   struct Listed {
     PerNode<std::uint32_t> signatures{};  // The inboxes' Bloom filters, copied to avoid cache misses.
     PerNode<MessageSetId> inboxes{};

@@ -90,7 +90,7 @@ std::expected<DataFolder, std::string> DataFolder::open(const fs::path& path, st
   const std::string file = path / kDatabaseFile;
   try {
     auto database = std::make_unique<SQLite::Database>(file, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
-    // A commit then takes one sync, and a student can query the database while the server runs.
+    // With SQLite's WAL, a commit takes one sync, and a student can query the database while the server runs.
     database->exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
     return DataFolder(path, std::move(*lock), std::move(database));
   } catch (const SQLite::Exception& error) {

@@ -14,7 +14,8 @@
 
 namespace parley::lab {
 
-// A state transfer or a commit history is one line, so this also limits the size of the chat.
+// The longest line that a connection accepts. Some protocols send a server's whole chat as one line, so this
+// also limits the size of the chat.
 inline constexpr std::size_t kMaxLine_bytes = std::size_t{16} << 20U;
 
 class LineConnection : public std::enable_shared_from_this<LineConnection> {

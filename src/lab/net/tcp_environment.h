@@ -25,7 +25,7 @@ class TcpEnvironment final : public Environment {
   void note(std::string_view phrase) override { settings_.on_note(phrase); }
   void learn_address(ServerId server, std::string_view address) override;
 
-  // These include the servers whose addresses were learned at run time.
+  // Both return all known servers, including those whose addresses were learned at run time.
   [[nodiscard]] const ServerList& servers() const { return settings_.servers; }
   [[nodiscard]] std::vector<ServerId> server_ids() const;
 

@@ -91,7 +91,8 @@ std::expected<void, std::string> run_tcp_server(const Protocol& protocol, const 
   if (auto listening = listener.listen(settings.listen); !listening) {
     return listening;
   }
-  // The list is stored only now, so that the user can choose another address if listening fails.
+  // Store the cluster's addresses only after listening has succeeded, so that the user can still choose
+  // another address for this server if listening fails.
   if (settings.join) {
     if (auto stored = folder->store_joined_servers(*servers); !stored) {
       return stored;

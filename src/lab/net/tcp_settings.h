@@ -15,7 +15,8 @@ struct TcpSettings {
   ServerList servers;
   Duration call_timeout = kCallTimeout;
 
-  // The texts may quote what another process sent, so escape them before printing.
+  // Receives the events that the protocol reports with Environment::note(). The texts of both callbacks may
+  // quote what another process sent, so escape them before printing.
   std::function<void(std::string_view phrase)> on_note;
   // Reports why a server is unusable, for example because it runs another protocol. A server that is merely
   // down is not reported. A problem is reported again only after the server has been usable in between.

@@ -81,7 +81,8 @@ std::string draw_step(const DiagramLayout& layout, std::size_t index) {
 std::string draw_legend() {
   std::string svg;
   int entry = 0;
-  // `draw_sample` receives the box of the entry's sample.
+  // Adds one entry to the legend: a sample shape, followed by its meaning. `draw_sample` returns the SVG of
+  // that shape within the box that it receives.
   const auto add = [&](std::string_view meaning, const auto& draw_sample) {
     const Point corner{10 + entry % 2 * 180, 10 + entry / 2 * 19};
     svg += draw_sample(Box{corner.x, corner.y, corner.x + 26, corner.y + 12});

@@ -31,8 +31,8 @@ constexpr int kMinArrowDrop = 11;
 constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;
 
-// Raft sends each response as a separate message, not as the reply to a call, so the type name is checked
-// too.
+// Returns true for the reply to a call, and for a message whose type ends in "Response". The second case
+// covers Raft, which sends each response as a separate message.
 bool is_drawn_as_reply(const Transmission& message) {
   return message.is_reply || message.type.ends_with("Response");
 }
@@ -321,8 +321,11 @@ class LayoutBuilder {
   LaneSides sides_{};
   std::vector<std::size_t> summarized_;               // The indexes of the current step's summarized events.
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
-  const Event* previous_send_ = nullptr;              // Null if a label has followed it.
-  std::optional<Duration> previous_time_;             // Of the latest event that is drawn in this step.
+  // The last send that was drawn, so that the next arrow of the same broadcast can share its starting point.
+  // Null once a label, a burst or a step's caption has been drawn below that send.
+  const Event* previous_send_ = nullptr;
+  // The time of the latest event that was drawn in this step.
+  std::optional<Duration> previous_time_;
 };
 
 }  // namespace

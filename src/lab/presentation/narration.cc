@@ -105,7 +105,8 @@ std::string describe_conditions(const Action& action, const StepOutcome& after) 
   return sentence;
 }
 
-// Returns an empty string if the user can reach a majority of the servers.
+// Returns a sentence that says which servers the user can still reach, or an empty string if they are a
+// majority.
 std::string describe_reach(User user, const StepOutcome& outcome) {
   const LaneSides sides = sides_of(outcome);
   const auto reachable = server_lanes(outcome, [&](const ServerState& server) {
@@ -159,7 +160,7 @@ Sentences describe_effects(std::span<const Event> events) {
   return sentences;
 }
 
-// Returns an empty string if the leaders are unchanged.
+// Returns a sentence that names the leaders after a step, or an empty string if they are unchanged.
 std::string describe_leaders(const StepOutcome& before, const StepOutcome& after) {
   const std::vector<std::size_t> leaders = leader_lanes(after);
   if (leaders == leader_lanes(before)) return "";
@@ -168,7 +169,8 @@ std::string describe_leaders(const StepOutcome& before, const StepOutcome& after
   return fmt::format("{} each act as the leader.", nodes_phrase(leaders));
 }
 
-// Returns an empty string if the servers exchange fewer than kRemarkableMessageCount messages.
+// Returns a sentence that counts the messages between the servers and names the most frequent request.
+// Returns an empty string if there are fewer than kRemarkableMessageCount messages.
 std::string describe_traffic(std::span<const Event> events) {
   std::size_t total = 0;
   std::map<std::string_view, std::size_t> requests_by_type;
@@ -224,7 +226,7 @@ class Narrator {
       sentences.emplace_back("The messages do not end, so the simulator stops the run.");
     }
     std::erase(sentences, "");
-    // The final reads usually have the same result.
+    // Drop repeated sentences, because the final reads usually all have the same result.
     sentences.erase(std::unique(sentences.begin(), sentences.end()), sentences.end());
     return sentences.empty() ? "Nothing changes before the next step." : join_sentences(sentences);
   }

@@ -156,7 +156,9 @@ class BullyReplica final : public Replica {
     rpc::call<Alive>(environment_, leader, Heartbeat{}, unless_outdated(on_reply));
   }
 
-  // Without this check, both sides of a healed partition would keep their leaders forever.
+  // Called on the leader. Starts an election if `rival`, a server that may outrank this one, responds and
+  // does not accept this server as its leader. Otherwise both sides of a healed partition would keep their
+  // leaders forever.
   void check_rival(ServerId rival) {
     const auto on_reply = [this, rival](const std::optional<Alive>& alive) {
       if (!alive || alive->leader == self_) return;
@@ -166,8 +168,8 @@ class BullyReplica final : public Replica {
     rpc::call<Alive>(environment_, rival, Heartbeat{}, unless_outdated(on_reply));
   }
 
-  // A server runs one election at a time. The running election may already have collected its commits, so a
-  // request that arrives meanwhile gets another election at the next tick.
+  // Starts an election or, if one is running, schedules another for the first tick after it. The running
+  // election is not enough, because it may already have collected the other servers' commits.
   void request_election() {
     if (is_electing_) {
       needs_another_election_ = true;

@@ -49,8 +49,9 @@ class RaftClient final : public Client {
     });
   }
 
-  // A hint does not change the order in which the client tries the servers. Otherwise a hint that names a
-  // dead leader could keep the client from ever reaching one of the other servers.
+  // Calls the server that `hint` names as the leader. Without a usable hint, calls the next server in
+  // round-robin order after a pause. Following a hint does not move the round-robin position. Otherwise a
+  // hint that names a dead leader could keep the client from ever reaching one of the other servers.
   void retry(std::optional<ServerId> hint) {
     if (const auto hinted = std::ranges::find(servers_, hint); hinted != servers_.end()) {
       target_ = static_cast<std::size_t>(hinted - servers_.begin());

@@ -11,7 +11,8 @@
 
 namespace parley::raft {
 
-// The adapter uses no other kinds of entry after entry 1, which every server writes for itself.
+// Only these kinds of entry are sent between servers. The membership is fixed, and every server writes the
+// bootstrap entry for itself.
 BOOST_DESCRIBE_ENUM(EntryKind, no_op, command)
 PARLEY_LAB_JSON(Entry, index, term, kind, data)
 
@@ -29,7 +30,8 @@ PARLEY_LAB_JSON(HeartbeatResponse, round)
 namespace parley::lab::raft_adapter {
 namespace {
 
-// The core sends its other messages only for snapshots, leadership transfers and reads on followers.
+// The Raft messages that the lab's servers exchange. The core's other messages serve snapshots, leadership
+// transfers and reads on followers, which the lab does not use.
 using PeerBody =
     std::variant<raft::HeartbeatRequest, raft::HeartbeatResponse, raft::AppendRequest, raft::AppendResponse,
                  raft::PreVoteRequest, raft::PreVoteResponse, raft::VoteRequest, raft::VoteResponse>;

@@ -158,7 +158,8 @@ class RaftReplica final : public Replica {
   }
 
   void on_leadership_change() {
-    // Another leader may commit different entries at the indexes of the waiting writes.
+    // Ask the clients of all waiting writes to retry, because another leader may commit different entries at
+    // those indexes.
     for (const auto& [index, respond] : std::exchange(writes_, {})) redirect(respond);
 
     const raft::Term term = core_.term();

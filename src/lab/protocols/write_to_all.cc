@@ -129,7 +129,9 @@ class WriteToAllReplica final : public Replica {
     }
   }
 
-  // The other replicas add the caller first, so that each write is either in the snapshot or forwarded.
+  // Sends a snapshot to a server that joins or restarts. Before taking the snapshot, asks the other replicas
+  // to add that server to their lists, so that each write is either in the snapshot or forwarded to the
+  // server.
   void serve(const TransferState& call, const Responder& respond) {
     if (call.replica.id == self_.id || call.replica.id.is_none()) {
       throw MalformedInput("A server that joins needs an id of its own, which must not be 0.");
@@ -171,7 +173,9 @@ class WriteToAllReplica final : public Replica {
                      });
   }
 
-  // Of several servers that start together, the one with the highest max_message_id becomes live first.
+  // Returns true if this server should wait for `other`, which is starting too, and then take its snapshot.
+  // Of several servers that start together, the one with the highest max_message_id becomes live first. The
+  // lowest server id breaks a tie.
   bool should_wait_for(ServerId other, const Starting& state) {
     const std::int64_t own = max_message_id();
     return state.max_message_id > own || (state.max_message_id == own && other < self_.id);
@@ -259,7 +263,8 @@ class WriteToAllClient final : public Client {
     call_ = {std::move(request)};
     on_response_ = std::move(on_response);
     submitted_at_ = environment_.now();
-    // Skipped servers come last, so they are called only if no other server answers.
+    // Order the servers for this request. Those that the client skips because a call to them has failed come
+    // last, so they are called only if no other server answers.
     candidates_.clear();
     for (const bool skipped : {false, true}) {
       for (const ServerId server : rotation_) {
@@ -288,7 +293,8 @@ class WriteToAllClient final : public Client {
     });
   }
 
-  // Requests have no ids, so another server could not recognize a write that has already been executed.
+  // Tries the next server, unless the request is a write that the failed server may have executed. Requests
+  // have no ids, so another server could not recognize the write and would execute it again.
   void on_failure(ServerId server, CallFailure failure) {
     skip(server);
     if (failure == CallFailure::not_delivered || !is_write(call_.request)) return call_next_candidate();

@@ -18,8 +18,9 @@ namespace parley::lab {
 
 struct SearchOptions {
   std::optional<Promise> promise;  // If empty, the search covers all promises.
-  // The enumeration ends after this length, which proves a counterexample with one more step to be the
-  // shortest. There are about 250 schedules with two steps, and about 24,000 with three.
+  // The search tries every schedule with up to this many steps. If none breaks a promise, a counterexample
+  // with one more step is known to be the shortest. There are about 250 schedules with two steps, and about
+  // 24,000 with three.
   std::size_t enumerated_steps = 2;
   std::uint64_t random_schedules = 3000;
   std::uint64_t seed = 1;

@@ -16,11 +16,12 @@
 
 namespace parley::lab {
 
-// The next step comes when everything has settled, at the same moment, or just after a request has reached
-// its first server. The waits are in the order of how easy they are to explain.
+// The waits that the enumeration tries between two steps, with the easiest to explain first. With these, the
+// next step begins when the cluster has settled, at the same moment as the previous step, or just after a
+// request has reached its first server.
 inline constexpr std::array kEnumeratedWaits{kSettlingWait, Duration(0), kMaxLinkDelay};
 
-// All schedules get the same seed.
+// Calls `visit` for each schedule with `length` steps. All schedules get the same seed.
 void enumerate_schedules(std::size_t length, std::uint64_t seed, const std::function<void(Schedule)>& visit);
 
 }  // namespace parley::lab

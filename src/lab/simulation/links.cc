@@ -8,7 +8,7 @@
 namespace parley::lab {
 namespace {
 
-// std::hash may differ between standard libraries.
+// Hashes `text` to the same value on every machine. std::hash may differ between standard libraries.
 std::uint64_t portable_hash(std::string_view text) {
   std::uint64_t hash = 0;
   for (const char c : text) hash = hash * 131 + static_cast<unsigned char>(c);

@@ -81,13 +81,14 @@ class Simulation {
     wait_for_users();
     if (!is_stopped()) perform(HealStep{});
     wait(kSettlingWait);
-    // The server that crashed last has the newest data, so a careful operator would start it first.
+    // Restart the servers in the reverse order of their crashes, as a careful operator would: the server that
+    // crashed last has the newest data.
     while (!crashed_.empty() && !is_stopped()) {
       perform(RestartStep{.server = crashed_.back()});
       wait(kSettlingWait);
     }
     if (is_stopped()) return;
-    // A client that goes round-robin reaches every server.
+    // Make one final read per server, so that a client which uses the servers in turn reads from all of them.
     for (std::uint32_t read = 0; read < kSimulatedServers; ++read) {
       users_.enqueue({.user = User::bob, .is_final_read = true});
     }
