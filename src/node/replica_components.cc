@@ -15,7 +15,8 @@
 namespace parley::node {
 namespace {
 
-// The inbox is larger than the permits for writes, reads, calls and peer messages together.
+// The inbox holds more events than there are permits for writes, reads, calls and peer messages together, so
+// those four kinds alone cannot fill it.
 constexpr std::size_t kCoreInboxCapacity = 65'536;
 // Raft's max_unapplied_bytes and the read permits limit this queue before it reaches its capacity.
 constexpr std::size_t kApplyQueueCapacity = 65'536;

@@ -57,8 +57,9 @@ class WatchSink {
  public:
   virtual ~WatchSink() = default;
   [[nodiscard]] virtual bool on_event(const chat::SharedEvent& event) = 0;
-  // The watch has been served up to `position`. If the watch started ahead of this node, `position` is that
-  // start position, whereas `as_of` always describes this node's own state.
+  // Reports that the watch has received all its events up to `position`. `as_of` describes this node's own
+  // state. `position` can be ahead of that state if the client resumed from a position that this node has not
+  // applied yet.
   [[nodiscard]] virtual bool on_heartbeat(base::Position position, const AsOf& as_of, bool writable) = 0;
   // Reports that the missed events cannot be replayed, so the client must reload its data.
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
@@ -79,7 +80,10 @@ struct WatchStart {
   chat::AccountId account;
   chat::SessionHash session;
   std::optional<base::Position> after;  // Resume after this position. If nullopt, start now.
-  std::string cluster_id;               // The id of a different cluster causes a resync.
+  // The id, in hex, of the cluster from which the client got `after`. Empty if the client sent none. A
+  // position has no meaning in another cluster, such as one that was restored from a backup. So if this id is
+  // neither empty nor this node's cluster id, `after` is ignored, and the watch starts now with a resync.
+  std::string cluster_id;
 };
 
 // Receives the bytes of a backup (see backup/backup_format.h). Calls never overlap.
@@ -146,8 +150,9 @@ struct NodeStatus {
   std::uint64_t log_entries = 0;
   std::vector<MemberStatus> nodes;
   bool writable = false;
-  // The newest chat command that every member has reported to support. A newer command in the log would stop
-  // the members that do not support it.
+  // Kinds of chat commands are numbered in the order in which they were introduced. This is the highest
+  // number that every member has reported to support. A newer command in the log would stop the members that
+  // do not support it.
   std::uint32_t newest_common_command = 0;
   // Like `newest_common_command`, but ignores members that have sent no Hello since this node started.
   std::uint32_t newest_common_command_of_seen = 0;
@@ -210,9 +215,11 @@ class BlobAccess {
   virtual ~BlobAccess() = default;
   virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
   virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
-  // Makes every member compare its blobs with the state. If `verify_position` is set, each member reads all
-  // its blobs, once for that position. Otherwise each member only lists its blobs again, and the result is
-  // empty if this node knows of no files.
+  // Makes every member compare its blobs with the state, and passes the members' reports to `done`.
+  // - If `verify_position` is set, each member reads and verifies the contents of all its blobs. Repeating
+  //   the survey with the same position does not make a member read them again.
+  // - Otherwise each member only checks that its blobs exist. If this node knows of no files, no member is
+  //   asked and the result is empty.
   virtual void survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) = 0;
 };
 

@@ -18,10 +18,12 @@ enum class SpaceLevel : std::uint8_t {
   exhausted,  // The remaining space is reserved for votes and for entries in flight.
 };
 
-// Returns the amount of free space below which client writes are refused. Up to 64 MiB of entries may still
-// be in flight at that point. Half of that fits into the log's preallocated segments. The reserve holds the
-// other half, SQLite's WAL and the resulting growth of the state. A small disk reserves an eighth of its
-// size.
+// Returns the disk's reserve: the amount of free space below which client writes are refused. It is 64 MiB,
+// or an eighth of the disk if that is less.
+//
+// Up to 64 MiB of entries may still be in flight when the refusals begin. Half of that fits into the log's
+// preallocated segments. The reserve holds the other half, SQLite's WAL and the resulting growth of the
+// state.
 [[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
 }

@@ -9,7 +9,9 @@
 namespace parley::node {
 namespace {
 
-// This is longer than it takes to replace a wiped member, which must first be unreachable for five seconds.
+// For this long after the start, a node that has no cluster yet logs that as information, not as a warning.
+// The period is longer than it takes to replace a wiped member, which must first be unreachable for five
+// seconds.
 constexpr std::chrono::seconds kClusterWaitGracePeriod{15};
 
 }  // namespace

@@ -181,7 +181,9 @@ void Applier::report_health(ApplyHealth health) {
   ports_.report_apply_health(health);
 }
 
-// A state with a corrupt page stays in use until a snapshot arrives, because its other pages are still valid.
+// Periodically publishes the size of the state file's free pages, and requests a snapshot if the file has a
+// corrupt page. Such a state stays in use until the snapshot arrives, because its other pages are still
+// valid.
 void Applier::check_file() {
   next_file_check_ = now_ + kStateFileCheckInterval;
   progress_.reusable_bytes.store(state_->reusable_bytes(), std::memory_order_relaxed);
@@ -224,7 +226,8 @@ void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
     fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     return;
   }
-  // If the commit fails, the read still runs. It then sees older data, and its response reports that age.
+  // Commit first, so that the read sees every applied entry. If the commit fails, the read still runs. It
+  // then sees older data, and its response reports that age.
   if (state_ && state_->uncommitted_entries() > 0 && commit()) {
     serve_ready_reads();
   }
@@ -310,8 +313,9 @@ void Applier::run_pending_work(SteadyTime now) {
   prune_probes();
 }
 
-// A probe arrives every half second, so probes pile up while the state lags. This keeps only two: the oldest,
-// which the state will satisfy first, and the newest, which gives the lowest age.
+// Drops all waiting probes (see is_probe()) except two: the oldest, whose position the state will reach
+// first, and the newest, which gives stale reads the lowest age. A probe arrives every half second, so probes
+// would otherwise pile up while the state lags.
 void Applier::prune_probes() {
   const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
   const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);
@@ -321,8 +325,9 @@ void Applier::prune_probes() {
   }
 }
 
-// An operator who repaired the disk may have put a different file in the state's place. Such a file is
-// rejected here. It is not moved aside, because readers may have it open.
+// Rejects a state file that does not match this node's log, because an operator who repaired the disk may
+// have put a different file in the state's place. The rejected file is not moved aside, because readers may
+// have it open.
 chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_state() const {
   if (is_diverged_) {
     return std::unexpected(diverged_state_error());
@@ -464,7 +469,8 @@ void Applier::continue_hashing() {
 
 void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
-  // The hash may belong to a file that a snapshot has replaced since.
+  // Ignore a comparison of a state file that a snapshot has replaced since. Switching files resets
+  // `last_hashed_`.
   if (compared_at > last_hashed_) {
     return;
   }
@@ -535,9 +541,10 @@ void Applier::publish_progress() {
   if (!state_) {
     return;
   }
-  // A reopened state may be ahead of the received entries, but the core loop must not see a position that it
-  // has not delivered. The state may also be behind results that were already sent, but the published
-  // position must not decrease.
+  // The applied position that is published for the core loop has two bounds:
+  // - It never exceeds `received_`. A reopened state may be ahead of that, but the core loop must not see a
+  //   position that it has not delivered yet.
+  // - It never decreases, although a reopened state may be behind results that were already sent.
   const std::uint64_t applied = std::min(state_->applied(), received_).value();
   progress_.applied.store(std::max(progress_.applied.load(std::memory_order_relaxed), applied),
                           std::memory_order_release);

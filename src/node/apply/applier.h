@@ -44,8 +44,8 @@ struct ApplyLimits {
 struct ApplyProgress {
   std::atomic<std::uint64_t> applied{0};  // The last applied position. SQLite may not have committed it yet.
   // The last position that SQLite has committed, and that readers can therefore see. It never decreases. A
-  // state that is being rebuilt serves no reads until it reaches this position again, because the age that
-  // Freshness reports was measured for this position.
+  // state that is being rebuilt serves no reads until it reaches this position again, because its data would
+  // be older than the age that stale reads report.
   std::atomic<std::uint64_t> committed{0};
   // The last position that is synced to the state file. The log may be compacted up to here (rule 7).
   std::atomic<std::uint64_t> synced{0};

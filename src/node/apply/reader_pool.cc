@@ -50,8 +50,8 @@ void ReaderPool::set_cluster_id(const base::ClusterId& cluster_id) {
   cluster_id_ = cluster_id;
 }
 
-// The file must be checked because, while the state is unusable, an operator may have replaced it with any
-// other file.
+// The state file is checked each time it is opened, because an operator may have replaced it with any other
+// file while the state was unusable.
 chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open_reader() const {
   auto opened = chat::Reader::open(file_.options());
   if (!opened) {
@@ -78,8 +78,9 @@ bool ReaderPool::is_foreign(const chat::Reader& reader) const {
 std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
                                     std::size_t first) {
   const auto asked_at = freshness_.current_as_of();
-  // This must be loaded after `asked_at`. The position then covers at least the data to which the age
-  // computed from `asked_at` refers.
+  // The responses report their age from `asked_at`, the last time at which the state was known to be current.
+  // Loading `min_position` afterwards ensures that the read snapshot is at least as new as the state was at
+  // that time.
   const base::Position min_position(progress_.committed.load(std::memory_order_acquire));
   if (auto begun = reader.begin(); !begun) {
     fail(reads[first], base::NodeProblem::state_unreadable,

@@ -162,8 +162,9 @@ std::optional<base::Position> StateComparison::diverged_at() const {
 
 // ---- The leader's part ----
 
-// An earlier comparison proves that all members support the command, including any that have sent no Hello
-// since this node started.
+// Returns the members that are not known to support CompareStates. A member that has sent no Hello since this
+// node started is assumed to support the command if an earlier comparison has taken place, or after
+// kAssumeCompareSupportAfter.
 std::vector<base::NodeId> StateComparison::outdated_members(SteadyTime now) const {
   const bool assume_upgraded = !comparisons_.empty() || now - started_at_ >= kAssumeCompareSupportAfter;
   std::vector<base::NodeId> outdated;

@@ -18,9 +18,11 @@ std::size_t count_voters_if(const ReportedHashes& reports, const std::vector<raf
   }));
 }
 
-// A row that changes outside the log alters a node's recomputed hash but not its incremental hash. So even
-// with two nodes, it is clear which one is correct. However, if most voters have wrong rows, no hash counts
-// as correct and those voters keep running, because no leader could be elected without them.
+// Returns true if `hash` is the hash of the correct state. Two conditions must hold:
+// - A majority of the voters has it as their incremental hash. A row that changes outside the log alters only
+//   a node's recomputed hash, so even two nodes can tell which of them is correct.
+// - At least half of the voters have recomputed it from their rows. Otherwise most voters would have to
+//   discard their states, and no leader could be elected without them.
 bool is_correct_hash(const chat::StateHash& hash, const ReportedHashes& reports,
                      const std::vector<raft::Member>& voters) {
   const auto incremental_hash_matches = [&](const chat::RecomputedHash& state) {

@@ -8,7 +8,7 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kAnnounceCheckInterval{1000};
-// Applies until all voters have announced themselves.
+// Replaces kAnnounceCheckInterval until all voters have announced their addresses.
 constexpr std::chrono::milliseconds kFastAnnounceCheckInterval{250};
 // The deadline is short, so that an announcement that found no leader is retried soon. The web app cannot
 // fail over to a node whose addresses are unknown. A duplicate announcement is harmless.

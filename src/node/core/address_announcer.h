@@ -22,7 +22,8 @@ class AddressAnnouncer {
 
   // Starts reading the announced addresses, if a check is due.
   void tick(SteadyTime now);
-  // Call this once the PeerDirectory has the result of that read.
+  // Submits AnnounceNode if the state lacks this node's current addresses. Call this once the PeerDirectory
+  // has received the addresses that tick() started to read.
   void announce_if_outdated(SteadyTime now);
 
  private:

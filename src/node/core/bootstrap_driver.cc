@@ -25,7 +25,8 @@ bool BootstrapDriver::on_append(const raft::AppendRequest& append) {
     return true;
   }
   auto decoded = raft::decode_founding(append.entries.front().data.view());
-  // The leader replicates only to members, so this incarnation belongs to the leader's cluster.
+  // Unlike an offer, this entry 1 need not name this node. The leader replicates only to members, so the
+  // request itself proves that this incarnation belongs to the leader's cluster.
   if (!decoded || !bootstrapper_.may_join()) {
     return false;
   }

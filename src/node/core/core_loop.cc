@@ -169,7 +169,8 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
   for (PeerMessage& message : received.messages) {
     on_message(received.from, message);
   }
-  // A leader that has stepped down relays addresses like any follower. That must not delay the election.
+  // Any traffic from the leader postpones the early election, except a lone PeerGossip. A leader that has
+  // stepped down sends gossip like any follower, and must not look like a working leader because of it.
   if (received.messages.size() != 1 || !std::holds_alternative<PeerGossip>(received.messages.front())) {
     log_.on_peer_activity(received.from);
   }
@@ -306,7 +307,8 @@ void CoreLoop::handle(PrepareStop&) {
 void CoreLoop::on_health_changed() {
   log_.set_may_lead(health_.may_lead() && !removal_.is_removed());
   calls_.set_may_serve(health_.may_lead());
-  // Give up leadership now. Otherwise this node would again propose the writes that a failed applier returns.
+  // If this node can no longer lead, give up leadership now instead of at the next tick. A failed applier
+  // hands its writes back for a retry, and this node would otherwise propose them again itself.
   membership_manager_.check_own_eligibility();
 }
 
@@ -405,8 +407,8 @@ void CoreLoop::tick_snapshots_and_comparison() {
 // may roll back until the last node is upgraded. So the first compaction waits until all members support the
 // protocol. A member that has sent no Hello is assumed to be upgraded after kAssumeUpgradedAfter.
 bool CoreLoop::may_compact() const {
-  // A compaction point at entry 1 does not count. A complete log uses it to name a state file that came from
-  // elsewhere.
+  // A compaction point at entry 1 does not count as a compaction. A log that still has all its entries uses
+  // such a point only to record the name of a new state file, such as a received snapshot.
   const bool was_compacted = log_.core().compaction().index > raft::Index(1);
   return bootstrap_.is_bootstrapped() &&
          (was_compacted ||
@@ -415,7 +417,8 @@ bool CoreLoop::may_compact() const {
 }
 
 void CoreLoop::update_space_levels() {
-  // On the leader, the level that it computes replaces the level that the previous leader sent.
+  // Remember the majority's space level. On a leader, this replaces the level that the previous leader sent
+  // with a newly computed one. On a follower, it changes nothing.
   disk_quota_.set_majority_level(disk_quota_.majority_level(log_.core()));
   update_write_space_level();
   snapshot_manager_.set_space_level(disk_quota_.own_level());
@@ -423,7 +426,8 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Also runs before each batch, so that writes are refused whenever the status reports full disks.
+// Passes the majority's space level to the WriteRouter, which refuses writes while the disks are full. This
+// also runs before each batch of writes, so that writes are refused whenever the status reports full disks.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

@@ -41,8 +41,8 @@ bool PeerDirectory::is_join_request(const Hello& hello) const {
   if (hello.has_cluster_id()) {
     return false;
   }
-  // An empty node with a voter's id but another address may be misconfigured, while the voter is just
-  // restarting.
+  // Do not let a node with an empty log replace a voter that has announced a different address. The node may
+  // have been given that id by mistake, while the real voter is just restarting.
   const bool has_voter_id = std::ranges::find(log_.core().configuration().voters, hello.self.id,
                                               &raft::Member::id) != log_.core().configuration().voters.end();
   const chat::NodeAddresses* const known = addresses_.find_announced(hello.self.id);
@@ -62,7 +62,8 @@ bool PeerDirectory::is_join_request(const Hello& hello) const {
          membership_.non_members_to_dial().contains(hello.self.id);
 }
 
-// The address is recorded only once the candidate is a member. Until then, its id may belong to another node.
+// The joining node's address is recorded only once that node is a member. Until then, its id may belong to
+// another node.
 void PeerDirectory::on_join_request(const Hello& hello, HelloSource source, SteadyTime now) {
   if (raft::is_member(log_.core().configuration(), hello.self)) {
     addresses_.on_hello(hello);
@@ -100,7 +101,9 @@ bool PeerDirectory::update_members() {
 
 void PeerDirectory::update_connections(bool is_bootstrapped) {
   const auto leader = log_.core().leader();
-  // A joining node has not reached the entry that added it, so it may not know other members either.
+  // This node's configuration may be out of date if there is no leader, or if the configuration lacks the
+  // leader or this node itself. In the last case, this node is joining and has not received the entry that
+  // added it, so it may not know other members either.
   admission_.set_configuration_outdated(!leader || !raft::is_member(members_, *leader) ||
                                         !raft::is_member(members_, self_));
   auto peers = addresses_.peers_to_dial(members_, leader, is_bootstrapped);

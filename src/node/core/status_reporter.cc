@@ -18,7 +18,9 @@ std::optional<std::uint32_t> elapsed_ms(SteadyTime since, SteadyTime now) {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(elapsed, 0, UINT32_MAX));
 }
 
-// A joint configuration still needs a majority of the outgoing voters, to which a new voter adds nothing.
+// Returns true if `member` is a voter and, in a joint configuration, also one of the outgoing voters. A joint
+// configuration still needs a majority of the outgoing voters, so a new voter does not yet help the cluster
+// to tolerate a failure.
 bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Member& member) {
   return std::ranges::binary_search(members.voters, member) &&
          (members.outgoing_voters.empty() || std::ranges::binary_search(members.outgoing_voters, member));

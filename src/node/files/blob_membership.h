@@ -12,9 +12,10 @@ namespace parley::node {
 
 [[nodiscard]] blobs::Members blob_members_of(const NodeStatus& status);
 
-// An upload compares the voters from before it stored a chunk with the voters after the log recorded the
-// chunk as stored. If they differ, the upload stores the chunk again. The copies may be on only a minority of
-// the new voters, and a new voter's catch-up may have run before the log recorded the chunk.
+// The set of voters, with which an upload detects a change of membership. The upload compares the voters from
+// before it stored a chunk with the voters after the log recorded the chunk as stored. If they differ, it
+// stores the chunk again, because the copies may be on only a minority of the new voters, and a new voter's
+// catch-up may have run before the log recorded the chunk.
 using Voters = std::map<base::NodeId, base::Incarnation>;
 [[nodiscard]] Voters voters_of(const NodeStatus& status);
 

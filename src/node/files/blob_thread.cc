@@ -116,7 +116,8 @@ void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDo
 }
 
 void BlobThread::survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) {
-  // A fresh check carries a position for nodes of older releases, which ignore `is_fresh`.
+  // Without `verify_position`, `is_fresh` asks each member for a new scrubber round. Nodes of older releases
+  // ignore that flag, so the request also names the position at which the set of blobs last changed.
   const blobs::ScrubRequest check =
       verify_position.is_none()
           ? blobs::ScrubRequest{.position = base::Position(changed_at_), .is_fresh = true}

@@ -43,7 +43,8 @@ void ClusterClock::retain_voters(const raft::Configuration& configuration) {
     return std::ranges::find(configuration.voters, clock.first, &raft::Member::id) ==
            configuration.voters.end();
   });
-  // A sole voter will get no report that replaces the previous leader's time, so it uses its own clock.
+  // A leader uses the previous leader's wall time until another voter reports its clock. A sole voter would
+  // wait forever for that report, so it switches to its own clock now.
   if (configuration.voters.size() == 1) {
     leader_offset_ms_.reset();
   }

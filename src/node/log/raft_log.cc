@@ -151,9 +151,9 @@ LogOutput RaftLog::take_output(SteadyTime now) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
-  // 1. Send the messages. They need not wait for the disk, because the core holds back every message that
-  // does until on_persisted(). For example, a leader sends entry 5 while its own disk is still writing that
-  // entry, but a follower's acknowledgement of entry 5 comes out of a later call.
+  // 1. Send the messages. They may all leave before the disk write below, because the core holds back any
+  // message that depends on a write until on_persisted(). For example, a leader sends entry 5 while its own
+  // disk is still writing that entry, but a follower's acknowledgement of entry 5 comes out of a later call.
   for (raft::Message& message : output.messages) {
     if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body);
         response != nullptr && response->granted) {

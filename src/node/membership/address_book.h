@@ -29,10 +29,11 @@ class AddressBook {
   void on_relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
   // Records the addresses that nodes have announced through the log.
   void on_announced(std::vector<chat::NodeAddresses> nodes);
-  // Returns the peers to dial. `has_state` is false while this node's log is empty. Such a node dials the
-  // `--cluster` list, the `--join` addresses, and every known peer that has a log. Any other node dials the
-  // members and the leader, which may be missing from an outdated configuration. While it has no leader, it
-  // also dials every known peer that has a log.
+  // Returns the peers to dial. `has_state` is false while this node's log is empty. The result contains:
+  // - The members if `has_state` is true, and otherwise the nodes in the `--cluster` list.
+  // - The leader, which may be missing from an outdated configuration.
+  // - While this node has an empty log or no leader, every peer whose Hello shows that it has a log.
+  // - The `--join` addresses, while this node has an empty log, no leader or no announced addresses.
   [[nodiscard]] std::vector<PeerAddresses> peers_to_dial(const raft::Configuration& members,
                                                          const std::optional<raft::Member>& leader,
                                                          bool has_state) const;

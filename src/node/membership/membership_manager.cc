@@ -15,7 +15,7 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMaxTrackedNodes = 16;
-// A bound is needed because a node with an empty log can send a Hello under any id.
+// Limits `last_hellos_`, because a node with an empty log can send a Hello under any id.
 constexpr std::size_t kMaxRememberedHellos = 64;
 constexpr std::size_t kMaxActiveOperations = 16;
 constexpr std::chrono::seconds kJoinRequestExpiry{
@@ -23,7 +23,8 @@ constexpr std::chrono::seconds kJoinRequestExpiry{
 // Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
 // still forward them.
 constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
-// This is long because a connected node sends its Hello only once.
+// A non-member is forgotten this long after its last Hello. The period is long because a connected node sends
+// its Hello only once.
 constexpr std::chrono::minutes kNonMemberExpiry{10};
 constexpr std::chrono::milliseconds kMembershipResendInterval{500};
 
@@ -92,9 +93,11 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
 }
 
 // Returns true if the Hello is from a former member and must be ignored. Peers can still forward the Hello of
-// an incarnation that no longer runs, and such a stale Hello may even have replaced the running incarnation.
-// So a former member may rejoin in one case: it sends the Hello itself, its id is still in the configuration,
-// and its log is empty, so that it has no data that could be wrong.
+// an incarnation that no longer runs, and the leader may even have replaced the running incarnation because
+// of such a stale Hello. A former member may therefore rejoin, but only if all of these hold:
+// - It sends the Hello itself, which proves that it is running.
+// - Its id is still in the configuration.
+// - Its log is empty, so it has no data that could be wrong.
 bool MembershipManager::is_barred(const Hello& hello, HelloSource source) const {
   return former_members_.contains(hello.self) &&
          (source == HelloSource::forwarded || hello.has_cluster_id() ||
@@ -160,9 +163,10 @@ bool MembershipManager::is_membership_certain() const {
          !status.change_under_way;
 }
 
-// A non-member may be another incarnation of a member with the same id. It is contacted only while that
-// member is unreachable. The member's disk may then be gone for good, and the non-member may be its
-// replacement, whose configuration entry was lost in a change of leader.
+// Returns true if a member with this id has recently responded to this leader. A non-member with the same id,
+// which is another incarnation, is contacted only while that member is unreachable. The member's disk may
+// then be gone for good, and the non-member may be its replacement, whose configuration entry was lost in a
+// change of leader.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -298,9 +302,11 @@ void MembershipManager::log_configuration_change() {
 void MembershipManager::process_join_requests(SteadyTime now) {
   std::erase_if(joiners_, [&](const auto& item) {
     const TrackedNode& joiner = item.second;
+    // Drop the join requests of barred nodes (see is_barred()), and of non-members in two cases:
+    // - The request has expired.
+    // - The node has data, which means that it was removed and is not asking to join.
     // A node that has become a member is kept, because it does not repeat its Hello and the next leader will
-    // need its address. A non-member is dropped if its request has expired, or if it has data, which means
-    // that it was removed and is not asking to join.
+    // need its address.
     return is_barred(joiner.hello, joiner.source) ||
            ((joiner.hello.has_cluster_id() || now - joiner.last_hello_at >= kJoinRequestExpiry) &&
             !raft::is_member(log_.core().configuration(), joiner.hello.self));

@@ -7,7 +7,8 @@
 namespace parley::node {
 namespace {
 
-// Limited, because persisting the positions costs an idle node an extra write.
+// The durable positions are written to the log at most this often, because each time costs an idle node an
+// extra write.
 constexpr std::chrono::seconds kPersistPositionsInterval{1};
 
 // The last log index that a vote or pre-vote request claims, and the response that would reject the request.

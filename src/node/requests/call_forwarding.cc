@@ -60,9 +60,10 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
     return true;
   }
   if (is_leader_) {
-    // This node is the leader, so it cannot forward the call. If it may serve, then its state either has just
-    // recovered or can be written but not read, and the client should retry. Otherwise the node is handing
-    // over, and the call waits for the next leader.
+    // This node is the leader, so it cannot forward the call.
+    // - If `may_serve_` is true, the node stays the leader. Its state either has just recovered or can be
+    //   written but not read. The call fails, and the client should retry.
+    // - Otherwise the node is handing over, and the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,
            "This node is the leader, but could not read its state. Try again.");

@@ -9,10 +9,12 @@ constexpr std::size_t kMaxWaitingWrites = 1024;   // This many writes are releas
 constexpr std::size_t kMinWritersToEstimate = 8;  // With fewer writers, a batch has no target size.
 constexpr std::size_t kWriterEstimateCap = 128;   // Larger batches would save little more.
 constexpr std::chrono::milliseconds kEstimateLifetime{1000};
-// A sharply lower estimate expires sooner, because it may have been taken during a brief stall.
+// An estimate of the number of writers that is sharply lower than the previous one expires sooner, because it
+// may have been taken during a brief stall.
 constexpr std::chrono::milliseconds kLoweredEstimateLifetime{50};
 
-// The target is a little less than half of the writers, because some of their writes are always in transit.
+// Returns how many writes a batch should wait for, given the number of concurrent writers. That is a little
+// less than half of the writers, because some of their writes are always in transit.
 std::size_t batch_size_for(std::size_t writers) {
   return writers < kMinWritersToEstimate ? 1 : std::min(writers, kWriterEstimateCap) * 2 / 5;
 }

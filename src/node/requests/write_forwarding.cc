@@ -35,7 +35,9 @@ void refuse_attempt(PendingWrite& write, base::Error error) {
 bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
-    return failed_login->is_for_deletion;  // Rule 18: a wrong password must be treated like the right one.
+    // Accept a failed DeleteAccount whenever a successful one would be accepted. Otherwise a full disk would
+    // let an attacker test passwords without the failed logins being counted (rule 18).
+    return failed_login->is_for_deletion;
   }
   if (const auto* const changed = command ? std::get_if<chat::ChangeMessage>(&*command) : nullptr) {
     return changed->change == chat::MessageChange::retract;

@@ -50,8 +50,9 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
   target = std::min(target, core.needed_after_snapshot().value_or(target));
   std::uint64_t max_bytes = retention_.max_bytes;
   if (snapshot) {
-    // The log may exceed its limit by the snapshot's size. Beyond that, sending a new snapshot is cheaper
-    // than sending the entries.
+    // Keep the entries after the outgoing snapshot, which its receiver needs next. For them, the log may
+    // exceed its limit by the snapshot's size. Beyond that, sending a new snapshot is cheaper than sending
+    // the entries.
     target = std::min(target, snapshot->after);
     max_bytes += snapshot->size_bytes;
   }

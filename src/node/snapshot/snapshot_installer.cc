@@ -26,9 +26,10 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   receiver_.tick(now);
   try_install_replacement();
   const auto leader = log_.core().leader();
-  // An uncompacted log can rebuild a missing state, but a state that exists and is unusable still needs a
-  // snapshot. Only a compaction point can record a new state file, so the log will then be compacted up to
-  // entry 1. That requires entry 1 to have been applied.
+  // Request a snapshot from the leader if the state is unusable. Even an uncompacted log needs one, because
+  // it can rebuild only a state that is missing. Such a log must wait until entry 1 has been applied: the new
+  // state file's name can be recorded only in a compaction point, so installing the snapshot compacts the log
+  // up to entry 1.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool may_request =
       can_leader_send &&
@@ -61,7 +62,8 @@ void SnapshotInstaller::begin_switch(const std::string& file, raft::Index positi
   replaced_file_ = std::exchange(state_file_, file);
   pending_switch_ = StateSwitch{.file = file, .position = position};
   quarantines_replaced_ = apply_health_.is_diverged;
-  // Otherwise tick() would request another snapshot before the apply thread has opened this one.
+  // Forget that the old state was unusable. Otherwise tick() would request another snapshot before the apply
+  // thread has opened this one.
   apply_health_ = {};
 }
 

@@ -27,7 +27,9 @@ class SnapshotInstaller {
   SnapshotInstaller(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
                     std::string state_file);
 
-  // SnapshotManager::tick() calls this, and describes the arguments.
+  // Requests a snapshot if the state is unusable, and advances a running download. `may_compact` is true if
+  // all members run a release that supports compaction. `can_leader_send` is true if the leader's release can
+  // send snapshots.
   void tick(bool is_bootstrapped, bool may_compact, bool can_leader_send, SteadyTime now);
   // Requests a snapshot because the leader has compacted entries that this node needs.
   void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {

@@ -27,8 +27,8 @@ class DiskQuota {
   void on_became_leader() { peer_levels_.clear(); }
 
   [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
-  // Returns the best level that a majority of the voters has. A leader computes it, and a follower returns
-  // the value that it last received from a leader.
+  // Returns the level with the most free space that a majority of the voters reaches. A leader computes it,
+  // and a follower returns the value that it last received from a leader.
   [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
   // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
   // string.

@@ -17,11 +17,12 @@
 
 namespace parley::node {
 
-// The position at which each account last left, or was removed from, each room.
+// Departures records the position at which each account last left, or was removed from, each room.
 //
-// An event in the ring is addressed to the room's members at the time of the event. A replay from the state
-// is addressed to the present members, from the position at which each joined. Hiding a room's events up to
-// an account's last departure makes both replays the same.
+// It makes a resumed watch receive the same events from the ring as it would from the state. The state
+// replays a room's events only to the present members, from the position at which each joined. An event in
+// the ring is instead addressed to the room's members at the time of the event. So a replay from the ring
+// must hide a room's events from before the account's last departure.
 class Departures {
  public:
   // Both ignore an event that is not a departure. Events are added and forgotten in order of position.

@@ -260,8 +260,8 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // `first` is below the floor only if the ring has moved past `delivered_` and no watch is left to catch
-    // up.
+    // The ring cannot return events from below its floor. `first` is that low only if the ring has dropped
+    // events after `delivered_`, and then no watch is left to catch up from the ring.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }
@@ -339,7 +339,8 @@ void WatchHub::resume_live_watches_from_state() {
 
 bool WatchHub::send_event(Watch& watch, const chat::SharedEvent& event) {
   if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->payload)) {
-    // The session check has already accounted for every end up to `checked_at`.
+    // End the watch if this event ends its session. An event up to `checked_at` is ignored, because the
+    // session was found to be valid at that position.
     if (event->position <= watch.checked_at || !ends_session(*ended, watch.start.session)) {
       return true;
     }

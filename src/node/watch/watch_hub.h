@@ -157,8 +157,8 @@ class WatchHub {
   // Watches for which the readable state is too far behind. They are retried at the next heartbeat.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
-  // Sampled before `delivered_` advances, so its age never makes the delivered events look fresher than they
-  // are.
+  // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so
+  // that it never makes the delivered events look fresher than they are.
   AsOf as_of_;
   bool has_ended_watches_ = false;  // A watch has ended since the last remove_ended().
   std::chrono::steady_clock::time_point next_heartbeat_;
