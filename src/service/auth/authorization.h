@@ -31,7 +31,8 @@ using SessionQuery = std::move_only_function<void(chat::Reader& reader, const ch
 // state without a read barrier. A session that is missing from that state is looked up again after a barrier,
 // and is refused only if it is still missing.
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
-// Like read_as_session(), but for a stream. Errors are passed to `on_error`.
+// Like read_as_session(), but for a stream, which has no call to fail. Errors are passed to `on_error`
+// instead.
 void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
                        bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
 
@@ -52,8 +53,14 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // first result (rule 5). In that case `on_success` runs on the reading thread.
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
-// Like write_as_session(), but also accepts the operator, whose command has no principal. The state machine
-// checks the rights of a session when it applies the command. The command needs the state format `format`.
+// Proposes a command that only an admin or the operator may issue. This function does not check admin rights
+// itself:
+// - For a call on the admin socket, `make_command` receives nullopt, and the command runs as the operator's.
+// - Any other call is handled as in write_as_session(). The state machine checks that the session's account
+//   is an admin when it applies the command.
+//
+// `format` is the state format that the command needs. Until all members support that format, the call fails
+// with UPGRADE_UNFINISHED and nothing is proposed.
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
                     WriteCallback on_success, chat::StateFormat format = chat::StateFormat::teams);
@@ -70,8 +77,8 @@ template <class Request, class Response>
 // The callbacks of authenticate_writer(). Exactly one of them is called, unless the call fails.
 struct WriterCallbacks {
   std::move_only_function<void(const chat::Principal&)> on_authenticated;
-  // Called if the session has ended. The reader's snapshot holds the stored results of its earlier writes
-  // (rule 5).
+  // Called if the session has ended. The call may be a retry, so the callback should use the Reader to look
+  // up the stored results of the call's writes before it refuses them (rule 5).
   std::move_only_function<void(const chat::SessionHash&, chat::Reader&)> on_session_ended;
 };
 // Authenticates the caller once, for a call that consists of several writes.

@@ -20,7 +20,8 @@ void hash_password(const CallBasePtr& call, const std::string& password, Passwor
 
 // Checks whether the state machine would refuse this CreateAccount or ResetPassword command, for example for
 // an invalid link. Fails the call if so, and runs `then` otherwise. An unauthorized request thus costs no
-// hash and no log entry. If `stale` is true, only a refusal is confirmed with a read barrier.
+// hash and no log entry. If `stale` is true, the check first reads the local state without a read barrier,
+// and is repeated after a barrier only if it would refuse the command.
 void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
                       std::move_only_function<void()> then);
 

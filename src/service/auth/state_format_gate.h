@@ -30,8 +30,9 @@ void write_session_command(const auto& call, chat::Command command) {
   write_session_command(call, call->request().request_id(), std::move(command), respond_with_position(call));
 }
 
-// Returns the call's origin, marked with the newest usable state format. Returns nullopt if the usable format
-// is too old to store origins. This is for commands in which the origin is optional.
+// Returns the call's origin (its address and program), for a command in which the origin is optional. The
+// origin's `format` is set to the newest state format that all members support. Returns nullopt if that
+// format is too old to store origins.
 [[nodiscard]] std::optional<chat::Origin> origin_if_supported(const CallBase& call);
 
 }  // namespace parley::service

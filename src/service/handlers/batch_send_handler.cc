@@ -98,8 +98,9 @@ void respond_with_results(const BatchSend& batch) {
   call->succeed();
 }
 
-// Returns the end of the group that begins at `first`. The node's concurrent SendMessages calls share one
-// budget, so that more connections do not put more messages ahead of another session's write.
+// Returns the index after the last message of the group that begins at `first`. The limits on a group's
+// messages and bytes are divided among the node's concurrent SendMessages calls, so that more such calls do
+// not put more messages ahead of another session's write.
 std::size_t end_of_group(const BatchSend& batch, std::size_t first) {
   constexpr std::size_t kSharedMessages = 32;
   constexpr std::size_t kSharedBytes = 8UL * 1024;

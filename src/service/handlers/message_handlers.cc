@@ -127,8 +127,9 @@ void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>
   if (fail_if_error(*call, message)) {
     return;
   }
-  // Most messages have no mention, and can be proposed at once. This is allowed only while no job is pending,
-  // because the message could otherwise overtake an earlier message of the same session.
+  // Most messages have no mention, and can be proposed at once. This is allowed only while no mentions are
+  // waiting to be resolved, because the message could otherwise overtake an earlier message of the same
+  // session.
   if (!may_mention(*message) && call->service().mention_jobs->is_idle()) {
     propose_message(call, *std::move(message));
     return;

@@ -69,8 +69,10 @@ void SessionRenewer::renew(const chat::SessionHash& session, const chat::Session
   }
   const auto status = node_.status();
   const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kMaxStateAge_ms;
-  // All members must support RenewSession. If any session has been renewed before, they all did at that time.
-  // Members that have not been heard from since this node started, and may never return, can then be ignored.
+  // RenewSession may be proposed only if all members support it. Normally every member must have reported
+  // that in a Hello. But a session that was renewed before proves that all members supported the command at
+  // that time. Members that have sent no Hello since this node started, and may never return, are then
+  // ignored.
   const auto newest_supported_command =
       was_any_renewed_ ? status.newest_common_command_of_seen : status.newest_common_command;
   if (status.writable && is_fresh && newest_supported_command >= chat::RenewSession::kNumber) {
