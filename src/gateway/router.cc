@@ -29,10 +29,12 @@ constexpr std::array<std::string_view, 2> kReflectionPaths = {
 constexpr std::size_t kMaxStartupQueueRequests =
     1'000;  // Requests that may be queued until the node starts serving.
 constexpr std::size_t kMaxStartupQueueBytes = 64UL * 1024 * 1024;
-// Rendering the metrics counts the open files, which takes milliseconds on a node with many connections.
+// The size with which a scrape of /metrics is submitted to the WorkerPool. Rendering the metrics counts the
+// open files, which takes milliseconds on a node with many connections.
 constexpr std::size_t kMetricsWorkBytes = 128UL * 1024;
 
-// The time that a request may wait for a worker counts towards its deadline.
+// Returns the client's deadline, or the default deadline counted from now. The router fixes the deadline
+// before it decodes the request, so that the time spent waiting for a worker counts towards it.
 node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) {
   return wanted.value_or(std::chrono::steady_clock::now() +
                          std::chrono::milliseconds(base::kDefaultDeadline_ms));

@@ -49,19 +49,22 @@ bool is_verified_same_origin(const Request& request) {
 
 // Returns true if a GET or HEAD request is to be served despite an unknown Host. Such a request changes
 // nothing, and the web app's files are public. It is normally rejected only to show the operator early that
-// --advertise-http is missing. That hint is useless for a browser that came over TLS (it sends
-// Sec-Fetch-Site), and for a proxy that put its own name into Host (it sends X-Forwarded-For or uses
-// HTTP/1.0, which no browser does).
+// --advertise-http is missing. That hint is useless in two cases:
+// - A browser came over TLS. It then sends Sec-Fetch-Site.
+// - A proxy put its own name into Host. It then sends X-Forwarded-For or uses HTTP/1.0, which no browser
+//   does.
 bool may_skip_host_check(const Request& request) {
   return request.version == HttpVersion::http_1_0 || request.has_header("x-forwarded-for") ||
          request.has_header("sec-fetch-site");
 }
 
-// Returns true for an origin that is an IP address other than loopback. Such an origin differs from Host
-// behind a proxy that rewrites Host, as nginx does. Accepting it is safe, because DNS rebinding cannot affect
-// an IP address. A page from another machine would also need a CORS preflight, since no simple request can
-// have the API's content types, and check() rejects that preflight. Loopback origins are handled by
-// is_verified_same_origin().
+// Returns true for an origin that is an IP address other than loopback. check() accepts such an origin even
+// if it differs from Host, as it does behind a proxy that rewrites Host (nginx, for example). That is safe
+// for two reasons:
+// - DNS rebinding cannot affect an IP address.
+// - A page from another machine would need a CORS preflight to send the API's content types, and check()
+//   rejects that preflight.
+// Loopback origins are handled by is_verified_same_origin().
 bool is_remote_ip_origin(std::string_view origin) {
   const auto address = base::parse_web_address(origin);
   return address && is_ip_address(address->host_port.host) && !address->host_port.is_loopback();

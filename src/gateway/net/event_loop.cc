@@ -16,7 +16,8 @@
 namespace parley::gateway {
 namespace {
 
-// These bound one iteration, however many sockets are ready and however much work is queued.
+// The time limits for the parts of one loop iteration. They keep an iteration short, however many sockets are
+// ready and however much work is queued.
 constexpr std::chrono::microseconds kPollSlice{2'000};
 constexpr std::chrono::microseconds kRequestSlice{1'000};
 constexpr std::chrono::microseconds kStreamSlice{500};

@@ -59,7 +59,8 @@ class FairQueue {
     const ClientId id = std::exchange(running_, ClientId());
     Client& client = clients_.at(id);
     client.virtual_time += elapsed;
-    // Advancing here keeps an endless series of new clients from starving a client that has used some time.
+    // Advance the queue's own virtual time, at which new clients start, by one client's share of the job.
+    // Otherwise an endless series of new clients could starve a client that has used some time.
     virtual_time_ += elapsed / static_cast<std::int64_t>(ready_.size() + 1);
     if (!client.jobs.empty()) {
       ready_.emplace(client.virtual_time, next_ticket_++, id);

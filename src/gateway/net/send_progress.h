@@ -40,7 +40,8 @@ class SendProgress {
 
  private:
   static constexpr int kSamplesPerTimeout = 10;
-  // The kernel of a frozen client still acknowledges heartbeats, so a few queued bytes must not count.
+  // The fewest queued bytes that count as a backlog. The kernel of a frozen client still acknowledges small
+  // writes such as heartbeats, and that must not look like a client that reads.
   static constexpr std::int64_t kMinBacklogBytes = 1'024;
 
   void record(const Socket::Delivery& delivery, Time now) {

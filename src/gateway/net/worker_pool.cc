@@ -48,8 +48,9 @@ void WorkerPool::submit(ClientId client, std::size_t work_bytes, Task task) {
   std::ignore = try_submit(client, work_bytes, 0, std::move(task));
 }
 
-// Half of the limit is reserved for clients that have nothing waiting, so that a few clients with long
-// backlogs cannot shut out the others.
+// Counts a job's `held_bytes` against the worker's memory limit, or returns false if they do not fit. Half of
+// the limit is reserved for clients that have nothing waiting, so that a few clients with long backlogs
+// cannot shut out the others.
 bool WorkerPool::try_reserve(Worker& worker, ClientId client, std::size_t held_bytes) const {
   if (held_bytes == 0) {
     return true;

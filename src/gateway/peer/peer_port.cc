@@ -13,7 +13,8 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kPeerPortResponseBudgetBytes = 16UL * 1024 * 1024;
-// Far more than a cluster has nodes, because connections that have not passed admission count too.
+// This limit is far above the number of nodes in a cluster, because connections that have not passed
+// admission count too.
 constexpr std::size_t kMaxInboundConnections = 1'000;
 constexpr std::size_t kMaxQueuedHellos = 1'024;  // Hellos that may wait unread on one gRPC peer stream.
 

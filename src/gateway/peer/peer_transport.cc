@@ -25,8 +25,9 @@ std::string sanitize_for_log(std::string text) {
 
 }  // namespace
 
-// Every join begins with a rejected Hello, which the member forwards to the leader. If the join then fails,
-// the joining node logs the warning.
+// The Hello of a node that asks to join is logged as information, not as a warning. Every join begins with a
+// rejected Hello, which this node forwards to the leader. If the join then fails, the joining node logs the
+// warning.
 PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::string& address,
                                             const std::string& reason) const {
   const bool is_join = hello.has_cluster_id() && !peer.has_cluster_id() && peer.self.id != hello.self.id;

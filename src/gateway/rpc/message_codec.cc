@@ -17,7 +17,8 @@ namespace {
 
 using google::protobuf::Message;
 
-// The parser's message quotes the offending value, which can be as long as the request.
+// Cuts an error message of the JSON parser to about 300 bytes. The message quotes the offending value, which
+// can be as long as the request.
 std::string shortened(std::string_view text) {
   std::size_t size_bytes = 300;
   if (text.size() <= size_bytes) {

@@ -14,7 +14,8 @@
 namespace parley::gateway {
 namespace {
 
-// The JSON parser's time depends on the number of values far more than on their size. Punctuation inside
+// Estimates the cost of parsing `json`, in WorkerPool's work bytes. The parser's time depends on the number
+// of values far more than on their size, so the values are counted by their punctuation. Punctuation inside
 // strings is counted too, which only overestimates the work.
 std::size_t json_work_bytes(std::string_view json) {
   constexpr std::size_t kWorkBytesPerValue = 32;
@@ -22,8 +23,9 @@ std::size_t json_work_bytes(std::string_view json) {
   return json.size() + kWorkBytesPerValue * static_cast<std::size_t>(values);
 }
 
-// A job's real size shows only once it is inflated and scanned. If the job then turns out to be too large for
-// its size class, it moves to the next class.
+// Queues the job in the WorkerPool's size class for the message's size, or for `min_work_bytes` if that is
+// larger. The real work shows only once the message is inflated and scanned. If it turns out to be too much
+// for that class, the job is submitted again to the next class.
 void submit_decode_job(WorkerPool& workers, std::size_t min_work_bytes,
                        const std::shared_ptr<DecodeJob>& job) {
   const std::size_t work_bytes = std::max(min_work_bytes, job->message.bytes.size());

@@ -16,7 +16,8 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;  // Output that is collected for one write.
 // The largest output buffer that a connection keeps while it has nothing to send.
 constexpr std::size_t kMaxRetainedBufferBytes = 16UL * 1024;
-// A request can be as short as ten bytes, so even one read may hold more work than fits into a task.
+// Input is passed to nghttp2 in pieces of this size, so that the connection can yield the network thread
+// between pieces. A request can be as short as ten bytes, so a single read may hold thousands of requests.
 constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
 // The rate limit for RST_STREAM. A client may legitimately cancel thousands of calls at once, but a client
@@ -182,8 +183,9 @@ void Http2Connection::drain() {
   }
 }
 
-// A PING waits behind earlier data, first in this node's kernel and then in the client's. Only the first wait
-// is visible here, so the client gets the idle timeout for the second.
+// Extends the connection's timeouts if the client has acknowledged part of a backlog. Such a client may
+// answer a PING late, because the PING waits behind the backlog, first in this node's kernel and then in the
+// client's. This node cannot observe the wait in the client's kernel, so it allows the idle timeout for that.
 void Http2Connection::sample_progress(Time now) {
   if (!progress_.sample(*accepted_.socket, now)) {
     return;
@@ -296,7 +298,9 @@ void Http2Connection::schedule_flush(TaskKind task_kind) {
   }
 }
 
-// Downloads share the connection evenly. Large responses go one at a time, because each has a deadline.
+// Both kinds get a low HTTP/2 priority. Concurrent downloads are interleaved, so that they share the
+// connection evenly. Large responses go before downloads and one at a time, because each must be read by a
+// deadline.
 void Http2Connection::deprioritize(std::int32_t stream_id, BulkKind kind) {
   const nghttp2_extpri priority = kind == BulkKind::download
                                       ? nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW, .inc = 1}

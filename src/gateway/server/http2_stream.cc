@@ -18,8 +18,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// This threshold is above the limit for calls in flight, so it is exceeded only if clients do not read their
-// responses. Unread responses then get the shorter timeout below.
+// While the Listener has more unread responses than this, a client must read each response within
+// kOverloadedResponseTimeout. The threshold is above the limit for calls in flight, so it is exceeded only if
+// clients do not read their responses.
 constexpr std::size_t kUnreadResponsesThreshold = 30'000;
 constexpr auto kOverloadedResponseTimeout = std::chrono::seconds(2);
 constexpr std::size_t kHeaderOverheadBytes = 32;  // HTTP/2 adds this to the size of each header field.

@@ -25,7 +25,8 @@ constexpr auto kPlayableTypes = std::to_array<std::string_view>(
      "audio/x-caf",    "video/3gpp",      "video/3gpp2", "video/matroska", "video/mp4", "video/mpeg",
      "video/ogg",      "video/quicktime", "video/webm"});
 
-// A browser labels an upload with the type that its operating system uses, which other browsers may not know.
+// Maps alternative names of media types to the names that are used for downloads. A browser labels an upload
+// with the type that its operating system uses, which other browsers may not know.
 constexpr auto kTypeAliases = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"application/ogg", "audio/ogg"},   {"application/x-pdf", "application/pdf"},
      {"audio/aacp", "audio/aac"},        {"audio/m4a", "audio/mp4"},
