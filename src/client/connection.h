@@ -37,7 +37,7 @@ enum class ConnectResult : std::uint8_t {
 
 class Connection {
  public:
-  // `hosts` must outlive the connection.
+  // `resolver` must outlive the connection.
   Connection(base::Address address, Keepalive keepalive, base::HostResolver& resolver,
              std::optional<tls::Trust> tls = {});
 

@@ -39,7 +39,8 @@ class FailoverState {
   [[nodiscard]] Time connect_deadline() const { return limits_.deadline - min_attempt_time_; }
 
   // Records that the latest attempt failed, and returns the failure that the call should act on. That is
-  // `failure` itself, unless all servers have now proved to be foreign. Then it is their final error.
+  // `failure` itself, unless all servers have now proved to be foreign (see client/foreign_servers.h). In
+  // that case it is ForeignServers::final_error(), which ends the call.
   [[nodiscard]] AttemptError record_failure(AttemptError failure, bool connection_refused, Time now);
   // No further attempt starts unless more than `min_time` remains until the deadline.
   void set_min_attempt_time(std::chrono::milliseconds min_time) { min_attempt_time_ = min_time; }
@@ -56,7 +57,8 @@ class FailoverState {
   [[nodiscard]] const ForeignServers& foreign_servers() const { return foreign_servers_; }
 
  private:
-  // How the latest attempt failed. Only an `informative` failure is always reported as it is.
+  // How the latest attempt failed. For `no_connection` and `foreign_server`, error_to_report() may return an
+  // earlier error that explains more.
   enum class FailureKind : std::uint8_t { informative, no_connection, foreign_server };
 
   void record_presence(bool may_be_present, Time now);

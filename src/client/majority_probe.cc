@@ -61,8 +61,9 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   is_probing_ = true;
   failed_probes_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
-  // Probe when the age would reach kGracePeriod, even if later heartbeats show that it has stopped growing.
-  // In that case the node is unwritable for some other reason.
+  // Schedule the first probe for the time at which the node's data, if it keeps ageing, will be kGracePeriod
+  // old. The probe is sent even if later heartbeats show fresh data but the node is still not writable,
+  // because the node then has some other problem.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
 }
 

@@ -24,9 +24,10 @@ class ServerList {
   // `start`, modulo `count`, is the first server to pick. Clients choose it at random, to spread their load.
   ServerList(std::size_t count, std::size_t start, SkipTimes skip);
 
-  // Returns the next server in round-robin order that is neither skipped nor `avoid`. If there is none,
-  // returns `avoid` unless it is skipped too. Otherwise returns the server whose skip time ends first, which
-  // is `avoid` only if the list has no other server.
+  // Returns the server for the next attempt. It is the first of these that exists:
+  // 1. The next server in round-robin order that is neither skipped nor `avoid`.
+  // 2. `avoid`, if it is not skipped or is the only server.
+  // 3. The server other than `avoid` whose skip time ends first.
   [[nodiscard]] std::size_t pick(Time now, std::optional<std::size_t> avoid = std::nullopt);
 
   void record_failure(std::size_t server, Time now);
