@@ -52,11 +52,13 @@ inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // A room's unread coun
 // Files
 inline constexpr std::uint64_t kChunkBytes = 262'144;
 inline constexpr std::uint64_t kMaxFileBytes = 1ULL << 30U;  // An admin cannot set a higher limit than this.
-// Smaller files count as this size, which is what they occupy on disk.
+// For the storage limits, a smaller file counts as this size, which is what it occupies on disk.
 inline constexpr std::uint64_t kMinChargedBytes = 4'096;
 inline constexpr std::size_t kMaxFileNameBytes = 255;  // Also limits the file's media type.
 inline constexpr std::size_t kMaxFilesPerMessage = 10;
-inline constexpr std::size_t kMaxFileUses = 100;  // Per file. An access check examines each use of the file.
+// The most messages, accounts and rooms that may use one file. The number is limited because an access check
+// examines each use.
+inline constexpr std::size_t kMaxFileUses = 100;
 // How long an upload that has not been used yet is kept after its latest chunk, in cluster time.
 inline constexpr std::int64_t kUploadLifetime_ms = 24LL * 3600 * 1000;
 // How long a file is kept after its last use has ended.

@@ -9,9 +9,9 @@ namespace parley::base {
 
 void reserve_standard_descriptors() {
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    // A descriptor with FD_CLOEXEC cannot have been inherited across exec. It means that the stream was
-    // closed and that a library's initializer has taken its number, as gRPC's does when it tests for eventfd
-    // support.
+    // Skip a stream that the process has really inherited. A descriptor with FD_CLOEXEC cannot have been
+    // inherited across exec, so it is replaced too: the stream was closed, and a library's initializer has
+    // taken its number, as gRPC's does when it tests for eventfd support.
     const int flags = ::fcntl(file, F_GETFD);
     if (flags >= 0 && (flags & FD_CLOEXEC) == 0) {
       continue;
