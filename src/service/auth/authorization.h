@@ -53,11 +53,10 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // first result (rule 5). In that case `on_success` runs on the reading thread.
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
-// Proposes a command that only an admin or the operator may issue. This function does not check admin rights
-// itself:
-// - For a call on the admin socket, `make_command` receives nullopt, and the command runs as the operator's.
+// Proposes a command that may need admin rights. This function does not check those rights itself:
+// - For the operator's call on the admin socket, `make_command` receives nullopt instead of a principal.
 // - Any other call is handled as in write_as_session(). The state machine checks that the session's account
-//   is an admin when it applies the command.
+//   has the rights that the command needs when it applies the command.
 //
 // `format` is the state format that the command needs. Until all members support that format, the call fails
 // with UPGRADE_UNFINISHED and nothing is proposed.
