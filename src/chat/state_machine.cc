@@ -153,8 +153,9 @@ struct StateMachine::State {
 
   [[nodiscard]] std::string file() const { return sqlite3_db_filename(db->getHandle(), nullptr); }
 
-  // Starts to verify page checksums. A release without checksums does not update the stored hash either, so
-  // the stored checksums are trusted only if the stored hash is up to date.
+  // Starts to verify page checksums. The stored checksums are outdated if an older release, which does not
+  // maintain them, has written to the file. Such a release does not update the stored state hash either, so
+  // the checksums are trusted only if that hash is up to date.
   void begin_verifying_pages() {
     if (!options.disk) {
       return;

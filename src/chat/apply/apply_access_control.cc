@@ -154,7 +154,8 @@ CommandResult CommandExecutor::apply(const MakeLink& command) {
     if (store_.access.standing(account->id) == Standing::disabled) {
       return refuse(Verdict::account_disabled);
     }
-    // A session token alone must not be enough to change the password of its own account.
+    // An admin may not create a reset link for their own account. Otherwise a stolen session token would be
+    // enough to change that account's password.
     if (account->id == link.creator) {
       return refuse(Verdict::targets_own_account);
     }
@@ -205,7 +206,8 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
     return refuse(Verdict::targets_own_account);
   }
   if (const Standing before = store_.access.standing(account->id); before != command.standing) {
-    // Only the operator can trigger this refusal, because any other caller is a second admin.
+    // Only the operator can trigger this refusal. Any other caller is an admin and is not the target, so the
+    // target cannot be the last admin.
     if (is_last_admin(account->id)) {
       return refuse(Verdict::last_admin);
     }

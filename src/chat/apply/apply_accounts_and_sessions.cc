@@ -60,8 +60,8 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
   result.created_at_unix_ms = account.created_at_unix_ms;
   result.session_expires_at_unix_ms = wall_unix_ms() + base::kSessionLifetime_ms;
   if (const auto existing = store_.sessions.find(hash)) {
-    // A node used the same token in two commands. The token stays with the account that it was first used
-    // for.
+    // A session with this token exists already, because a node used the same token in two commands. Report
+    // success if that session belongs to this account, and never give the token to a second account.
     return existing->account == account.id ? result : refuse(Verdict::password_rejected);
   }
   // If the account is at its limit of sessions, end the sessions that would expire first.
@@ -103,7 +103,9 @@ CommandResult CommandExecutor::apply(const RenewSession& command) {
   SessionRow session = *store_.sessions.find(command.principal.session);
   if (session.is_renewable(now_ms())) {
     store_.sessions.erase(session);
-    session.position = position_;  // This keeps the sessions' positions in order of expiry.
+    // Move the session to the end of the table. The table is keyed by position, and must stay in order of
+    // expiry.
+    session.position = position_;
     session.expires_ms = now_ms() + base::kSessionLifetime_ms;
     store_.sessions.insert(session);
   }

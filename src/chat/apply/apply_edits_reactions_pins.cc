@@ -165,7 +165,9 @@ CommandExecutor::ChangeResult CommandExecutor::change_pin(const ChangeMessage& c
   return true;
 }
 
-// A user cannot unpin a message that they do not see, so such pins do not count towards base::kMaxPins.
+// Checks whether `account` may pin another message in the conversation. From format 4 on, pins on messages
+// that the account cannot see do not count towards base::kMaxPins, because the account could not unpin them.
+// They still count towards kMaxPinsIncludingHidden.
 Verdict CommandExecutor::check_pin_limits(AccountId account, ConversationId conversation) {
   std::vector<MessageId> pins = store_.details.pinned_in(conversation);
   const std::size_t total = pins.size();

@@ -31,7 +31,8 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   }
   const AccountId actor = command.principal.value_or(Principal{}).account;
   if (command.file.is_none()) {
-    // The cursor runs downwards from this position, so files that are created later are kept.
+    // Queue a task that deletes the account's files, from the highest file id downwards. Its cursor starts at
+    // this command's position, so files that are created later are kept.
     store_.tasks.put(
         {.kind = command.includes_sent ? TaskKind::delete_all_files : TaskKind::delete_unsent_files,
          .subject = owner->id.value(),
@@ -46,7 +47,8 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   return done(actor);
 }
 
-// A file has at most base::kMaxFileUses holders, so one command can remove the name from all messages.
+// This removes the file's name from all messages at once, and leaves only their events to a task. The work is
+// bounded (rule 9), because a file has at most base::kMaxFileUses holders.
 void CommandExecutor::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
   if (row.uses == 0) {
     store_.files.mark_deleted(row);
@@ -100,7 +102,9 @@ bool CommandExecutor::announce_deleted_file(Task& task, const base::RequestId& r
   } else if (const RoomId room(task.cursor); store_.rooms.find(room)) {
     record_event({.author = task.actor, .request_id = request_id, .payload = EventRecord::RoomPayload{room}});
   } else if (const AccountId account(task.cursor); store_.is_alive(account)) {
-    // A profile event describes its author, who must not be shown an admin's request id.
+    // The file was this account's profile picture. A profile event reports the profile of its `author`, so
+    // the author must be this account even if an admin deleted the file. The author's watchers see the
+    // request id, so omit an admin's request id.
     record_event({.author = account,
                   .request_id = account == task.actor ? request_id : base::RequestId{},
                   .payload = EventRecord::ProfilePayload{}});

@@ -162,7 +162,8 @@ void CommandExecutor::insert_members(const Room& room, const std::vector<Account
     store_.joins.insert_notice(room.id, position_, wall_unix_ms(), accounts);
   }
   if (has_format(StateFormat::fourth)) {
-    ensure_owner(room.id);  // All earlier members may be disabled.
+    // If all earlier members are disabled, the room has no active owner, and a new member must become one.
+    ensure_owner(room.id);
   }
 }
 

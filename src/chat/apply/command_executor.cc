@@ -86,8 +86,9 @@ void CommandExecutor::store_result(const RequestKey& key, const Command& command
   forget_excess_results();
 }
 
-// Sweep commands normally delete old results, but they give priority to clients' writes. This function
-// enforces the limit even on a cluster that is always busy.
+// Deletes the oldest stored results if there are more than `max_results`. Sweep commands normally delete old
+// results first, but the leader proposes few Sweeps while clients are writing, so a busy cluster needs this
+// function to stay within the limit.
 void CommandExecutor::forget_excess_results() {
   if (store_.state_row.result_count <= limits_.max_results) {
     return;

@@ -99,7 +99,8 @@ class CommandExecutor {
   [[nodiscard]] bool may_administer(const std::optional<Principal>& principal);
   // Whether the account must remain an admin because no other admin exists.
   [[nodiscard]] bool is_last_admin(AccountId account);
-  // Also revokes the links that the account created, and the links that reset its password.
+  // Makes the account ordinary, an admin or disabled. Also revokes the links that the account created, and
+  // the links that reset its password.
   void set_standing(AccountId account, Standing standing);
   void append_audit_entry(AuditAction action, AccountId actor, AccountId subject, LinkId link = {});
   void append_room_audit_entry(AuditAction action, AccountId actor, RoomId room);
@@ -166,8 +167,9 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const JoinOrLeave& command);
   [[nodiscard]] CommandResult apply(const ChangeMembers& command);
   [[nodiscard]] CommandResult apply(const SetMemberState& command);
-  // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. Pass none
-  // as `added_by` if the limits on adding other users to rooms do not apply.
+  // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. `added_by`
+  // is the member who adds the accounts. Pass none to skip the limits on how many rooms one member may add
+  // another user to.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
   // add_members() calls these two functions in order. check_new_members() checks the limits and removes
   // existing members from `accounts`, without changing the state.
@@ -178,7 +180,8 @@ class CommandExecutor {
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
   // Returns the members who can own the room: owners first, then the others, each by time of joining.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
-  // Makes the first candidate an owner unless a candidate already is one. Returns the new owner, or none.
+  // Ensures that a room other than a group has an owner who is not disabled, by promoting the first of
+  // owner_candidates() if necessary. Returns the new owner, or none if nobody was promoted.
   AccountId ensure_owner(RoomId room);
 
   // Groups (chat/apply/apply_groups.cc).

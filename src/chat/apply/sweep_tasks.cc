@@ -15,7 +15,8 @@ constexpr std::size_t kRowsPerAccountCheck = 4;  // Account, status, two tasks.
 }  // namespace
 
 void CommandExecutor::queue_account_tasks(AccountId account) {
-  // A deleted account needs no task for owners: a Sweep removes it from its rooms, which appoints new owners.
+  // If the account was disabled or enabled, each of its rooms may need a new owner. A deleted account needs
+  // no such task, because a Sweep removes it from its rooms and appoints new owners at that time.
   if (store_.is_alive(account) && !store_.rooms.memberships_of(account, {}, 1).empty()) {
     store_.tasks.put({.kind = TaskKind::ensure_owners, .subject = account.value(), .actor = account});
   }
@@ -27,7 +28,8 @@ void CommandExecutor::queue_account_tasks(AccountId account) {
   }
 }
 
-// A watcher gets at most one event for each position, so the work stops once this sweep has an event.
+// Runs the queued tasks until `budget` is used up. Stops early once this Sweep has produced an event, because
+// a watcher can receive only one event for each position.
 void CommandExecutor::sweep_tasks(std::size_t& budget) {
   while (budget > 0 && !has_recorded_event_ && events_.empty()) {
     auto task = store_.tasks.first();

@@ -45,7 +45,8 @@ struct CanonicalEncoding {
       base::append_le(encoded, static_cast<std::uint64_t>(value));
     }
   }
-  // These overloads omit password hashes, password versions and tokens, which can differ between attempts.
+  // These overloads hash only selected fields of a command. They omit password hashes, password versions and
+  // tokens, which can differ between two attempts of the same request.
   void add(const CreateAccount& c) { add(c.name); }
   void add(const LogIn& c) { add(c.account); }
   void add(const ChangePassword&) {}

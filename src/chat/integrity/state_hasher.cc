@@ -83,7 +83,8 @@ void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
   requests_.clear();  // The rolled-back entries will be applied again and repeat their requests.
-  // An older release advances the applied position without updating the stored hash or its position.
+  // The stored hash is valid only if it has this release's version and was stored at the applied position.
+  // The positions differ if an older release, which does not update the hash, has applied entries since.
   is_known_ =
       row.applied.is_none() || (stored.hash.version == kStateHashVersion && stored.position == row.applied);
   sum_ = row.applied.is_none() ? 0 : stored.hash.value - hash_of(row);
@@ -105,8 +106,10 @@ RehashStatus StateHasher::recount(int max_rows) {
   }
   const std::uint64_t recounted_sum = scan_->sum();
   scan_.reset();
-  // Applying an entry changes the running sum and the true sum by the same amount. So the difference between
-  // the two sums was the same at each requested position as it is now.
+  // The requests ask for the recounted hash at earlier positions, but the scan yields only the current sum.
+  // Applying an entry changes the running sum and the true sum by the same amount, so their difference was
+  // the same at each requested position as it is now. Adding it to the running hash from that position gives
+  // the recounted hash there.
   const std::uint64_t difference = recounted_sum - sum_;
   const bool was_known = std::exchange(is_known_, true);
   for (const RecountRequest& request : std::exchange(requests_, {})) {
@@ -157,7 +160,8 @@ void StateHasher::apply_delta(ReplicatedTable table, bool is_new, std::optional<
     was_scanned = key && scan_->has_passed_key(*key);
   }
   if (!is_readable) {
-    // The statement will most likely fail too. If it does not, a new recount restores the hash.
+    // The changed row could not be read, so the state hash is now unknown. The SQL statement that is changing
+    // the row will most likely fail too. If it succeeds, a new recount restores the hash.
     is_known_ = false;
     scan_.reset();
     requests_.clear();

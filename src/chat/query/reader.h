@@ -28,8 +28,10 @@ namespace parley::chat {
 struct SessionInfo {
   AccountId account;
   std::string account_name;
-  bool is_renewable = false;                // RenewSession would extend the session.
-  bool was_renewed = false;                 // If true, all members must have supported RenewSession.
+  bool is_renewable = false;  // RenewSession would extend the session.
+  // Whether the session has ever been renewed. If so, the log has carried a RenewSession command, which shows
+  // that all members supported that command.
+  bool was_renewed = false;
   StateFormat format = StateFormat::first;  // The state format of the read snapshot.
 };
 // The data that is needed to verify a password. Argon2id takes tens of milliseconds, so the verification must

@@ -87,7 +87,8 @@ base::Result<Verdict> Reader::precheck_access(const Command& command) {
   return state_->query([&]() -> base::Result<Verdict> {
     Store& store = state_->store;
     if (store.results.find(request_key(command)->id, result_owner_of(command))) {
-      return Verdict::done;  // A retry must go to the log, which returns its stored result (rule 5).
+      // The command is a retry. Let it pass, so that the state machine returns its stored result (rule 5).
+      return Verdict::done;
     }
     if (const auto* const reset = std::get_if<ResetPassword>(&command)) {
       const auto link = store.access.link(reset->link, state_->now_ms());

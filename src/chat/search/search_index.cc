@@ -82,7 +82,8 @@ std::string short_word_pairs(const std::vector<std::string_view>& words) {
   std::size_t last = 0;  // The index of the previous pair's second word.
   for (std::size_t at = 1; at < words.size(); ++at) {
     if (is_short(words[at - 1]) && is_short(words[at])) {
-      // Two pairs that are not adjacent must not look like one phrase, so a "_" is put between them.
+      // If the previous pair ends with the word that this pair begins with, but at another place in the text,
+      // their tags would falsely match a three-word phrase. A "_" between the tags prevents that.
       const bool needs_separator = last != at - 1 && words[last] == words[at - 1];
       pairs.append(needs_separator ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
       last = at;
@@ -204,9 +205,10 @@ base::Result<std::string> conversation_filter(Store& store, AccountId caller, co
 // The two FTS5 queries for one search.
 struct FtsQueries {
   std::string exact;  // Includes the filter for the conversations to search.
-  // The same query without the list of the caller's conversations, each of which slows down every step. It is
-  // tried first, and suffices if there are few matches or the caller can see most of them. Empty if it cannot
-  // be used.
+  // The same query without the filter for the caller's conversations. It is faster, because each conversation
+  // in that filter slows down the search, but it also matches messages that the caller cannot see. It is
+  // tried first, and suffices if there are few matches or the caller can see most of them. Empty if only
+  // `exact` can be used.
   std::string unscoped;
 };
 
@@ -316,7 +318,9 @@ class SearchIndex::IndexFile {
     for (step_bytes_ = 0; is_behind() && step_bytes_ < kBytesPerStep;) {
       progress_.events < end ? apply_events(store) : index_messages(store);
     }
-    // After a failed commit the state can be older than the index, and show a deleted account as alive.
+    // Remove the messages of deleted accounts only if the index and the state are at the same position. After
+    // a failed commit the state can be older than the index. It could then show a deleted account as alive,
+    // and that account's messages would stay in the index.
     const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);
@@ -407,7 +411,8 @@ class SearchIndex::IndexFile {
         break;
       }
     }
-    // Deleting an account records no event if it has no undeleted peers, so check the audit log too.
+    // Find the deleted accounts in the audit log too. Deleting an account records an event only if the
+    // account had a direct conversation with an account that still exists.
     for (const AccountId account :
          store.audit.subjects_between(AuditAction::deleted_account, from, progress_.events)) {
       note_deleted_account(account);
@@ -418,7 +423,8 @@ class SearchIndex::IndexFile {
     if (const auto* const deleted = std::get_if<EventRecord::DeletedPayload>(&record.payload)) {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     } else if (std::holds_alternative<EventRecord::AccountDeletedPayload>(record.payload)) {
-      note_deleted_account(record.author);  // The first state format has no audit log.
+      // The audit log usually reports this deletion too, but state format 1 has no audit log.
+      note_deleted_account(record.author);
     } else if (const auto* const changed = std::get_if<EventRecord::MessagePayload>(&record.payload);
                changed != nullptr && changes_content(changed->change)) {
       update(store, changed->message);
@@ -502,9 +508,10 @@ void SearchIndex::discard() {
   }
 }
 
-// Runs `work` and converts its exceptions to errors. After a SQLite error that may be temporary, such as a
-// full disk, the index is only closed. After a timeout it stays open, and after any other SQLite error it is
-// deleted.
+// Runs `work` and converts its exceptions to errors. What happens to the index depends on the error:
+// - After a timeout, the index stays open.
+// - After a SQLite error that may be temporary, such as a full disk, the index is closed but kept.
+// - After any other SQLite error, the index is deleted, and is rebuilt later.
 template <class T>
 base::Result<T> SearchIndex::catching_errors(auto work) {
   StateError error;

@@ -151,7 +151,8 @@ std::optional<MessageId> SearchShards::next_dirty(MessageId after) const {
   return std::nullopt;
 }
 
-// A shard that edits have made too large becomes several shards, and an empty shard disappears.
+// Copies the shard's remaining rows into new shards. That yields several shards if edits have made this one
+// too large, and none if it has no rows left.
 MessageId SearchShards::purge(MessageId first) {
   const std::unique_ptr<Shard> old = std::move(shards_.at(first));
   shards_.erase(first);

@@ -384,7 +384,8 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
     }
   }
   if (!header.empty()) {
-    // An error is harmless: if the checksum file cannot be emptied, it cannot get a valid header either.
+    // The stored checksums cannot be used, so discard them. An error is harmless: if the checksum file cannot
+    // be emptied, it cannot get a valid header either, so its outdated checksums are never loaded.
     [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }

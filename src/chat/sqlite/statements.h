@@ -24,8 +24,8 @@ struct Sql {
 
 class Statements {
  public:
-  // `format` refers to the state's current format, which can change later. `since` is the format that added
-  // the tables.
+  // `format` refers to the state's current format, which can change later. `added_in` is the format that
+  // added the tables.
   Statements(SQLite::Database& db, const StateFormat& format, StateFormat added_in)
       : db_(db), format_(format), added_in_(added_in) {}
 

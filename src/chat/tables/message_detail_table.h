@@ -18,8 +18,10 @@ struct MessageDetailRow {
   MessageId reply_to;
   std::int64_t edited_at_unix_ms = 0;
   bool is_retracted = false;
-  ConversationId pinned_in;  // None if not pinned. The value -1 marks an orphaned row.
-  std::string mentioned;     // Encoded by StoredMentions::encode(), or empty.
+  // The conversation in which the message is pinned, or none if it is not pinned. In the table, -1 marks the
+  // details of an erased message (see mark_orphaned()).
+  ConversationId pinned_in;
+  std::string mentioned;  // Encoded by StoredMentions::encode(), or empty.
 };
 
 struct ReactionRow {

@@ -152,8 +152,9 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
   if (std::holds_alternative<CreateAccount>(command)) {
     result.account = AccountId(stored.position.value());
     rebuild_account(result, stored, accounts);
-    // If the session matches, the same attempt was proposed twice and its token is valid. A different attempt
-    // has a new token, for which no session exists yet.
+    // Each attempt of a CreateAccount carries a new token, and only the first attempt's token has a session.
+    // If the stored session is this command's, the same attempt was proposed twice and can succeed again.
+    // Otherwise the node must still open a session for the client, which this verdict signals.
     if (stored.session != session_prefix_of(command)) {
       result.verdict = Verdict::created_by_earlier_attempt;
     }

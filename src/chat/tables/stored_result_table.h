@@ -91,7 +91,8 @@ class ResultTable {
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
   InsertBuffer<Row> pending_;
-  // Has a bit set for the last two bytes of each buffered id, so that most lookups need not scan the buffer.
+  // A filter that lets most lookups skip the scan of the buffer. The last two bytes of a request id select
+  // one bit, which is set when that id is buffered. If the bit is clear, the id is not in the buffer.
   std::bitset<1U << 16U> pending_id_suffixes_;
   std::optional<base::RequestId> lowest_pending_;  // The lowest buffered id. Absent if the buffer is empty.
   // An upper bound on the ids in SQLite. Absent until it is first needed.

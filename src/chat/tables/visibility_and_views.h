@@ -39,7 +39,7 @@ namespace parley::chat {
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 // Like to_message(), but saves a query by omitting the message's details.
 [[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);
-// Fills in `mentioned` and `mentions_here`.
+// Sets the fields `mentioned` and `mentions_here` of `details` from the stored mentions.
 void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 // If the message is no longer available, the returned quote has only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);

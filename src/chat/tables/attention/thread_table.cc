@@ -73,8 +73,9 @@ std::vector<ReplyRow> ThreadTable::replies_after(MessageId thread, MessageId aft
       thread, after, limit);
 }
 
-// A run is a series of consecutive replies from one account. If a batch ends with a reply from `account`, the
-// loop skips the rest of that run with one index lookup, so long runs do not add to the cost.
+// Reads the replies in batches, and drops those from `account`. If a batch ends with a reply from `account`,
+// one index lookup skips all the replies that `account` sent directly after it, so a long series of the
+// account's own replies does not add to the cost.
 std::vector<MessageId> ThreadTable::replies_from_others(MessageId thread, AccountId account, MessageId after,
                                                         std::size_t limit) {
   std::vector<MessageId> found;
