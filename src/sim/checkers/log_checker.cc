@@ -49,7 +49,8 @@ void LogChecker::DiskModel::store(const raft::StorageBatch& batch) {
   }
 }
 
-// Ignores entries that either of the two logs has compacted.
+// Returns true if the recovered log `found` has the same term, vote, last index and entry terms as this
+// model. Ignores entries that either of the two logs has compacted.
 bool LogChecker::DiskModel::matches(const DiskModel& found) const {
   if (hard_state != found.hard_state || last() != found.last()) {
     return false;
@@ -142,8 +143,8 @@ bool LogChecker::is_on_majority(const raft::Configuration& configuration, raft::
   const auto holds_entry = [&](const auto& disk) {
     return disk.second.base > index || disk.second.term_at(index) == term;
   };
-  // Lost disks count too, because a valid acknowledgement may still be in flight when its sender's disk is
-  // wiped or restored.
+  // A voter also counts if it had the entry on a disk that was later wiped or restored from a copy, because a
+  // valid acknowledgement may still be in flight when its sender's disk is wiped or restored.
   const auto voter_holds_entry = [&](const raft::Member& voter) {
     const auto disk = disks_.find(voter);
     const auto [first, end] = before_restore_.equal_range(voter);

@@ -82,7 +82,7 @@ void FileChecker::check_ready_node(const SimulatedNode& node, const Arrival& arr
   }
 }
 
-// Returns an empty vector while a membership change is in progress.
+// Returns the nodes that are voters or learners, or an empty vector while a membership change is in progress.
 std::vector<const SimulatedNode*> FileChecker::members() const {
   const std::vector<raft::Configuration> configurations = cluster_.log_checker.possible_configurations();
   std::vector<const SimulatedNode*> members;

@@ -96,8 +96,9 @@ void SimulatedClients::begin(Client& client) {
   attempt(client);
 }
 
-// The state machine refuses many of these commands. That is fine: comparing events and state hashes shows
-// whether all nodes decide alike.
+// Returns a random command that changes a room, a message, a profile or a file. The state machine refuses
+// many of these commands. That is fine: comparing events and state hashes shows whether all nodes decide
+// alike.
 chat::Command SimulatedClients::draw_extra_command(Client& client) {
   const chat::RequestKey request = new_request();
   const chat::Principal self{client.account, client.session};
@@ -139,8 +140,9 @@ chat::Command SimulatedClients::draw_extra_command(Client& client) {
   }
 }
 
-// The chunk of these files is never written to any disk, so the nodes see it as lost everywhere. Uploader
-// stores real chunks.
+// Returns the next command for the client's file: first CreateFile, then the two NoteChunk commands, and then
+// commands that use or delete the file. The chunk's bytes are never written to any disk, so the nodes
+// consider the chunk lost. Only the class Uploader stores real chunks.
 chat::Command SimulatedClients::draw_file_command(Client& client, const chat::RequestKey& request) {
   const chat::Principal self{client.account, client.session};
   if (client.file.is_none()) {

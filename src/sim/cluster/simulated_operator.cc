@@ -79,7 +79,8 @@ bool SimulatedOperator::may_wipe(const SimulatedNode& node) const {
   const auto has_all_entries = [&](const raft::Member& member) {
     return member.id != node.id() && cluster_.log_checker.has_all_committed(member);
   };
-  // If the node is only a learner, it may be promoted at any moment, so it counts as one more voter.
+  // Whether the other voters that have all committed entries are a majority. If the node to be wiped is only
+  // a learner, it may be promoted at any moment, so it is added to the number of voters.
   const auto keeps_majority = [&](const std::vector<raft::Member>& voters) {
     const bool votes = has_id(voters, node.id());
     return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_all_entries)) >
@@ -169,7 +170,8 @@ std::vector<SimulatedNode*> SimulatedOperator::members() const {
   return all;
 }
 
-// Every learner outside the set counts as a failed voter, because it may be promoted just as it fails.
+// Draws nodes at random until they are a majority in every configuration that may be in effect. Each learner
+// that was not drawn is added to the number of voters, because it may be promoted just as it fails.
 std::vector<SimulatedNode*> SimulatedOperator::draw_majority() {
   std::vector<SimulatedNode*> shuffled = cluster_.all_nodes();
   rng_.shuffle(shuffled);

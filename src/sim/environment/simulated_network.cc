@@ -255,7 +255,8 @@ void SimulatedNetwork::cut(base::NodeId from, base::NodeId to) {
   });
 }
 
-// The handlers are not notified if the immediate reconnect reaches the same process (node/peer/transport.h).
+// If a node can reconnect at once to the same process, its messages in flight are lost but its PeerHandler is
+// not notified, as node/peer/transport.h specifies. Otherwise the link is closed.
 void SimulatedNetwork::reset(base::NodeId one, base::NodeId other) {
   for (const Pair& pair : {Pair{one, other}, Pair{other, one}}) {
     const auto link = links_.find(pair);

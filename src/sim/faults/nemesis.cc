@@ -153,8 +153,8 @@ void Nemesis::restart_later(SimulatedNode& node) {
   });
 }
 
-// Each short-lived leader leaves entries on only some of the nodes, which a later leader must keep or
-// overwrite (Raft thesis, figure 3.7).
+// Kills each of the next two to five leaders shortly after its election. Each short-lived leader leaves
+// entries on only some of the nodes, which a later leader must keep or overwrite (Raft thesis, figure 3.7).
 bool Nemesis::kill_new_leaders() {
   const SimulatedNode* const old = leader();
   kill_next_leaders(rng_.between(2, 5), old == nullptr ? 0 : old->status().term,
@@ -244,7 +244,8 @@ bool Nemesis::crash_during_disk_work() {
   return arm_crash(leader_or_any(), rng_.pick(works));
 }
 
-// Arms the crash on all nodes, because any of them may be the next to receive a snapshot.
+// Makes a node crash while it receives or installs a snapshot. The crash is prepared on all nodes, because
+// any of them may be the next to receive a snapshot.
 bool Nemesis::crash_during_snapshot() {
   const DiskWork work = rng_.coin() ? DiskWork::receives_snapshot : DiskWork::installs_snapshot;
   for (const auto& node : nodes_) {
@@ -510,8 +511,9 @@ void Nemesis::heal(SimulatedNode& node) {
   }
 }
 
-// Leaves armed crashes in place, because most snapshots are transferred after healing. Each such crash fires
-// once, and the node restarts soon.
+// Ends all faults except the crashes that are still waiting for their trigger
+// (SimulatedNode::crash_during()). Most snapshots are transferred after healing, so crashes during a snapshot
+// would otherwise rarely happen. Each such crash happens once, and the node restarts soon.
 void Nemesis::heal_all() {
   context_.trace.record("== all faults are healed");
   context_.network.heal_all();

@@ -169,7 +169,9 @@ void SimulatedNode::ProcessRun::publish_status(node::NodeStatus status, std::int
   }
   blobs_.on_status(status, freshness_.age_ms(freshness_.current_as_of()));
   status_ = std::move(status);
-  if (owner_.is_running() && owner_.status_observer_) {  // The first status is published during construction.
+  // Skip the observer for the first status, which is published while this ProcessRun is still being
+  // constructed and the node does not count as running yet.
+  if (owner_.is_running() && owner_.status_observer_) {
     owner_.status_observer_(owner_);
   }
 }

@@ -106,7 +106,8 @@ raft::FlowConfig draw_flow(Rng rng) {
 // Only half of the seeds change the membership, because runs with a fixed membership find different bugs.
 bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
-// With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
+// Only every third seed uploads files. In a run with uploads, the operator wipes a disk only while all nodes
+// are ready, so such a run tests fewer wipes.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
 // The seeds with seed % 4 == 1 send extra commands, and half of those seeds also run the ActivityClient. Its

@@ -2,8 +2,7 @@
 // phases:
 //   1. The nemesis injects faults. No progress is required, but no checker may find a violation.
 //   2. A majority is healed while the other nodes stay broken, and every client must make progress. Seeds
-//   that
-//      change the membership skip this phase.
+//      that change the membership skip this phase.
 //   3. All nodes are healed. They must reach the same state, with every acknowledged message and file.
 //
 // A run executes entirely on the calling thread.
