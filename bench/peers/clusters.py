@@ -109,7 +109,7 @@ def leader_first(ports: Sequence[int], leader: int, processes: Sequence[int]) ->
 
 @contextlib.contextmanager
 def parley(build: Path, folder: Path, count: int) -> Iterator[Cluster]:
-    """`build` is the folder that holds parleyd."""
+    """Runs a Parley cluster of `count` nodes. `build` is the folder that holds parleyd."""
     with local_cluster.Cluster(build, folder, count) as nodes:
         for node in nodes.ids:
             nodes.launch(node)
