@@ -41,7 +41,8 @@ export interface Run {
   readonly legendSvg: string;
 }
 
-// The server's size limit is far below this one, so there is no need to upload more of a file.
+// At most this much of a trace file is uploaded. The server's size limit is far lower, so it still rejects a
+// file that was cut off here.
 const kMaxUpload_bytes = 1 << 20;
 
 // Rejects with an error whose message is meant for the user.

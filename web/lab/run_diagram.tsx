@@ -4,7 +4,8 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import type { Run } from './api';
 
-// The server draws the SVG, and escapes the users' texts in it.
+// Shows an SVG that the lab's server has drawn. Inserting it as HTML is safe, because the server escapes the
+// users' texts in it.
 function ServerSvg({ svg, class: className }: { svg: string; class: string }): JSX.Element {
   return <div class={className} dangerouslySetInnerHTML={{ __html: svg }} />;
 }

@@ -119,8 +119,8 @@ export class FailoverCaller {
       if (attempt.ok) return attempt.value;
       const { error } = attempt;
       if (!isRetryable(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
-      // A node waits for a leader before it reports NO_LEADER. So once every node has been tried, further
-      // retries would not help.
+      // Give up once a node has reported NO_LEADER and there have been as many attempts as nodes. A node
+      // waits for a leader before it reports that error, so further retries would not help.
       if (isLeaderless(error)) leaderless = error;
       if (leaderless && tracker.attemptCount >= this.nodes.count)
         throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
@@ -135,9 +135,9 @@ export class FailoverCaller {
     }
   }
 
-  // `request` builds the request for a given request id. If no node has responded recently, the write first
-  // looks for a live node, because the outcome of a write sent to a dead node would be unknown. If no node
-  // accepts writes, the write is refused without further retries.
+  // Makes a write, and retries it after failures. `request` builds the request for a given request id. If no
+  // node has responded recently, the write first looks for a live node, because the outcome of a write sent
+  // to a dead node would be unknown. If no node accepts writes, the write is refused without further retries.
   async write<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (requestId: string) => MessageInitShape<I>,

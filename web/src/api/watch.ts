@@ -110,9 +110,9 @@ export class Watch {
     this.backoff = undefined;
   }
 
-  // Reads one stream until it ends. Some transports ignore the abort signal once the response has started
-  // (Node 20's fetch does after a garbage collection). The race keeps a hung node from blocking the watch in
-  // that case.
+  // Reads one stream until it ends, or until kAbortTimeout_ms after it was aborted. The timeout is needed
+  // because some transports ignore the abort signal once the response has started (Node 20's fetch does after
+  // a garbage collection). A hung node would then block the watch forever.
   async #runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;

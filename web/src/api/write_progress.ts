@@ -15,11 +15,13 @@ export class WriteProgress {
     private readonly mayChangeId = true,
   ) {}
 
+  // Records a failed attempt, and returns whether to stop, to retry, or to retry with a new request id.
   // `isAcceptedSoon` is true if the id was refused as too far ahead, but will become valid while an earlier
   // attempt with it may still be in flight.
   onError(error: AttemptError, isAcceptedSoon = false): RetryDecision {
-    // Detects a new id from a clock that is days behind. Such an id was never executed: a node that might
-    // have forwarded the write twice would not have reported a position.
+    // If this machine's clock is days behind, even a new request id is refused as forgotten. Replacing that
+    // id is safe if the refusal has a log position and no earlier attempt has an unknown outcome: a node
+    // reports no position if it may have forwarded the write twice, so the write was never executed.
     const wasTooOldWhenMade = error.info?.reason === 'REQUEST_ID_FORGOTTEN' && isFinal(error);
     if (wasTooOldWhenMade && !this.isUnknown && this.mayChangeId && !this.idWasChanged) {
       this.idWasChanged = true;

@@ -27,7 +27,9 @@ function globQueriesFor(typed: string): GlobQuery[] {
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
   if (!/^[a-z0-9]+$/u.test(first)) return []; // Account names cannot contain such letters.
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
-  // Agrees with the first glob. A name that starts with a dot is found by the second query.
+  // Whether the first query returns the name: its letters start with the typed ones, and so does its very
+  // first character, as that query's glob requires. A name that starts with a dot is thus left to the second
+  // query.
   const begins = (name: string): boolean =>
     name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
   return [

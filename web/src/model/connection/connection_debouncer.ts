@@ -1,5 +1,5 @@
-// Delays bad news about the connection, so that the user sees no banner for a brief interruption such as a
-// failover. If the connection was not live before, a problem is shown immediately.
+// Delays the change from the connection state 'live' to 'reconnecting' or 'read_only', so that the user sees
+// no banner for a brief interruption such as a failover. All other changes are reported immediately.
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { Connection } from '../contract/app';

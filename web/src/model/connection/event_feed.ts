@@ -276,8 +276,8 @@ export class EventFeed implements WatchHandler {
     if (!this.platform.isOnline()) {
       this.writable.value = false;
       this.state.value = { kind: 'offline' };
-      // A node on this machine is still reachable. If the stream resumes there, its heartbeat resets the
-      // state.
+      // Restart the stream although the browser is offline, because a node on this machine is still
+      // reachable. If the stream resumes there, its heartbeat replaces the state 'offline'.
       this.watch?.switchNode();
       return;
     }

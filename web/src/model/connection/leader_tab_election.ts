@@ -83,8 +83,8 @@ export const kTransitions: Readonly<Record<TabRole, Readonly<Record<ElectionEven
   },
 };
 
-// The leader also forwards each heartbeat of its watch, every 2 s. Unlike timers, those are not throttled in
-// hidden tabs.
+// How often the leader tab sends a heartbeat to the other tabs. Browsers throttle timers in hidden tabs, but
+// the other tabs still get a message every 2 s, because the leader also forwards its watch's heartbeats.
 const kHeartbeat_ms = 2_000;
 const kTimeouts_ms: Readonly<Record<TabRole, number>> = {
   seeking: 100,

@@ -29,9 +29,11 @@ export interface ConversationRow {
   readonly lastMine: boolean;
   readonly lastSender?: string; // Only for rooms.
   readonly unread: number; // Zero for a room that is muted or has the level 'nothing'.
-  // The number of unread things that are addressed to the user: the messages of a direct conversation, or the
-  // activity items of a room. For a group with the level 'all', it is the number of unread messages or of
-  // unread activity items, whichever is larger.
+  // How much unread content is addressed to the user:
+  // - In a direct conversation, the number of unread messages.
+  // - In a group with the level 'all', the number of unread messages or of unread activity items, whichever
+  //   is larger.
+  // - In any other room, the number of unread activity items.
   readonly forMe: number;
   readonly hasDraft: boolean;
   readonly favorite: boolean;

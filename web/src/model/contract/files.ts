@@ -64,8 +64,10 @@ export interface Files {
   // Loads a picture and calls `show` with its blob: URL, or with null if it cannot be loaded. The URL stays
   // valid until the returned function is called.
   picture(source: PictureSource, show: (url: string | null) => void): () => void;
-  isGone(file: ShownFile): boolean; // Reactive: reads a signal.
-  sentBytes(messageKey: string): number; // Reactive: reads a signal.
+  // Whether this tab has found the file to be deleted. Reactive: reads a signal.
+  isGone(file: ShownFile): boolean;
+  // How many bytes of an unsent message's files have been uploaded. Reactive: reads a signal.
+  sentBytes(messageKey: string): number;
   hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
   // Fetches a download URL that points to a node that has just responded.
   fetchUrl(id: bigint): Promise<Outcome<string>>;

@@ -134,7 +134,8 @@ export class Conversations {
     if (load !== this.loads) return;
     const page = this.#applyLaterEvents(response);
     const known = new Map(this.known.peek());
-    // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
+    // Add only the conversations that are not listed yet. One that is already listed has received a message
+    // meanwhile, so the listed copy is newer than the page's.
     for (const each of response.conversations)
       if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.token = response.nextPageToken;

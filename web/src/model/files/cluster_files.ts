@@ -19,7 +19,8 @@ import { avatarOf } from './picture_scaling';
 
 const kPageSize = 30;
 const kMaxConcurrentReads = 2;
-// Half of a download ticket's one-hour lifetime. The other half is left for playing or resuming the file.
+// How long a fetched download link is reused. This is half of a download ticket's one-hour lifetime. The
+// other half is left for playing or resuming the file.
 const kLinkLifetime_ms = 30 * 60_000;
 const kJpeg = 'image/jpeg';
 const methods = FileService.method;

@@ -4,7 +4,8 @@ import { pause } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 
 const kMaxUnused_bytes = 32_000_000;
-// The minimum size counted per picture, which also limits the number of pictures.
+// Each picture counts as at least this size towards kMaxUnused_bytes, so that the number of cached pictures
+// is limited too.
 const kMinEntry_bytes = 16_000;
 const kRetryDelay_ms = 2_000;
 

@@ -58,8 +58,9 @@ export async function upload(job: Upload): Promise<void> {
         requestId,
       });
       if (!(await updateRecord((stored) => ({ ...stored, id: fileId })))) {
-        // The message has left the outbox. If the file is incomplete, it was cancelled and not sent by
-        // another tab.
+        // The message left the outbox during the call: either the user cancelled it, or another tab sent it.
+        // Delete the file only if it is incomplete, because a message with an incomplete file cannot have
+        // been sent.
         if (!(await caller.read(methods.getFile, { fileId })).complete) deleteUnsentFile(caller, fileId);
         return;
       }

@@ -69,7 +69,8 @@ export function createMessages(
           stale,
         })),
         (response) =>
-          // Nodes of older releases ignore pinned_only and list all messages.
+          // Nodes of older releases ignore pinned_only and list all messages. If the response has a message
+          // that is not pinned, it came from such a node, so report no pins.
           response.messages.every(({ details }) => details?.pinned)
             ? { items: response.messages.map(hitOf), next: response.nextPageToken }
             : { items: [] },

@@ -155,8 +155,8 @@ export class Outbox {
 
   async discard(key: string): Promise<void> {
     const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
-    // An entry that cannot be retried may have been sent after all, and its message would then need the
-    // files.
+    // Delete the discarded entry's uploaded files, unless the entry is still in the outbox or was marked as
+    // not retryable. In the latter case the message may have been sent after all, and would need the files.
     if (after || before?.canRetry === false) return;
     for (const { id } of before?.files ?? []) if (id !== undefined) deleteUnsentFile(this.context.caller, id);
   }
@@ -391,8 +391,8 @@ export class Outbox {
   async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
-    // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
-    // way.
+    // Offer a retry only after a refusal that was not decided in the log. If the result is final or the
+    // cluster has forgotten the request id, a retry with this id would fail in the same way.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
     await this.context.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;

@@ -94,7 +94,8 @@ export class RoomList {
   async load(): Promise<LoadResult> {
     const { reader, feed, account } = this.context;
     const load = ++this.loads;
-    // Rooms cannot exist until every node has been upgraded. An event will announce the first one.
+    // If the cluster refuses the call because its upgrade is unfinished, treat the list as empty. No room can
+    // exist yet, and an event will announce the first one.
     const pages = await reader
       .readAllPages(api.RoomService.method.listRooms, { joinedOnly: true, hideThreadReplies: true })
       .catch((error: unknown) => {

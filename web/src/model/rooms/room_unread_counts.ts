@@ -17,8 +17,8 @@ export interface RoomMembership {
   readonly room: Room;
   readonly seat: Seat;
   readonly asOf: bigint;
-  // `listed` holds every unread message after `listedAfter`. So the counts can be updated locally while the
-  // user reads a busy room.
+  // `listed` holds every unread message whose id is above `listedAfter`. When the read position moves within
+  // that range, the unread and mention counts can be computed from `listed` without reloading the room list.
   readonly listedAfter: bigint;
   readonly listed: readonly { readonly id: bigint; readonly isMention: boolean }[];
 }

@@ -6,7 +6,8 @@ export type DatabaseFactory = Pick<IDBFactory, 'open'>;
 // The database failed even on a new connection.
 export class DatabaseError extends Error {}
 
-// For `catch`, where the caller can go on without the database.
+// Swallows a DatabaseError and rethrows any other error. Pass it to a promise's `catch` where the caller can
+// continue without the database.
 export function ignoreDatabaseError(error: unknown): undefined {
   if (error instanceof DatabaseError) return undefined;
   throw error;
@@ -44,8 +45,8 @@ export class Database {
           transaction.onabort = () => {
             reject(transaction.error ?? new Error('the transaction was aborted'));
           };
-          // Chromium fires neither event for a transaction that is committing when the browser closes its
-          // connection.
+          // Also fail if the connection closes. Chromium fires neither `complete` nor `abort` for a
+          // transaction that is committing when the browser closes its connection.
           database.addEventListener('close', () => reject(new Error('the connection was closed')), {
             signal: ended.signal,
           });

@@ -94,8 +94,9 @@ function createSchema(database: IDBDatabase): void {
   const outbox = database.createObjectStore('outbox', { keyPath: 'sequence', autoIncrement: true });
   outbox.createIndex('account', 'account');
   database.createObjectStore('kept');
-  // A tab may still be sending an entry of a database that was just cleared. Its sequence number must not be
-  // given to a new entry, so the numbers start at the current time.
+  // Make the sequence numbers start at the current time, by adding and deleting an entry with that number. If
+  // the database was just cleared, a tab may still be sending an old entry, and a new entry must not get the
+  // same number.
   const sequence = Date.now();
   outbox.add({ sequence });
   outbox.delete(sequence);
@@ -131,7 +132,8 @@ class DatabaseStore {
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
-    // No other account id falls in this range, because + sorts before the digits.
+    // This range covers the account's plain key and its keys with a "+" suffix. No other account's key falls
+    // into the range, because + sorts before the digits.
     const keys = IDBKeyRange.bound(account, accountKeyForThreads(account));
     const entries = await this.#run<OutboxEntry[]>('outbox', 'readonly', (store) =>
       store.index('account').getAll(keys),
@@ -193,8 +195,8 @@ class FallbackStore implements Store {
   constructor(private readonly saved: DatabaseStore) {}
 
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
-    // Saved entries are sent before those in memory. To keep the order, a text goes to memory if an earlier
-    // text is there, and likewise for messages with files.
+    // Entries in the database are sent before those in memory. So that the new entry cannot overtake an
+    // earlier one, it goes to memory if an entry of the same kind (with files, or without) is waiting there.
     const mustFollow = (await this.memory.list(entry.account)).some(
       ({ state, files }) => state !== 'failed' && !files === !entry.files,
     );

@@ -16,7 +16,8 @@ export interface Quorum {
   readonly needed: number;
 }
 
-// The reporting node is evidently up, although it reports itself as unhealthy when it has no majority.
+// Whether the node is running. The node that reported the status always is, although it reports itself as
+// unhealthy when it has no majority.
 export function isUp(node: ClusterNode): boolean {
   return node.healthy || node.isReporter;
 }

@@ -44,7 +44,8 @@ function LengthNote({ draft }: { readonly draft: string }) {
   );
 }
 
-// A message that is sent at once needs no warning, so a problem appears only after it has lasted.
+// Shows the warning that the browser cannot save the outbox, once the problem has lasted for
+// kProblemDelay_ms. A message that is sent within that time needs no warning.
 function StorageProblem({ text }: { readonly text: string | null }) {
   const [shown, setShown] = useState<string>();
   useEffect(() => {

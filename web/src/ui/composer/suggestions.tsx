@@ -54,7 +54,8 @@ function suggestPeople(typed: string, room: Room, others: readonly RoomMember[])
   return [...people, ...groups].sort((a, b) => rank(a.text.slice(1)) - rank(b.text.slice(1)));
 }
 
-// A complete name and a number such as #12 get no suggestions, so that Enter sends the message.
+// Returns the rooms to suggest for the text after a #. There are none if the text is a room's complete name
+// or a number such as #12, so that Enter sends the message instead of choosing a suggestion.
 function suggestRooms(typed: string, app: App, openRooms: readonly Room[]): Suggestion[] {
   const own = app.conversations.value.flatMap(({ room }) => room ?? []);
   const rooms = [...new Map([...own, ...openRooms].map((room) => [room.id, room])).values()];

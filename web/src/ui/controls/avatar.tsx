@@ -77,7 +77,8 @@ function GroupName({ room }: { readonly room: Room }) {
   return <bdi>{useRoomTitle(room)}</bdi>;
 }
 
-// Display names are not unique. So the account name is shown too, and is the last part to be truncated.
+// Shows the name of a user or a room. Display names are not unique, so a user's account name is shown too,
+// and is the last part to be truncated.
 export function Name({ name, id, room }: Named) {
   const displayName = useProfile(id)?.displayName;
   if (room?.group) return <GroupName room={room} />;

@@ -12,7 +12,7 @@ export const sameEmoji = (a: string, b: string): boolean =>
 const withoutRepeats = (emojis: readonly string[]): string[] =>
   emojis.filter((emoji, index) => emojis.findIndex((each) => sameEmoji(each, emoji)) === index);
 
-// Returns up to 16 recent emoji, filled up with common ones.
+// Returns up to `count` emoji: the recently chosen ones, followed by common ones.
 export const quickEmojis = (count: number, { recentEmojis }: Settings): string[] =>
   withoutRepeats([...recentEmojis.value, ...kCommon]).slice(0, count);
 

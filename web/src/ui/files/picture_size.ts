@@ -1,7 +1,8 @@
 // Computes the size of a picture in a message, so that its space can be reserved before it loads. The size is
 // in whole pixels, like the height of every row.
 const kMaxWidth_px = 360;
-// A wide, low picture, such as a screenshot of a few lines of text, needs more width to be legible.
+// The width limit for a "strip": a wide, low picture, such as a screenshot of a few lines of text, which
+// needs more width to be legible.
 const kMaxStripWidth_px = 720;
 const kMaxHeight_px = 300;
 const kMaxStripHeight_px = 150;

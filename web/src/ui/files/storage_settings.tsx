@@ -29,7 +29,7 @@ function Usage({ label, used, of }: { readonly label: string; readonly used: big
 
 function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly changed: () => void }) {
   const { files } = useTeam();
-  // Only the edited limits are sent.
+  // The texts that the admin has typed, by limit. Only these limits are sent to the cluster.
   const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
   const [stored, setStored] = useState<typeof typed>();
   const { run, problem } = useAction();

@@ -116,7 +116,8 @@ function WithMentions({
   readonly mentions: Mentions;
 }) {
   const view = useView();
-  // @here may reach hundreds of people, whose profiles are needed only if the text also names somebody.
+  // Load the mentioned users' profiles, unless the only mention is @here. That may reach hundreds of users,
+  // and the profiles are needed only to render mentions by name.
   const isOnlyHere =
     mentions?.here && mentionsIn(nodes).every((typed) => namesMeantBy(typed).includes('here'));
   const people = useProfiles(isOnlyHere ? [] : (mentions?.ids ?? []));

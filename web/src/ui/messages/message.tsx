@@ -24,8 +24,9 @@ export interface MessageProps extends MessagePartProps {
   readonly beginsGroup: boolean;
   readonly endsGroup: boolean;
   readonly isSaved: boolean;
-  // Toolbars are most of a row's cost, so they are rendered only on hover or focus. The newest messages
-  // always have one, so that a screen reader or voice control finds their buttons directly.
+  // True for the newest few messages, whose toolbar is always rendered so that a screen reader or voice
+  // control finds its buttons. Other messages render their toolbar only on hover or focus, because it is most
+  // of a row's rendering cost.
   readonly isNewest: boolean;
 }
 

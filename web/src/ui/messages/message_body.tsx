@@ -3,8 +3,8 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
 import { MarkdownRenderer } from './markdown_renderer';
 
-// Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
-// render.
+// A message with more lines or characters than these limits is collapsed. The limits apply to the text and
+// not to the rendered height, so that a message has its final size at the first render.
 const kCollapseLines = 24;
 const kCollapseChars = 2_000;
 

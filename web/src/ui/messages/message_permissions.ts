@@ -31,7 +31,7 @@ export const kHiddenFirstMessage = 'The first message was sent before you joined
 
 export function allowedActions(message: ShownMessage, rules: ConversationRules, now: Date) {
   const isCommitted = message.id !== undefined;
-  // Also applies to reactions and pins.
+  // Whether the user may reply to the message. The same condition allows reacting to it and pinning it.
   const reply = isCommitted && !message.retracted && !rules.isClosed;
   const edit = reply && message.mine && now.getTime() - Number(message.at) < kEditWindow_ms;
   return {

@@ -69,7 +69,8 @@ export class Router {
     this.syncFromUrl();
   }
 
-  // Does not change the URL. Call `pushUrl` or `replaceUrl` afterwards.
+  // Shows a place in the main pane. This does not change the URL, so call `pushUrl` or `replaceUrl`
+  // afterwards.
   show({ peer, threadId, screen, messageId }: Place): void {
     const detailed = peer && withDetails(this.#app, peer);
     batch(() => {

@@ -22,7 +22,8 @@ export function useProfiles(ids: readonly bigint[]): Profile[] {
 
 export const useProfile = (id: bigint | undefined): Profile | undefined => useProfiles(id ? [id] : [])[0];
 
-// Makes no call if `roomId` is undefined.
+// Loads a room's members, and reloads them when the user's rooms change. Makes no call if `roomId` is
+// undefined.
 export function useMembers(roomId: bigint | undefined) {
   const { rooms } = useTeam();
   return useQuery(

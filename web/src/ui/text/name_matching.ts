@@ -71,9 +71,11 @@ export interface Selectable {
   readonly gone: boolean;
 }
 
-// Returns the index of the choice that Enter would open, or -1 if there is none yet. A manual selection wins,
-// even if the list has been reordered. Next comes an exact name match. The first choice is the default only
-// once the search has settled, because an exact match might still arrive.
+// Returns the index of the choice that Enter would open. The first rule that applies decides:
+// 1. The choice that the user selected, even if the list has been reordered since.
+// 2. The choice whose name is exactly the pattern.
+// 3. The first choice, but only once the search has settled, because an exact match might still arrive.
+// Returns -1 if no rule applies.
 export function selectedIndex(
   choices: readonly Selectable[],
   pattern: string,

@@ -27,7 +27,8 @@ export function mayStartMention(text: string, at: number, previousMentionEnd: nu
   return before === '.' ? text[at - 2] === '.' : !/\w/u.test(before);
 }
 
-// Also returns the references inside code and named links. The Markdown parser skips those.
+// Returns the mentions and possible URLs in `text`. This includes those inside code and named links, which
+// the Markdown parser later skips.
 export function findReferences(text: string): Reference[] {
   const references: Reference[] = [];
   let previousEnd = -1;

@@ -51,7 +51,9 @@ const kWord = new RegExp(
   'gu',
 );
 
-// Unicode encodes the decimal digits of each script as a run from 0 to 9. Some runs are adjacent.
+// Converts a decimal digit of any script to ASCII. Unicode encodes each script's digits as a run from 0 to 9,
+// so the value is the distance from the start of the run. It is taken modulo 10 because some runs are
+// adjacent.
 function asciiDigit(digit: string): string {
   const code = digit.codePointAt(0) ?? 0;
   let first = code;
