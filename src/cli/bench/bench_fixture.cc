@@ -8,8 +8,8 @@
 namespace parley::cli {
 namespace {
 
-// Few accounts, because each costs the nodes two password hashes. Sharing them between the clients does not
-// affect the results.
+// The number of temporary accounts that the clients share. It is small because each account costs the nodes
+// two password hashes, and sharing accounts does not affect the results.
 constexpr std::size_t kBenchAccounts = 4;
 // The deletion gives up after all servers have refused connections for this long.
 constexpr std::chrono::milliseconds kCleanupUnreachableTimeout{1'000};

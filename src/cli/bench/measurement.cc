@@ -18,15 +18,16 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr std::size_t kDefaultClients = 64;
-// The number of clients at a fixed rate. There it only limits how many operations can be in progress.
+// The default number of clients for a benchmark at a fixed rate. In that mode the number of clients does not
+// set the load, and only limits how many operations can be in progress.
 constexpr std::size_t kMaxInFlight = 4'096;
 constexpr milliseconds kTimeSlice{50};
 constexpr milliseconds kMetricsTimeout{5'000};
 // Gaps from this length on are kept, because a change of leader may have caused them.
 constexpr milliseconds kMinRecordedGap{5};
 constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
-// How long to wait at the end for the leader's identity, and after Ctrl-C also for metrics and pending
-// events.
+// How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also
+// replaces the usual timeouts for reading the metrics and for pending events.
 constexpr milliseconds kFinalWait{1'000};
 // How long operations in progress may continue after Ctrl-C. This is enough for one attempt at another node.
 constexpr milliseconds kDrainTimeout{3'000};
@@ -95,8 +96,8 @@ std::optional<base::Error> Measurement::prefill_conversations() const {
   options.clients = kDefaultClients;
   options.rate_per_s.reset();
   options.reads_percent = 0;
-  // Recipients are chosen at random. With two pages per conversation on average, almost every conversation
-  // gets a full page.
+  // Send two pages of messages for each pair of accounts. Recipients are chosen at random, so that is only an
+  // average, but almost every conversation gets at least one full page.
   options.max_operations = 2 * kMessagesPerRead * accounts * (accounts - 1) / 2;
   load::LoadGenerator load(std::move(options));
   load::LoadStats figures(steady_clock::now());

@@ -27,7 +27,7 @@ std::expected<BackupTarget, std::string> BackupTarget::open(const std::string& p
   const bool names_descriptor =
       path == "/dev/stdout" || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
   if (path != "-" && !names_descriptor && !S_ISFIFO(file_status.st_mode) && !S_ISCHR(file_status.st_mode)) {
-    // An operator who forgets --verify must not lose the backup that was to be checked.
+    // Never overwrite a file. An operator who meant to check a backup but forgot --verify would lose it.
     if (exists && S_ISREG(file_status.st_mode)) {
       return std::unexpected(
           path +

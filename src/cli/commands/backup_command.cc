@@ -85,7 +85,8 @@ backup::Status write_piece(BackupTarget& target, Progress& progress, std::string
   if (!target.is_stream()) {
     return target.write(bytes);
   }
-  // A stream can block indefinitely and leaves nothing to clean up, so a signal may end the process at once.
+  // Write through print_above(), during which a signal terminates the process at once. A write to a stream
+  // can block indefinitely, and leaves no temporary file to clean up.
   backup::Status written;
   progress.print_above([&] { written = target.write(bytes); });
   return written;

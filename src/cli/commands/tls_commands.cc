@@ -49,7 +49,8 @@ ExitCode report_ca(const CliContext& context, const std::string& folder, const t
 }
 
 ExitCode init_tls(const CliContext& context, const TlsArgs& args) {
-  // A machine without a battery-backed clock starts in the past until NTP has set the time.
+  // Refuse to create a CA while the clock is clearly wrong. A machine without a battery-backed clock shows a
+  // date in the past until NTP has set the time.
   constexpr std::time_t kStartOf2025_s = 1'735'689'600;
   if (std::time(nullptr) < kStartOf2025_s) {
     return fail_tls(context,

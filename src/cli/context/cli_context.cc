@@ -25,9 +25,11 @@ base::Error profile_error(std::string message) {
   return base::refused(base::Code::failed_precondition, "PROFILE", std::move(message));
 }
 
-// Returns the CAs to trust, or nullopt for a connection without TLS. A profile that was saved with TLS keeps
-// using it unless the user passes --tls=false. Passing both --tls and --servers selects the system's CAs
-// instead of the profile's.
+// Returns the CAs to trust, or nullopt for a connection without TLS. The first rule that applies decides:
+// 1. With --authority, the CAs in that file are trusted. Combining it with --tls=false is an error.
+// 2. TLS is off with --tls=false, or if --tls is absent and the profile does not use TLS.
+// 3. With both --tls and --servers, the system's CAs are trusted.
+// 4. Otherwise the profile's CAs are trusted, or the system's if the profile has none.
 base::Result<std::optional<tls::Trust>> select_tls_trust(const Settings& settings, const Profile& profile) {
   if (!settings.ca_file.empty()) {
     if (settings.tls == false) {

@@ -62,8 +62,10 @@ std::string name_of(Action action) {
   base::stop_process("unknown Action value");
 }
 
-// Returns the node to act on. If the user has selected none, kill_another and wipe take a node that is not
-// the leader. freeze and cut_off take the leader, because its failure has the most visible effect.
+// Returns the node to act on. kill_leader always takes the leader. Other actions take the `selected` node, or
+// if the user has selected none:
+// - kill_another and wipe take a running node that is not the leader.
+// - freeze and cut_off take the leader, because its failure has the most visible effect.
 std::expected<int, std::string> ActionRunner::choose_target(Action action, const Statuses& statuses,
                                                             int selected) const {
   const int leader = leader_of(statuses);

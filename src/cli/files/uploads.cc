@@ -36,8 +36,8 @@ base::Result<void> upload_one(CliContext& context, const LocalFile& local, const
   v1::CreateFileResponse created;
   auto outcome = context.client().write_into(created, request, call);
   if (auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-    // The write itself was never sent, so its outcome is known. If the empty file was created, the cluster
-    // deletes it later.
+    // The outcome of CreateFile is unknown, but report a refusal: the write that was to use the file, such as
+    // the message, was never sent. If the empty file was created, the cluster deletes it later.
     unknown->error.outcome = base::Outcome::refused;
     return std::unexpected(unknown->error);
   }

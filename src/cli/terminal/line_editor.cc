@@ -68,7 +68,7 @@ void bind_enter() {
   for (Keymap keys : {emacs_standard_keymap, vi_insertion_keymap, vi_movement_keymap}) {
     rl_bind_key_in_map('\r', on_enter, keys);
     rl_bind_key_in_map('\n', on_enter, keys);
-    // This function would submit the line with a leading "#".
+    // Disable readline's insert-comment command (Alt-#), which would submit the line with a leading "#".
     rl_unbind_function_in_map(rl_insert_comment, keys);
   }
 }
