@@ -3,7 +3,8 @@
 namespace parley::load {
 namespace {
 
-// gRPC's timers fire only at whole milliseconds, so a delay up to this long is not the server's fault.
+// If an operation starts at most this much later than it was due, the delay does not count towards its
+// latency. gRPC's timers fire only at whole milliseconds, so such a delay is not the server's fault.
 constexpr std::chrono::milliseconds kTimerSlack{2};
 
 }  // namespace

@@ -16,7 +16,8 @@
 namespace parley::load {
 namespace {
 
-// This many streams start together. After that, each stream that opens starts one more.
+// The most streams that are being opened at one time. This many start together, and whenever one of them has
+// opened, the next stream starts.
 constexpr std::size_t kMaxOpeningStreams = 200;
 constexpr std::chrono::seconds kResolveTimeout{2};
 
