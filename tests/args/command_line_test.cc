@@ -119,7 +119,8 @@ TEST_F(CommandLine, OptionsMayPrecedeOrFollowFreeText) {
   }
 }
 
-// Such a word must not be sent as text. The error explains how to send it literally, after "--".
+// A word in the message that looks like an option must not be sent as text. The error explains how to send
+// such a word literally, after "--".
 TEST_F(CommandLine, RejectsLikelyMistypedOption) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{"send", "bob", "-hello"},
                                                 {"send", "bob", "hi", "--jsn"},

@@ -33,7 +33,8 @@ struct ModelMessage {
   MessageId thread;
   bool is_thread_only = false;
   bool is_retracted = false;
-  bool is_read = false;  // For a direct message.
+  // Whether the recipient has read the message. Used only for direct messages.
+  bool is_read = false;
   std::set<AccountId> named;
   std::optional<std::set<AccountId>> here;
   MessageId all_since;  // The position of the send or edit that added @all.

@@ -214,7 +214,8 @@ TEST_F(Rooms, SearchFindsPhrasesAndPrefixesOfAnyWordLength) {
       }
     }
   }
-  // Contains both word pairs of "of the 会", but not that phrase.
+  // Add a message that contains the word pairs "of the" and "the 会", but not the whole phrase "of the 会". A
+  // search for that phrase must not find it.
   bodies_sent.insert(bodies_sent.begin(), "of the then the 会");
   post(ann_, bodies_sent.front());
   const auto bodies_containing = [&bodies_sent](const std::string& part) {

@@ -48,7 +48,8 @@ TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
 TEST(UnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
   const AccountId reader(1);
   const AccountId other(2);
-  // The lanes alternate, and the reader has sent the newest ten of the 1,600 messages.
+  // Put 1,600 messages into two lanes, newest first: even ids into one lane and odd ids into the other. The
+  // reader has sent the newest ten, which must not count as unread.
   std::array<std::vector<MessageSender>, 2> lanes;
   for (std::uint64_t id = 1'600; id > 0; --id) {
     lanes.at(id % 2).push_back({MessageId(id), id > 1'590 ? reader : other});

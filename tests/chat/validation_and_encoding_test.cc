@@ -275,7 +275,9 @@ TEST(Codec, RoundTripsEveryCommand) {
 
 // Two swapped fields would still pass the round-trip test, but would change the meaning of existing logs.
 TEST(Codec, EncodingsAndDigestsNeverChange) {
-  std::map<StateFormat, std::string> bytes;  // Formats 1 and 2 share one checksum.
+  // The encodings and digests of the sample commands, joined by state format. Formats 1 and 2 share the entry
+  // StateFormat::teams.
+  std::map<StateFormat, std::string> bytes;
   for (const Command& command : sample_commands()) {
     bytes[std::max(required_format(command), StateFormat::teams)] +=
         encode(command) + std::to_string(content_digest(command));

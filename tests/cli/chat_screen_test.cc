@@ -116,9 +116,11 @@ class FakeConversation {
   void allow_retries() { are_retries_allowed_ = true; }
 
  private:
-  // Handles one attempt to send a message that starts with "lose ". The first attempt fails as if its reply
-  // was lost, the second is refused for overload, and the third succeeds. "lose late" is also refused once
-  // before this sequence begins. "lose for good" never succeeds, but keeps being refused for overload.
+  // Handles one attempt to send a message that starts with "lose ". The attempts end as follows:
+  // 1. The first fails as if its reply was lost.
+  // 2. The second waits for allow_retries(), and is then refused for overload.
+  // 3. The third succeeds, except for the text "lose for good", which keeps being refused for overload.
+  // The text "lose late" gets one refusal for lack of a leader before this sequence begins.
   grpc::Status simulate_lost_reply(const std::string& request_id, const std::string& body) {
     std::size_t attempt = 0;
     {

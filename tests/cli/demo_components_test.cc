@@ -276,7 +276,9 @@ TEST_F(PeerProxiesTest, CloseConnectionsToDeadNodeOrFromUnknownProcess) {
   const Socket to_dead = new_socket();
   ASSERT_TRUE(to_dead.dial(proxy_port(1))) << "nothing listens behind the proxy";
   EXPECT_TRUE(receives(to_dead, "(closed)"));
-  proxies_->on_node_started(1, 1);  // Node 1 is now pid 1, so this process is not a node.
+  // Register pid 1 as node 1. The test process is then no longer a node, so the proxy must close the
+  // connections that it opens.
+  proxies_->on_node_started(1, 1);
   const Socket stranger = new_socket();
   ASSERT_TRUE(stranger.dial(proxy_port(2)));
   EXPECT_TRUE(receives(stranger, "(closed)"));

@@ -235,7 +235,8 @@ TEST(CliJson, NotLoggedInOrUnavailableErrorIsOneObject) {
   }
 }
 
-// This includes errors that are found before the command is known, wherever --json appears.
+// A usage error is printed as one JSON object, wherever --json appears on the command line. That includes
+// errors that are found before the command is known.
 TEST(CliJson, UsageErrorIsOneObject) {
   for (const auto& [name, command] : all_commands()) {
     SCOPED_TRACE(name);

@@ -195,7 +195,7 @@ TEST(ConnectionDiagnosis, ExplainsWebPortGivenAsClientPort) {
 }
 
 TEST(ConnectionDiagnosis, ReportsUnresolvableHostName) {
-  // The empty label makes the resolver fail without sending a DNS query.
+  // The two dots in a row make the host name invalid, so the resolver fails without sending a DNS query.
   const auto result = CliRunner("no..host:7700").run({"login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_EQ(result.err, "parley: unavailable: the host name no..host cannot be resolved\n");

@@ -316,8 +316,8 @@ TEST(Watch, LeavesCutOffNodeForWritableNode) {
   }});
   FakeStatusMethod cut_off_too(false);
   FakeStatusMethod other_cluster(true, "c2");
-  // Servers are probed from a random start, so this one becomes writable only after the other two were
-  // probed.
+  // The watch must probe and reject the two unsuitable nodes above. It probes the servers from a random
+  // start, so the healthy node becomes writable only after both have been probed.
   FakeStatusMethod healthy(false);
   healthy.on_request([&] {
     if (cut_off_too.request_count() > 0 && other_cluster.request_count() > 0) {
@@ -403,7 +403,8 @@ TEST(Watch, LeavesWritableNodeThatIsFarBehind) {
   EXPECT_EQ(destination.requests()[0].after_position(), 11U);
 }
 
-// Otherwise watches would circle between nodes that are all overloaded.
+// A watch must not move from a lagging node to another node that lags too. Otherwise watches would keep
+// moving between the nodes while all of them are overloaded.
 TEST(Watch, StaysWhileOtherNodesAreBehindToo) {
   FakeStatusMethod other(true);
   other.set_age_ms(4'000);

@@ -180,7 +180,7 @@ class PythonGrpc(unittest.TestCase):
         self.assert_fails(Code.NOT_FOUND, stub.Check, health.HealthCheckRequest(service="another"))
 
     def test_client_without_proto_files_can_call_through_reflection(self) -> None:
-        """This is how grpcurl works."""
+        """Gets the API's description from the reflection service and makes a call with it, as grpcurl does."""
         channel = self.channel()
         requests = [reflection.ServerReflectionRequest(list_services="*"),
                     reflection.ServerReflectionRequest(file_containing_symbol="parley.v1.AccountService")]

@@ -99,7 +99,9 @@ class Journey:
         self.browser.switch_to.window(chat)
 
     def open_file_with_expired_link(self):
-        """The web app gets no chance to fetch a new link before the click."""
+        """Opens the file with a link that expires at the moment of the click, because the browser's clock then jumps an
+        hour ahead. The web app thus cannot fetch a new link beforehand.
+        """
         self.browser.execute_script("""
             const now = Date.now;
             addEventListener('click', () => {

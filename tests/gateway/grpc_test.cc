@@ -775,7 +775,8 @@ TEST_F(ReflectionWriteTimeout, EndsStreamThatClientDoesNotRead) {
   EXPECT_FALSE(stalled->finish().ok());
 }
 
-// The timeout applies to each response, not to the stream. The test retries in case the machine pauses.
+// The write timeout applies to each response and not to the whole stream, so a stream whose client keeps
+// reading must stay open. The test retries, in case a busy machine pauses the client for too long.
 TEST_F(ReflectionWriteTimeout, KeepsStreamThatClientReads) {
   EXPECT_TRUE(wait_until([&] {
     GrpcBidiStream reflection(channel_);

@@ -358,8 +358,8 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); })) << "found again";
 }
 
-// Rule 10 ("or met another process"). The redial succeeds immediately, so only the process number in the
-// Hello reveals the restart.
+// Rule 10: the transport must report the peer as lost if a redial reaches another process run of that peer.
+// Here the redial succeeds immediately, so only the process number in the Hello reveals the restart.
 TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
   struct Processes {
     std::uint64_t first;
@@ -572,7 +572,8 @@ TEST(PeerTransport, DisconnectsGrpcPeerThatSendsOversizedFrame) {
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
   builder.RegisterCallbackGenericService(&service);
-  // Otherwise the server would end the connection by itself, because of the keepalive pings.
+  // Let the fake peer accept any number of keepalive pings. By default, a gRPC server closes the connection
+  // of a client that pings often.
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   const auto server = builder.BuildAndStart();
   ASSERT_NE(server, nullptr);

@@ -132,7 +132,7 @@ raft                       0.0%      100.0%      100.0%                 6.0     
 )");
 }
 
-// A protocol could keep every promise by answering nothing.
+// Checks that Raft also makes progress, because a protocol that answered no request would keep every promise.
 TEST(LabComparison, RaftAnswersMostRequestsUnderEveryKindOfFault) {
   const ProtocolResults& raft = small_comparison().protocols.back();
   ASSERT_EQ(raft.name, "raft");

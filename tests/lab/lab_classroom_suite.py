@@ -24,7 +24,8 @@ class Classroom(tutorial_suite.FailoverDemo):
 
     def open_shell(self, name):
         shell = self.shells[name] = super().open_shell(name)
-        # A person does not mind a timeout on a busy machine, but a comparison of outputs does.
+        # Put a wrapper on the PATH that runs parley-lab with a long call timeout. On a busy machine the default timeout
+        # could expire, and the output would then differ from the page.
         wrapper = self.folder / name / "bin/parley-lab"
         wrapper.parent.mkdir()
         wrapper.write_text(f'#!/bin/bash\nexec "{LAB}" "$1" {" ".join(PATIENT)} "${{@:2}}"\n')

@@ -102,7 +102,9 @@ class LabCluster:
             self.wait_until_settled(server)
 
     def wait_until_settled(self, server: int) -> None:
-        """Both designs answer a request only after they have caught up with the other live servers."""
+        """Waits until the server has caught up with the other live servers. In both designs, it answers no request
+        before then.
+        """
         wait_until(lambda: self.ask("accounts", via=(server,))["outcome"] == "done", f"server {server} answers")
 
     def kill(self, *servers: int) -> None:

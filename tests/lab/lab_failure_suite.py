@@ -33,7 +33,9 @@ class FailureCases:
             self.assertEqual([message["is_read"] for message in messages], [True] * 3)
 
     def test_each_server_in_turn_is_alone(self):
-        """Each survivor needs the write of the previous survivor, and has had time to copy it."""
+        """Only server 1 runs, then only server 3, then only server 2. Each handles a request that depends on the
+        previous server's write, and starts early enough to copy that write.
+        """
         self.servers.kill(2, 3)
         self.done(self.servers.ask("create-account", "carol", "carol-secret"))
         self.servers.start(3)
@@ -70,7 +72,8 @@ class FailureCases:
 
 class Bully(FailureCases, LabTest):
     protocol = "bully"
-    # Both messages have the same commit id, so the leader never asks for the first one.
+    # Server 1 keeps "first", but the leader never gets it. Both messages have the same commit id, so the leader does
+    # not notice that a message is missing and never asks for it.
     texts_left_on_server_1 = ["first", "second"]
 
     def test_the_highest_live_id_leads(self):

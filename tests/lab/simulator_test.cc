@@ -213,7 +213,7 @@ TEST(LabSimulator, CostsFollowTheCausalChainWithoutPeriodicMessages) {
 }
 
 TEST(LabSimulator, AvailabilityCountsEverySetOfSurvivors) {
-  // The probe answers exactly if server 1 is alive.
+  // The test protocol kProbe answers a request if and only if server 1 is alive.
   const Gains gains = measure_gains(kProbe, 1, 1);
   EXPECT_THAT(gains.availability, ElementsAre(Availability{12, 4}, Availability{12, 8}, Availability{4, 4}));
   EXPECT_EQ(gains.write_cost, (WriteCost{.writes = 2, .messages = 4, .hops = 4}));

@@ -20,7 +20,7 @@ MAX_MEMORY_MIB = 700
 def connect_and_send(cluster: Cluster, request: str) -> socket.socket:
     plain = socket.socket()
     plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_096)
-    # Otherwise the buffers of loopback would hold the whole response.
+    # Use segments of Ethernet size. With loopback's large segments, the kernel's buffers would hold the whole response.
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
     plain.connect(("127.0.0.1", cluster.http[1]))
     connection: socket.socket = cluster.tls.wrap_socket(plain, server_hostname="127.0.0.1")

@@ -207,7 +207,9 @@ class Tls(ProgramTest):
         self.parley(*register_arguments, f"localhost:{cluster.client[1]}")
 
     def test_openssl_is_still_usable_after_the_exit_handlers(self) -> None:
-        """After a failed handshake, gRPC reconnects on a thread that keeps running while the process exits."""
+        """The CLI must not shut OpenSSL down at exit. After a failed handshake, gRPC reconnects on a thread that keeps
+        using OpenSSL while the process exits.
+        """
         cluster = self.cluster(1, tls=True)
         cluster.start()
         output = self.command("env", f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so", BUILD / "parley", "--password-stdin", "--tls",

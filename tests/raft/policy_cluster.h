@@ -68,7 +68,9 @@ class PolicyCluster {
   void move_messages();
   void request_join(const std::string& name);
 
-  static constexpr int kCompactionTicks = 40;  // Counts node ticks, so nodes compact at different times.
+  // One log is compacted every this many ticks. The ticks of all running nodes are counted together, so the
+  // nodes compact at different times.
+  static constexpr int kCompactionTicks = 40;
 
   ScriptedCluster cluster_;
   int ticks_ = 0;

@@ -258,7 +258,8 @@ TEST_F(AdminOperations, RemoveNeedsTheRemainingNodesToHaveAllFiles) {
   EXPECT_EQ(remove(true, {}), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, blobs::ScrubReport()), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, incomplete), "FILES_NOT_COPIED");
-  // A node that is down may only be stopped, and still have the chunk.
+  // The removal is refused even if the node to be removed is down. That node may just be stopped, and still
+  // have the missing chunk on its disk.
   EXPECT_EQ(remove(false, incomplete), "FILES_NOT_COPIED");
   EXPECT_TRUE(received_.empty());
   EXPECT_EQ(remove(true, complete), "ok");

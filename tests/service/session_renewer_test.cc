@@ -98,8 +98,8 @@ TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
   api.node.hold_requests(false);
 }
 
-// All streams on a node send their heartbeats together, and right after an upgrade all sessions are due for
-// renewal.
+// Many renewals can fall due at once: right after an upgrade all sessions are due, and all streams on a node
+// send their heartbeats together. The renewer must spread those renewals out without dropping any.
 TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;

@@ -73,7 +73,8 @@ TEST(Bully, ARefusalDoesNotOverrideAnEarlierSuccess) {
   cluster.block(kAlice, 3);
   cluster.execute(kAlice, CreateAccount{{"carol", "c"}});
   EXPECT_EQ(cluster.execute(kBob, LogIn{{"carol", "c"}}), Response{});
-  // If all servers refuse, the last refusal counts.
+  // If all servers refuse, the client returns the last refusal. Here that comes from server 3, which never
+  // received the new account.
   EXPECT_EQ(cluster.execute(kBob, LogIn{{"carol", "guess"}}), Response{.refusal = Refusal::no_such_account});
 }
 

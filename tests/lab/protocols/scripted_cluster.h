@@ -20,7 +20,7 @@
 
 namespace parley::lab {
 
-// Servers are numbered by their ids, and the clients follow.
+// Identifies a server or a client. A server's number is its id, and the clients' numbers start at 101.
 using NodeNumber = std::uint32_t;
 inline constexpr NodeNumber kAlice = 101;
 inline constexpr NodeNumber kBob = 102;

@@ -76,7 +76,8 @@ TEST(StateVerdict, AllStatesAreDisputedWithoutMajority) {
   EXPECT_EQ(verdicts_for({kCorrect, kDiverged}, voters(2)), (Matches{disputed, disputed}));
 }
 
-// Both nodes have the same incremental hash, which shows that the rows of the second node are wrong.
+// Two voters cannot outvote each other, but the wrong one can still be identified. Both have the same
+// incremental hash, and only the second node's recomputed hash differs from it.
 TEST(StateVerdict, IdentifiesChangedRowAmongTwoVoters) {
   EXPECT_EQ(verdicts_for({kCorrect, kRowChanged}, voters(2)), (Matches{same, differs}));
 }
