@@ -36,8 +36,9 @@ CertificateProblem Keyring::problem() const {
 
 CertificateProblem Keyring::check_files(const Credential& files, const Context& serving,
                                         std::int64_t now_unix_s) const {
-  // The chain in use also supplies roots. A client that accepts that chain will accept a renewed chain under
-  // the same root, even if the renewed file omits the root.
+  // The new certificate is verified against the system's roots, the cluster's CA, and any root in the chain
+  // that is being served. Clients that accept that chain already trust its root, so the renewed file may omit
+  // the root.
   const std::string roots =
       cas_.current().credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);

@@ -1,7 +1,8 @@
 // IdleStreamResetFilter removes from a client's HTTP/2 input every RST_STREAM frame for a stream that the
 // client never opened. gRPC's core library sends such a frame when a call is cancelled before its headers
 // were sent. RFC 9113 (section 6.4) makes that a connection error, which would end all other calls on the
-// connection. The connection disables the filter for other clients. Used only on the network thread.
+// connection. Http2Connection disables the filter unless the client's first SETTINGS frame shows that the
+// client uses that library. Used only on the network thread.
 #pragma once
 
 #include <cstddef>

@@ -64,7 +64,8 @@ class VisitedStates {
   IdTable<StateId, Origin> origins_;
   std::vector<bool> superseded_;
   boost::unordered_flat_set<std::tuple<CanonicalState::Key, PerNode<MessageSetId>, Budget>> known_;
-  // For each key, the newest states that no later state subsumes, oldest first.
+  // For each key, the states that may subsume a new state, in the order in which they were added. A state is
+  // removed when a new state subsumes it. A full list drops its oldest state.
   boost::unordered_flat_map<CanonicalState::Key, std::vector<Listed>> lists_;
   StateId first_at_depth_{};
 };

@@ -216,7 +216,8 @@ class BackupTask::Scheduler {
     }
   }
 
-  // Runs the attempt on another thread, and renews the lease on this one.
+  // Makes the backup on another thread. Meanwhile this thread renews the node's BackupLease, so that no other
+  // node takes over the backup.
   void work_under_lease(const BackupRecord& claimed, const std::stop_token& stop) {
     unconfirmed_token_.reset();
     std::stop_source cancel;
