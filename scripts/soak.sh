@@ -80,10 +80,11 @@ run_cxx_soak() {
     "build/release/tests/$1_soak" --gtest_brief=1
 }
 
-# run_python_soak NAME [ARGUMENT…]: runs tests/operating/NAME_soak.py.
+# run_python_soak NAME [ARGUMENT…]: runs tests/operating/soak/NAME_soak.py.
 run_python_soak() {
   build_targets release parley_installed
-  PARLEY_BINARY_DIR=$REPO_ROOT/build/release /usr/bin/python3 -B "tests/operating/$1_soak.py" "${@:2}"
+  PYTHONPATH=tests/operating PARLEY_BINARY_DIR=$REPO_ROOT/build/release \
+    /usr/bin/python3 -B "tests/operating/soak/$1_soak.py" "${@:2}"
 }
 
 # ---- Randomized tests

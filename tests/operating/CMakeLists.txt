@@ -1,9 +1,12 @@
-# Python suites that use the programs of this build as an operator would.
-set(suites acme_suite activity_suite backup_suite file_membership_suite files_suite health_suite membership_suite monitoring_suite people_suite rooms_suite starvation_suite tls_suite)
+# Python suites that use the programs of this build as an operator would. The folder soak has the longer runs, which
+# share the fixtures of this folder.
+set(suites
+  acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite
+  file_membership_suite files_suite health_suite membership_suite monitoring_suite people_suite rooms_suite
+  safeguards_suite scheduled_backup_suite setup_suite starvation_suite tls_suite tutorial_suite version_suite)
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
-list(APPEND suites background_tasks_suite ca_rotation_suite certificates_suite safeguards_suite scheduled_backup_suite setup_suite tutorial_suite version_suite)
 foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)

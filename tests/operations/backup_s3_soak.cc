@@ -1,4 +1,4 @@
-// Simulates a week of scheduled backups against a real S3 server. tests/operating/s3_soak.py starts the
+// Simulates a week of scheduled backups against a real S3 server. tests/operating/soak/s3_soak.py starts the
 // server, and passes the settings in the environment.
 #include <cstdlib>
 

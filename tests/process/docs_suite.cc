@@ -34,7 +34,7 @@ std::vector<fs::path> doc_pages() {
   std::vector<fs::path> doc_pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
   for (const auto& entry : fs::recursive_directory_iterator(fs::path(source) / "docs")) {
     // The curl command in docs/operate/one-address.md is part of a setup that needs separate machines.
-    // tests/operating/manual_soak.py runs it.
+    // tests/operating/soak/manual_soak.py runs it.
     if (entry.path().extension() == ".md" && entry.path().stem() != "one-address") {
       doc_pages.push_back(entry.path());
     }
