@@ -9,10 +9,12 @@
 namespace parley::acme {
 namespace {
 
-// A server may reject any nonce, and its error then carries a new one (RFC 8555, section 6.5).
+// How often a request is sent if the server keeps rejecting its nonce. A server may reject any nonce, and its
+// error then carries a new one (RFC 8555, section 6.5).
 constexpr int kMaxNonceAttempts = 20;
 constexpr std::size_t kMaxResponseBytes = 64UL * 1024;
-// The caller stores these in a cluster record, whose size is limited.
+// Limits on the URLs and certificate chains that a server returns. The caller stores both in a cluster
+// record, whose size is limited.
 constexpr std::size_t kMaxUrlBytes = 2'048;
 constexpr std::size_t kMaxChainBytes = 16UL * 1024;
 
@@ -66,7 +68,8 @@ Result<std::string> Client::create_order(const Account& account, const std::stri
   const bool names_replaced = !replaced_id.empty() && !urls->renewal_info.empty();
   auto response =
       post(account, urls->new_order, new_order_payload(domain, names_replaced ? replaced_id : ""));
-  // The server refuses the id if, for example, an abandoned order has named the same certificate.
+  // If the server refuses the order, retry without `replaced_id`. The server refuses that id if, for example,
+  // an abandoned order has already named the same certificate.
   if (!response && names_replaced && response.error().is_refusal()) {
     response = post(account, urls->new_order, new_order_payload(domain, ""));
   }
@@ -186,7 +189,8 @@ Result<outbound::Response> Client::post(const Account& signer, const std::string
   for (int attempt = 1;; ++attempt) {
     const auto nonce = take_nonce();
     if (!nonce) {
-      // The caller must not take an error of the nonce's URL for the server's verdict on `url`.
+      // The request for a nonce failed, so the request to `url` was never sent. Clear the status and the
+      // problem type, so that the caller does not conclude that the server refused the request to `url`.
       Error error = nonce.error();
       error.http_status = 0;
       error.problem_type.clear();

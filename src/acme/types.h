@@ -53,7 +53,8 @@ struct Account {
   std::string url;  // Empty until the account is registered.
 };
 
-// `invalid` also stands for expired, revoked and deactivated, because none of them can become valid again.
+// The status of an order, an authorization or a challenge. `invalid` also stands for expired, revoked and
+// deactivated, because none of them can become valid again.
 enum class Status : std::uint8_t { pending, ready, processing, valid, invalid };
 
 struct Order {
@@ -75,7 +76,7 @@ struct Challenge {
 
 struct Authorization {
   Status status = Status::invalid;
-  std::vector<Challenge> challenges;  // Only those of the two types above.
+  std::vector<Challenge> challenges;  // Only those of the types kTlsAlpnChallenge and kHttpChallenge.
   std::int64_t retry_after_s = 0;
 };
 

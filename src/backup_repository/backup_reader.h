@@ -9,15 +9,16 @@
 
 namespace parley::backup_repository {
 
-// Returns `name` if that backup exists, or the name of the newest backup if `name` is empty. It never picks
-// an older backup, or one of several chats, by itself: the error then lists the backups to choose from.
+// Returns the name of the backup to restore: `name` if it is given and exists, or the newest backup if `name`
+// is empty. With an empty `name`, it fails if the newest manifest is damaged or if the repository holds
+// backups of several chats. The error then names the backups that the operator can choose.
 [[nodiscard]] Result<std::string> choose_backup(const Repository& repository, const std::string& name);
 
 enum class LostBlobs : bool { fail, skip };
 
-// Passes the state and then the blobs to `sink`, in the way that backup::Unpacker does, except that all blobs
-// have the same offset. Calls to `sink` never overlap, but may come from different threads. Skipped blobs are
-// added to the result's `missing_blobs`.
+// Passes the state to `sink` in consecutive pieces, and then each blob in one piece. The offset passed with
+// every blob is the state's size. Calls to `sink` never overlap, but may come from different threads. With
+// LostBlobs::skip, missing and damaged blobs are skipped, and counted in the result's `missing_blobs`.
 [[nodiscard]] Result<backup::Contents> read_backup(const Repository& repository, const std::string& name,
                                                    const backup::Unpacker::Sink& sink, LostBlobs lost_blobs);
 

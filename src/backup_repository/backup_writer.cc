@@ -47,7 +47,7 @@ class BackupWriter {
       return std::unexpected(done.error());
     }
     if (!is_allowance_used_up_) {
-      // The spot check has reached the last blob, so the next backup begins a new round.
+      // The spot check has reached the last blob, so the next backup starts again at the first blob.
       spot_check_ = {.next_key = 0, .unused_bytes = std::min(spot_check_.unused_bytes, base::kChunkBytes)};
     }
     return WrittenBackup{name, manifest_.summary, repaired_objects_, spot_check_,
@@ -167,7 +167,8 @@ class BackupWriter {
       blob.plan = BlobPlan::report_missing;
       return {};
     }
-    // Blobs are not compressed: most files are compressed already, and the listing's sizes stay predictable.
+    // Blobs are not compressed, because most files are compressed already. It also lets plan_blobs() predict
+    // each object's size, and so detect a truncated object in a listing.
     return write_object(blob.id, *contents, Compression::none);
   }
 
@@ -191,7 +192,8 @@ class BackupWriter {
     return write_unless_intact(id, contents, Compression::none);
   }
 
-  // One damaged object suggests that there are more, so the next backup then checks everything.
+  // Clears the request for a full check if this backup was one. Otherwise requests a full check by the next
+  // backup if this backup found damage, because one damaged object suggests that there are more.
   Result<void> update_full_check_request() const {
     if (is_full_check_) {
       return repository_.clear_full_check_request();
@@ -214,8 +216,8 @@ class BackupWriter {
     return done;
   }
 
-  // Returns whether the object is stored and intact. A damaged object is counted, because the caller replaces
-  // it.
+  // Returns whether the object is stored and intact. A damaged object is already counted in
+  // `repaired_objects_` here, because the caller then writes it again.
   Result<bool> check_object(const ObjectId& id) {
     if (const auto alive = keep_lock_alive(); !alive) {
       return std::unexpected(alive.error());

@@ -17,10 +17,12 @@
 
 namespace parley::backup_repository {
 
-// Where the spot check of the next backup continues.
+// Where the spot check of the next backup continues. The spot checks of successive backups go through the
+// stored blobs in order of id. Each backup has an allowance of bytes to read: 1/256 of their total size.
 struct SpotCheckProgress {
-  std::uint32_t next_key = 0;  // The lowest sort key that the current round has not checked yet.
-  // The part of the allowance that was too small for the next blob. It lets a small chat get checked too.
+  std::uint32_t next_key = 0;  // The ObjectId::sort_key() at which the next spot check begins.
+  // The rest of the allowance, which was too small for the next blob. It is added to the next backup's
+  // allowance. Otherwise a blob that is larger than one allowance would never be checked.
   std::uint64_t unused_bytes = 0;
   bool operator==(const SpotCheckProgress&) const = default;
 };

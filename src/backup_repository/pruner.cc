@@ -15,7 +15,8 @@ std::int64_t creation_time_of(const ListedBackup& backup) {
   return static_cast<std::int64_t>(backup.summary->contents.created_unix_ms / 1'000);
 }
 
-// Removes the backups that the cluster may not prune. All backups must have a summary.
+// Removes from the list `backups` those that this cluster may not prune (see Ownership). Every backup in the
+// list must have a summary.
 void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& ownership) {
   std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
   for (const ListedBackup& backup : backups) {
@@ -119,7 +120,8 @@ Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOw
       if (!done || !is_garbage(object.name, referenced)) {
         return done;
       }
-      // A backup that has taken over the lock may rely on the object again, so each deletion checks the lock.
+      // Confirm the lock before each deletion. Another process may have deleted the lock as abandoned and
+      // begun a backup, which may rely on this object.
       done = (*lock)->confirm();
       deleted_bytes += object.size_bytes;
       return done ? store.remove(object.name, repository.stop()) : done;

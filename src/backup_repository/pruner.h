@@ -29,8 +29,12 @@ struct PruneResult {
   std::vector<std::string> damaged;  // The backups whose manifests are damaged. They are never deleted.
 };
 
-// Whatever the policy says, keeps `verified_name`, the newest backup that lacks no blob, and for 30 days the
-// newest backup of each predecessor. Deletes nothing unless the backup `verified_name` is present.
+// Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
+// caller has just written and verified; nothing is deleted unless it is present. These backups are kept
+// regardless of the policy:
+// - the backup `verified_name`;
+// - the newest backup that lacks no blob;
+// - the newest backup of each predecessor, for 30 days after `ownership.since_unix_s`.
 [[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
                                                 const Ownership& ownership, const std::string& verified_name);
 

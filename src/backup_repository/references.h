@@ -14,8 +14,8 @@ namespace parley::backup_repository {
 
 struct ReferenceQuery {
   std::span<const std::string> backup_names;
-  // Called when a manifest or an index is lost, so that some references of the backup are unknown. An error
-  // ends the search.
+  // Called when a manifest or an index is missing or damaged, so that some references of the backup are
+  // unknown. If the callback returns an error, visit_references() stops and returns that error.
   std::function<Result<void>(const std::string& backup_name, const Error& loss)> on_loss;
   std::size_t max_ids_in_memory = kMaxIdsInMemory;
 };

@@ -56,7 +56,8 @@ Result<Descriptor> read_descriptor_from(ObjectStore& store, const std::string& n
   return descriptor ? descriptor : about_object(store, name, descriptor.error());
 }
 
-// Every manifest begins with a copy of the descriptor, because one lost object must not cost all backups.
+// Reads the descriptor from a manifest, for use when the descriptor object is missing or damaged. Every
+// manifest begins with a copy of it, so that the loss of one object cannot make all backups unreadable.
 Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, const std::stop_token& stop) {
   const auto names = list_backup_names(store, stop);
   if (!names) {
@@ -139,7 +140,7 @@ Result<std::vector<ListedBackup>> Repository::list_backups() const {
       return std::unexpected(manifest.error());
     }
   }
-  // The position orders backups from the same second.
+  // Sort by the time in the name, newest first. Backups from the same second are sorted by log position.
   std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
     return std::pair(std::string_view(backup.name).substr(0, kBackupNamePattern.rfind('-')),
                      backup.summary ? backup.summary->contents.position.value() : UINT64_MAX);
@@ -209,8 +210,8 @@ Result<std::uint64_t> Repository::write_object(const ObjectId& id, std::string_v
 }
 
 Result<void> Repository::put_and_verify(const std::string& name, std::string_view bytes) const {
-  // The bytes can also differ because another writer has stored the same contents with another nonce at the
-  // same moment, so one mismatch is not an error.
+  // Write the object and read it back, and try once more if the bytes differ. A difference need not be
+  // damage: another writer may have just stored the same contents, encrypted with another nonce.
   for (int attempt = 0; attempt < 2; ++attempt) {
     if (auto written = store_->put(name, bytes, stop_); !written) {
       return written;

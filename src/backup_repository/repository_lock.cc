@@ -21,8 +21,8 @@ struct ParsedLockName {
   base::ClusterId cluster_id;
 };
 
-// Parses "locks/KIND-TIME-CLUSTER-RANDOM". Also accepts the unfinished file of a lock, so that it expires
-// too.
+// Parses "locks/KIND-TIME-CLUSTER-RANDOM". Also accepts the temporary file that an interrupted write of a
+// lock leaves in a folder, so that such a file is deleted like any abandoned lock.
 std::optional<ParsedLockName> parse_lock_name(std::string_view name) {
   const auto parts = split_at("/-", name);
   if (parts.size() < 5 || (parts[1] != "write" && parts[1] != "collect")) {
@@ -46,7 +46,8 @@ Result<std::unique_ptr<RepositoryLock>> RepositoryLock::acquire(const Repository
   if (const auto written = lock->write_lock_object(); !written) {
     return std::unexpected(written.error());
   }
-  // After a deletion the locks are listed again, because a slow owner may just have replaced its lock object.
+  // After deleting a lock that seemed abandoned, list the locks again. Its owner may only have been slow, and
+  // may just have written a new lock object in keep_alive().
   for (int round = 0; round < kMaxRounds; ++round) {
     const auto has_deleted = lock->inspect_other_locks();
     if (!has_deleted) {
@@ -68,7 +69,8 @@ Result<void> RepositoryLock::keep_alive() {
   if (std::abs(owner_.now_unix_s() - written_unix_s_) < kLockRefreshInterval_s) {
     return {};
   }
-  // Overwriting the same object would hide that another process had deleted it in between.
+  // Renew the lock by writing a new object, and then checking that the old one still exists. Overwriting the
+  // old object would hide that another process had deleted it as abandoned.
   const std::string old_name = name_;
   auto done = write_lock_object();
   done = done ? confirm_exists(old_name) : done;

@@ -23,7 +23,8 @@ namespace parley::backup_repository {
 enum class LockKind : std::uint8_t { write, collect };
 
 struct LockOwner {
-  // The nodes of a cluster take turns through a lease, so any other lock with this id is abandoned.
+  // The cluster that takes the lock. Only the node with the backup lease works on a cluster's backups, so any
+  // other lock with the same cluster id counts as abandoned.
   base::ClusterId cluster_id;
   std::function<std::int64_t()> now_unix_s;
 };

@@ -28,7 +28,8 @@ SettingResult<std::string> load_secret(const std::string& path) {
   }
   const auto bytes = base::read_regular_file(path, kMaxKeyFileBytes);
   if (!bytes) {
-    // read_text_file() would change a binary key, but it can describe the failure.
+    // The key is not read with read_text_file(), which would alter a binary key. That function is called here
+    // only to obtain a message that says why the file cannot be read.
     const auto text = base::read_text_file(path);
     return invalid_setting("backup-key-file", text ? "cannot read " + path : text.error());
   }
@@ -148,7 +149,8 @@ bool is_repository_location(const std::string& location) {
 Result<RepositoryAccess> prepare_access(const RepositorySettings& settings, outbound::Sender& sender) {
   auto loaded = load_settings(settings);
   if (!loaded) {
-    // The location may come from an argument instead of backup-to, so the message quotes it.
+    // An error about the location quotes the location instead of naming the setting backup-to, because the
+    // location may have come from a command-line argument.
     const auto& [key, message] = loaded.error();
     return fail((key == "backup-to" ? "cannot use " + settings.location : key) + ": " + message);
   }

@@ -24,11 +24,12 @@ class Verifier {
     if (!done) {
       return std::unexpected(done.error());
     }
-    // A lost manifest is the only damage that check_range() does not count.
+    // Count at least one damaged object for each damaged backup. The count is still 0 if the backup's
+    // manifest was lost, because check_range() counts only data objects.
     for (auto& [name, damage] : result_.damaged_backups) {
       damage.objects = std::max<std::uint64_t>(damage.objects, 1);
     }
-    // A backup that was pruned during the verification has lost its objects for a good reason.
+    // Do not report a backup that was pruned during the verification: its objects were deleted on purpose.
     std::erase_if(result_.damaged_backups, [this](const auto& entry) {
       const auto manifest = repository_.read_manifest(entry.first);
       return !manifest && manifest.error().kind == ErrorKind::missing;

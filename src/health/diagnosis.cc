@@ -28,8 +28,8 @@ CheckResult make_finding(Health health, std::string description, std::string rem
   return Finding{{}, health, std::move(description), std::move(remedy), std::move(command)};
 }
 
-// Recovery from one survivor would split a cluster that is still running, so it is suggested only if no
-// majority of the voters responds.
+// Returns the remedy for a cluster that accepts no writes. It suggests `--recover-alone` only if no majority
+// of the voters responds, because that command would split a cluster that is still running.
 std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
   const auto is_running = [](const NodeObservation& node) {
     return node.report ? !node.report->is_in_other_cluster : node.is_in_contact;
@@ -130,7 +130,8 @@ CheckResult check_clock(const NodeReport& node, const Observer& observer) {
 CheckResult check_certificate(const NodeReport& node) {
   constexpr const char* kRenew =
       "replace the --certificate files with a new certificate; no restart is needed";
-  // diagnose_tasks() judges the expiry of a certificate from ACME, whose whole lifetime may be a few days.
+  // Do not warn here about the expiry of a certificate from ACME, because its whole lifetime may be shorter
+  // than kRenewWithin_s. diagnose_tasks() checks that certificate instead.
   const double left_s = node.uses_acme ? kRenewWithin_s : node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
     return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
@@ -191,8 +192,9 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
           differ ? "parley cluster may-restart --wait" : ""};
 }
 
-// If the local node cannot write, it may itself be cut off. In that case the remedy does not suggest
-// replacing the other node, which may well be running.
+// Returns the remedy for `node`, whose ports cannot be reached. If the local node cannot write (`is_writable`
+// is false), the local node may be the one that is cut off. The remedy then does not suggest replacing
+// `node`, which may well be running.
 std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable) {
   if (node.report || node.is_in_contact) {
     return "the node is running; check its addresses, DNS and the firewall";

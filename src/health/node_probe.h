@@ -18,8 +18,8 @@ struct NodeAddresses {
 
   // Returns true if no other machine can reach the node, so that its traffic needs no encryption.
   [[nodiscard]] bool are_all_loopback() const;
-  // Returns true if the node runs on the network but serves clients only on loopback. From another machine,
-  // its client address would lead to a different node.
+  // Returns true if the node's peer address is on the network, but its client address is a loopback address.
+  // Another machine that dialled that client address would reach its own node instead.
   [[nodiscard]] bool hides_client_port() const;
 };
 

@@ -24,8 +24,8 @@ struct NodeReport {
   double missing_chunks = 0;
   bool is_file_disk_full = false;
   std::optional<double> mean_sync_s;  // The mean duration of a log write, including its sync.
-  // The smallest offset from this machine's clock that fits the measurement. Negative if the node's clock is
-  // behind.
+  // How far the node's clock is ahead of this machine's, or negative if it is behind. The node read its clock
+  // at an unknown moment during the request, so this is the smallest difference that is certain.
   std::optional<double> clock_ahead_s;
   std::optional<double> certificate_left_s;  // Time until expiry. Empty if the node has no certificate.
   bool is_certificate_refused = false;       // The node cannot use the certificate that is now in its files.

@@ -8,9 +8,11 @@
 namespace parley::health {
 namespace {
 
-// A peer applies this many entries in a fraction of a second, so a smaller lag delays no write noticeably.
+// A peer that is at most this many entries behind counts as caught up. It applies that many in a fraction of
+// a second, so no write is delayed noticeably.
 constexpr std::uint64_t kMaxLag_entries = 1'000;
-// A node that crashes soon after every start can be ready for a moment.
+// A peer counts as reliable only after it has run this long, because a node that crashes soon after every
+// start can be ready for a moment.
 constexpr double kMinUptime_s = 3;
 
 using Obstacles = std::vector<std::string>;
@@ -64,7 +66,8 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
       ++reliable;
     }
   }
-  // Of two voters, the other one is no majority. It should still be well, so that the pause is brief.
+  // The other voters must form a majority without this node. With two voters that is impossible, so the other
+  // voter only has to be reliable, which keeps the pause brief.
   const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
   if (reliable < needed) {
     obstacles.push_back(fmt::format("{}, so the other voters would have no majority without this node",
@@ -72,7 +75,8 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
   }
 }
 
-// A voter that joins or leaves changes the size of the majority, possibly while this node is down.
+// Adds an obstacle while a node is joining or the membership is changing. A voter that joins or leaves
+// changes the size of the majority, possibly while this node is down.
 void check_membership(const RestartSituation& situation, std::size_t voters, Obstacles& obstacles) {
   const auto is_running_learner = [](const NodeObservation& node) {
     return !node.is_voter && responds(node);
@@ -89,7 +93,8 @@ void check_membership(const RestartSituation& situation, std::size_t voters, Obs
   }
 }
 
-// A restart of the leader would abort the transfer of entries to a lagging peer.
+// Adds an obstacle for each peer that is catching up from this node, the leader. A restart would abort the
+// transfer of entries to that peer.
 void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
   for (const NodeObservation& peer : situation.nodes) {
     if (peer.id != situation.self && lag_of(peer, situation) > 0) {
@@ -100,8 +105,11 @@ void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
   }
 }
 
-// Chunks that are lost are missing from every node, and are no reason to wait. So a peer suffices if it is
-// missing no more chunks than this node, and has the space to fetch those that it can get.
+// Adds an obstacle if some files may exist only on this node. There is no obstacle if no peer is ready, or if
+// a ready peer meets one of these conditions:
+// - It is missing no chunks.
+// - It is missing no more chunks than this node, and its disk for files is not full. This allows for chunks
+//   that are lost on every node, which waiting would not bring back.
 void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
   const double own_missing = self.report ? self.report->missing_chunks : 0;
   bool has_ready_peer = false;

@@ -17,7 +17,8 @@ constexpr std::int64_t kMinute_s = 60;
 constexpr std::int64_t kHour_s = 60 * kMinute_s;
 constexpr std::int64_t kDay_s = 24 * kHour_s;
 constexpr std::int64_t kStuckAfter_s = 2 * kMinute_s;
-// The time that a backup may take before it counts as missed. packaging/monitoring/alerts.yml uses it too.
+// Backups are overdue once the last good one is older than two intervals plus this time, which allows for
+// making a backup. packaging/monitoring/alerts.yml uses the same value.
 constexpr std::int64_t kBackupGrace_s = 10 * kMinute_s;
 
 // Returns text such as "1 second", "90 minutes" or "3 days".
@@ -139,7 +140,8 @@ Finding check_rotation(const RotationState& rotation, std::int64_t now_unix_s) {
 
 std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_unix_s) {
   std::vector<Finding> findings;
-  // The certificate and backup tasks pause during a rehearsal, so their ages would only mislead.
+  // A rehearsal makes no backups and renews no certificate. So report the rehearsal itself, instead of an old
+  // backup or an expiring certificate.
   const bool has_paused_task =
       tasks.public_certificate || (tasks.backups && !tasks.backups->location.empty());
   if (tasks.is_restore_unconfirmed && has_paused_task) {

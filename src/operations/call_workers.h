@@ -1,6 +1,5 @@
-// CallWorkers runs API calls that block on a fixed number of threads, behind a queue of fixed size. However
-// many calls clients make, they therefore never delay consensus, and use a bounded amount of memory.
-// Thread-safe.
+// CallWorkers runs blocking API calls. It has a fixed number of threads and a queue of fixed size, so however
+// many calls clients make, the calls never delay consensus and use a bounded amount of memory. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -19,7 +18,8 @@ namespace parley::operations {
 
 class CallWorkers {
  public:
-  // Is called exactly once. Without a refusal, it does the call's work. With one, it only reports that error.
+  // A Job is called exactly once. If `refusal` is empty, the job does the API call's work. Otherwise it only
+  // responds with that error.
   using Job = std::move_only_function<void(std::optional<base::Error> refusal)>;
 
   CallWorkers(const std::string& name, std::size_t threads, std::size_t max_waiting);

@@ -96,8 +96,8 @@ class Operations::Parts final : public service::OperationsApi {
     for (const auto& thread : threads) {
       thread->request_stop();
     }
-    cluster_
-        .stop();  // Ends the calls in which tasks and workers are blocked, so that the joins below are brief.
+    // Ends the calls in which tasks and workers are blocked, so that the joins below are brief.
+    cluster_.stop();
     health_workers_.stop();
     operator_workers_.stop();
     threads.clear();
@@ -147,7 +147,8 @@ class Operations::Parts final : public service::OperationsApi {
     });
   }
 
-  // The read is stale, because an operator looks for the last backup most urgently when the majority is lost.
+  // This uses a stale read, which needs no majority. An operator needs to find the last backup most urgently
+  // when the majority is lost.
   void get_backup_status(node::Deadline deadline, Reply<v1::GetBackupStatusResponse> reply) override {
     serve_call(operator_workers_, deadline, std::move(reply), [this] {
       return to_response<v1::GetBackupStatusResponse>(

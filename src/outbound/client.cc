@@ -52,7 +52,8 @@ struct Client::State {
     if (is_restricted && !destination->is_https) {
       return refuse_address("the URL must begin with https://");
     }
-    // A machine behind a proxy often has no DNS, so an unrestricted name is left to the proxy.
+    // Look up the name here, unless there is a proxy and the address rules do not apply to this URL. The
+    // proxy then looks it up, because a machine behind a proxy often has no DNS.
     if (!destination->is_host_numeric && (is_restricted || options.proxy.empty())) {
       auto addresses = look_up_name(options.lookup ? options.lookup : base::HostResolver::system_lookup,
                                     destination->host, deadline, stop);

@@ -72,7 +72,8 @@ std::vector<std::string> header_lines(const Request& request) {
     has_content_type = has_content_type || to_lower_ascii(name) == "content-type";
   }
   if (has_body(request) && !has_content_type) {
-    lines.emplace_back("Content-Type: application/octet-stream");  // libcurl would declare a form.
+    // Without this header, libcurl would label the body as an HTML form.
+    lines.emplace_back("Content-Type: application/octet-stream");
   }
   return lines;
 }
@@ -208,7 +209,8 @@ std::vector<std::string> CurlSession::pin_addresses(const Destination& destinati
   }
   std::vector<std::string> instructions;
   if (!pinned_host_.empty()) {
-    instructions.push_back("-" + pinned_host_);  // libcurl never expires such entries by itself.
+    // Remove the previous entry from libcurl's DNS cache, where it would never expire.
+    instructions.push_back("-" + pinned_host_);
   }
   pinned_host_ = destination.host + ":" + destination.port;
   std::vector<std::string> addresses;

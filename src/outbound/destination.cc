@@ -21,7 +21,8 @@ std::optional<std::string> get_url_part(CURLU* url, CURLUPart part, unsigned fla
   return text;
 }
 
-// libcurl converts international names too, but only if the process uses a UTF-8 locale.
+// Converts an international host name to ASCII (Punycode). libcurl can do this too, but only if the process
+// uses a UTF-8 locale.
 std::optional<std::string> to_ascii_host(const std::string& host) {
   if (std::ranges::all_of(host, [](unsigned char byte) { return byte < 0x80; })) {
     return host;
@@ -34,8 +35,9 @@ std::optional<std::string> to_ascii_host(const std::string& host) {
   return ascii;
 }
 
-// Rewrites the URL's host in ASCII, and returns it. The conversion can produce a numeric address in an
-// unusual spelling, which libcurl might interpret differently, so only a name may result from it.
+// Rewrites the URL's host in ASCII, and returns it. Returns nullopt if a non-ASCII host does not convert to a
+// Punycode name. The conversion can turn Unicode digits into a numeric address in an unusual spelling, which
+// libcurl might interpret differently from the address rules.
 std::optional<std::string> normalize_host(CURLU* url) {
   const auto written = get_url_part(url, CURLUPART_HOST);
   const auto ascii = written.and_then(to_ascii_host);

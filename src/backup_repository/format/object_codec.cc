@@ -68,7 +68,7 @@ std::string compress_contents(std::string_view contents) {
 }
 
 Result<std::string> decompress_contents(std::string_view compressed) {
-  // The function reports an error as a huge size.
+  // On an error, this zstd function returns a huge number, which the size limit below rejects.
   const auto size_bytes = ZSTD_getFrameContentSize(compressed.data(), compressed.size());
   std::string contents(size_bytes <= kMaxObjectBytes ? size_bytes : 0, '\0');
   if (size_bytes > kMaxObjectBytes ||
@@ -90,7 +90,7 @@ std::string encode_descriptor(const Descriptor& descriptor) {
 }
 
 Result<Descriptor> decode_descriptor(std::string_view bytes) {
-  // The checksum comes first, so that a damaged format number is not mistaken for a newer format.
+  // The checksum is verified first, so that a damaged format number is not mistaken for a newer format.
   const auto body = strip_checksum("", bytes);
   if (!body) {
     return std::unexpected(body.error());
@@ -124,7 +124,8 @@ Result<ObjectCodec> ObjectCodec::unlock(const Descriptor& descriptor, std::strin
     return fail(ErrorKind::wrong_key,
                 "its backups are encrypted; set backup-key-file to the file with their key");
   }
-  // Accepting this would let anyone who can write to the location turn encryption off, or plant a backup.
+  // A caller that has a key refuses an unencrypted repository. Otherwise anyone who can write to the location
+  // could turn encryption off, or plant a forged backup.
   if (!descriptor.is_encrypted && !secret.empty()) {
     return fail(ErrorKind::wrong_key,
                 "its backups are not encrypted, but backup-key-file is set; leave that setting out to use "
@@ -143,7 +144,8 @@ Result<ObjectCodec> ObjectCodec::unlock(const Descriptor& descriptor, std::strin
 }
 
 Result<void> ObjectCodec::derive_keys(std::string_view secret) {
-  // The secret may be a passphrase, so each guess must be expensive. These costs are part of the format.
+  // The secret may be a passphrase, so the key derivation is made expensive to slow down guessing. These two
+  // parameters are part of the format: changing them would change every repository's keys.
   constexpr unsigned kPasses = 3;
   constexpr std::size_t kMemoryBytes = std::size_t{32} << 20U;
   if (secret.empty()) {

@@ -16,7 +16,8 @@
 
 namespace parley::backup_repository {
 
-// The Descriptor holds a repository's public parameters, from which a secret yields the repository's keys.
+// The Descriptor holds a repository's public parameters. The repository's keys are derived from these
+// parameters and from the secret, which is the contents of the operator's key file.
 struct Descriptor {
   bool is_encrypted = false;
   std::array<std::uint8_t, 16> repository_id{};  // Random. Also the salt of the key derivation.
@@ -63,8 +64,8 @@ class ObjectCodec {
 };
 
 // Returns the secret that a key file holds. A text file yields the same secret whichever editor saved it: the
-// byte order mark, the kind of line endings and surrounding spaces do not count. Other files count as they
-// are.
+// byte order mark, the kind of line endings and surrounding spaces are ignored. The bytes of a file that is
+// not text are used unchanged.
 [[nodiscard]] Result<std::string> secret_from_key_file(std::string_view bytes);
 
 }  // namespace parley::backup_repository

@@ -12,7 +12,7 @@ enum class ErrorKind : std::uint8_t {
   failed,        // The store or the node failed, or a setting is invalid.
   missing,       // An object or a backup does not exist.
   damaged,       // An object's bytes differ from the bytes that were written.
-  wrong_key,     // The key does not fit the repository, or only one of the two uses encryption.
+  wrong_key,     // The key is wrong, is missing, or was given for an unencrypted repository.
   newer_format,  // A newer release wrote the repository.
   busy,          // Another cluster holds a conflicting lock.
   stopped,       // The caller requested a stop.

@@ -16,8 +16,8 @@ struct S3ListPage {
   std::string continuation_token;     // Empty on the last page.
 };
 
-// Returns nullopt unless the body is a well-formed page. Pruning deletes the data of every backup that it
-// does not see, so a doubtful page must never pass as a short or empty one.
+// Returns nullopt unless the body is a well-formed page. A malformed page must never be taken for a short or
+// empty one, because garbage collection deletes the data of every backup that the listing omits.
 [[nodiscard]] std::optional<S3ListPage> parse_s3_list_page(std::string_view body);
 
 // All fields are shortened and safe to print. They are empty if the body is not an S3 error.

@@ -153,7 +153,8 @@ class Completion {
     if (!has_accounts) {
       return std::unexpected(has_accounts.error());
     }
-    // In a chat with accounts, open registration may be its admin's choice.
+    // A chat that has accounts needs no invitation for a first admin. Its admin may have opened registration
+    // on purpose, so that only causes a warning.
     if (*has_accounts) {
       if (*is_open) {
         reporter_.warn({"OPEN_REGISTRATION",

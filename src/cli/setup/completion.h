@@ -8,7 +8,7 @@
 
 namespace parley::cli::setup {
 
-// An error has an unknown outcome, because the node keeps running and may still succeed.
+// Every error has the outcome `unknown`, because the node keeps running and may still become ready.
 [[nodiscard]] base::Result<Summary> complete_setup(const Request& request, const Machine& machine,
                                                    const Plan& plan, const Reporter& reporter);
 

@@ -103,8 +103,11 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
     }
     return plan;
   }
-  // A restored chat keeps the machine's CA, because users' devices may trust it. A new chat shares no key
-  // with the chat that it replaces.
+  // Decide whether the machine's existing CA can stay:
+  // - For a join, it stays if it is the CA of the cluster to join.
+  // - For a restore, it stays if it covers the domain, because users' devices may trust it.
+  // - For a new chat, it stays if it covers the domain, but not with --start-over: a new chat must share no
+  //   key with the chat that it replaces.
   const bool has_ca = !machine.ca_fingerprint.empty();
   const bool can_keep_ca = request.join
                                ? has_ca_of(*request.join, machine)

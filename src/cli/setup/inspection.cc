@@ -24,7 +24,8 @@ namespace {
 
 bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
-// A data folder whose contents were set aside keeps its empty subfolders and a lock file.
+// Returns true if the folder holds a node's data. Being non-empty is not enough, because a folder whose data
+// was set aside keeps its empty subfolders and a lock file.
 bool holds_node_data(const std::string& data) {
   std::error_code ignored;
   const auto contains = [&ignored](const std::string& folder, const auto& matches) {
@@ -91,7 +92,8 @@ base::Result<void> read_settings_into(Machine& machine, const std::string& file)
   return {};
 }
 
-// Two machines that were cloned from one image have the same machine id, but differ in their addresses.
+// Returns a text that identifies this machine to the inviting node, so that only this machine can use the
+// join token again. It includes the addresses, because machines cloned from one image share a machine id.
 std::string machine_identity(const Machine& machine) {
   std::vector<std::string> addresses = find_own_addresses();
   // IPv6 addresses are left out, because a machine may replace its temporary ones at any time.
@@ -164,7 +166,7 @@ base::Result<Machine> inspect_machine(const Request& request) {
   }
   if (path_exists(tls::ca_certificate_file(paths.tls)) || path_exists(paths.tls + "/authority.key")) {
     const auto ca = tls::load_ca(paths.tls);
-    // An unusable CA matches no fingerprint, so the plan can only set it aside.
+    // An unusable CA gets a placeholder that matches no real fingerprint, so the plan never keeps that CA.
     machine.ca_fingerprint = ca ? ca->fingerprint() : "unusable";
     if (!ca && !request.starts_over) {
       return refusal("AUTHORITY",
@@ -243,7 +245,8 @@ base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machin
   if (!grant && grant.error().kind == tls::Failure::Kind::disconnected) {
     return inviter_unreachable(line.inviter);
   }
-  // Only the inviter's clock decides, so this machine's clock is used just to explain a rejection.
+  // The inviting node decides by its own clock whether the token has expired. This machine's clock is used
+  // only to choose the message after the request has failed.
   if (!grant && std::time(nullptr) > line.expires_unix_s) {
     return refusal("JOIN_LINE_EXPIRED",
                    "this join line has expired, because a line is valid for one hour; run `parley cluster "

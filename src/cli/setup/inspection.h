@@ -11,19 +11,21 @@ namespace parley::cli::setup {
 // Reads the settings, the data folder and the CA. Leaves the facts about the network empty.
 [[nodiscard]] base::Result<Machine> inspect_machine(const Request& request);
 
-// Checks that this user may set the machine up, and keeps a second `parley setup` out until the result is
-// destroyed.
+// Checks that this user may set the machine up, and takes a lock that prevents a second `parley setup` from
+// running. The lock is held until the returned file descriptor is closed.
 [[nodiscard]] base::Result<base::FileDescriptor> lock_machine(const Request& request);
 
-// Adds the facts that depend on the chat's domain, which the operator may have been asked for meanwhile.
+// Adds to `machine` the facts that depend on the chat's domain. This is separate from inspect_machine(),
+// because the command may have to ask the operator for the domain between the two calls.
 void inspect_network(const Request& request, Machine& machine);
 
 // Fails if the node could not listen on one of its ports. The exception is the port that only redirects to
 // https: if that is taken and no flag names it, the plan is changed to do without it.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
-// Redeems the join line's token. Stores the shared settings in `request`, puts the address that leads to the
-// inviter first in `machine`, and returns the cluster's CA. The same machine may repeat this for an hour.
+// Presents the join line's token to the inviting node, and returns the cluster's CA. Also stores the shared
+// settings in `request`, and puts this machine's address on the route to that node first in
+// `machine.addresses`. The same machine may repeat the call until the token expires.
 [[nodiscard]] base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machine& machine);
 
 // Returns a warning for each node in the `join` setting whose peer port this machine cannot reach.

@@ -74,8 +74,9 @@ class Installation {
         reporter_(reporter),
         service_(machine) {}
 
-  // The settings file is replaced last. Until then it does not expose the node, so even a power failure
-  // cannot leave a chat that is open to everyone, and the next run continues with what it finds.
+  // Runs the steps in order, and reverses them if one fails. The new settings make the node reachable from
+  // the network, so they are written only just before the node starts. Even a power failure therefore cannot
+  // leave a reachable chat with open registration, and the next `parley setup` continues from what it finds.
   base::Result<void> run() {
     for (const auto step :
          {&Installation::stop_node_for_new_data, &Installation::make_folders,
@@ -118,7 +119,8 @@ class Installation {
     return service_.stop();
   }
 
-  // A change of settings alone stops the node only after the new settings have been checked.
+  // Stops the node if its data is about to change. If only settings change, the node keeps running until the
+  // new settings have been checked.
   base::Result<void> stop_node_for_new_data() {
     undo_.on_undo([this] {
       return machine_.is_running && !is_node_running(paths_.data) ? service_.start({}) : base::Result<void>();
@@ -128,7 +130,8 @@ class Installation {
 
   base::Result<void> make_folders() {
     base::Result<void> made;
-    // Reversing a setup deletes what has appeared in the data folder, so no other program may be using it.
+    // Refuse a data folder that holds another program's files. Reversing a failed setup deletes everything
+    // that has appeared in the folder since the start, which could include that program's new files.
     if (const std::string foreign = find_foreign_entry(
             paths_.data,
             {"log", "blobs", "lock", "joins", "restoring", "search.db", "state", "admin.sock", "set-aside-"});
@@ -148,7 +151,8 @@ class Installation {
         (plan_.data_step == DataStep::keep && !plan_.changes.contains("backup-to"))) {
       return made;
     }
-    // A folder that holds something may be shared with other programs, so its owner stays.
+    // Give the backup folder to the service's user only if it is new or empty. A folder with contents may be
+    // shared with other programs, so it keeps its owner.
     std::error_code missing;
     if (std::filesystem::is_empty(backups, missing) || missing ||
         !std::filesystem::is_directory(backups, missing)) {
@@ -164,9 +168,13 @@ class Installation {
     return {};
   }
 
-  // Backups that were copied to this machine for a restore usually belong to root. The node must own them to
-  // add further backups. A rehearsal leaves a folder elsewhere alone, because the real cluster may be using
-  // it. A folder that also holds other files keeps its owner too.
+  // Returns true if the folder from which the chat is restored should be given to the service's user. Backups
+  // that were copied to this machine usually belong to root, and the node must own them to add further
+  // backups. All of these must hold:
+  // - The folder is also the location for new backups.
+  // - The restore is real, or the folder is the default one. In a rehearsal, the real cluster may be using
+  //   any other folder.
+  // - The folder holds nothing but a backup repository.
   [[nodiscard]] bool takes_over_backup_folder() const {
     const std::string backups = backup_folder_of(plan_.settings);
     return plan_.data_step == DataStep::restore && backups == request_.restore->location &&
@@ -177,7 +185,8 @@ class Installation {
   }
 
   base::Result<void> set_old_data_aside() {
-    // The old settings expose the node, so a reboot must not start it before the new data is ready.
+    // Disable the service until the new data is ready. Otherwise a reboot would start the node with the old
+    // settings, which make it reachable from the network.
     if (request_.starts_over && plan_.data_step != DataStep::keep && machine_.uses_systemd &&
         run_program({"systemctl", "is-enabled", "parleyd"})) {
       undo_.on_undo([this] { return service_.enable(); });
@@ -208,7 +217,7 @@ class Installation {
                                                      {});
     auto moved = undo_.make_folder(aside, 0700, current_user());
     for (const std::filesystem::path& entry : entries) {
-      // The folder may also hold the operator's own certificate, which the settings still name.
+      // Leave files that a setting names in place, such as a certificate that the operator supplied.
       const bool is_named =
           std::ranges::any_of(plan_.settings, [&](const auto& each) { return each.second == entry; });
       if (moved && !is_named && is_regular_file(entry, ignored)) {
@@ -224,7 +233,7 @@ class Installation {
     }
     undo_.delete_additions_on_undo(paths_.tls);
     if (!plan_.needs_ca) {
-      // The operator may have put back a copy of the CA as root.
+      // Give the existing CA to the service's user, because the operator may have copied it here as root.
       (void)run_program({"chown", "--recursive", owner_argument(), paths_.tls});
       return {};
     }
@@ -253,8 +262,9 @@ class Installation {
   base::Result<void> write_files() {
     base::Result<void> written;
     for (const auto& [path, contents] : plan_.files) {
-      // The previous file may be the only copy of a key, such as the one that older backups need. A symbolic
-      // link is moved too, so that the file it points to stays untouched.
+      // Rename an existing file with other contents instead of overwriting it, because it may be the only
+      // copy of a key that older backups need. A symbolic link is renamed too, so that its target stays
+      // untouched.
       std::error_code ignored;
       if (written && (std::filesystem::is_symlink(path, ignored) ||
                       base::read_regular_file(path).value_or(contents) != contents)) {
@@ -290,7 +300,8 @@ class Installation {
                 : made;
   }
 
-  // Runs parleyd with the draft of the settings. Its messages name the real file, which the operator knows.
+  // Runs parleyd with the new settings in draft_file(). In parleyd's messages, the draft's path is replaced
+  // with that of the real settings file, which the operator knows.
   base::Result<std::string> run_parleyd_with_draft(const char* reason, std::vector<std::string> words) {
     UndoLog draft;
     if (auto written = draft.write_file(draft_file(), new_settings_text(), 0600, machine_.service_user);
@@ -358,7 +369,8 @@ class Installation {
     if (!output) {
       return std::unexpected(output.error());
     }
-    // parleyd names the backup and its contents first. The rest of its output is about restoring by hand.
+    // Show only the first lines of parleyd's output, which describe the backup. The remaining lines are
+    // instructions for an operator who restores by hand.
     std::istringstream lines(*output);
     for (std::string line; std::getline(lines, line) && !line.starts_with("Accounts,");) {
       reporter_.begin_step(line);
@@ -370,8 +382,9 @@ class Installation {
     return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
   }
 
-  // A new chat lets anyone register, and its first account becomes the admin. So the node first runs on
-  // unknown loopback ports, until registration requires an invitation.
+  // Makes registration require an invitation before anyone can reach the node. A new chat lets anyone
+  // register, and its first account becomes the admin. So this step runs the node briefly on random loopback
+  // ports, changes the registration mode, and stops the node again.
   base::Result<void> close_registration_in_private() {
     const auto folder = base::TemporaryFolder::create("parley-setup");
     const std::vector<std::uint16_t> ports = find_free_loopback_ports(3);

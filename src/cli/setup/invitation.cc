@@ -91,8 +91,8 @@ base::Result<base::NodeId> choose_invited_id(const LocalNode& node, const NodeSt
   if (!reserved && reserved.error().reason == "UPGRADE_UNFINISHED") {
     reserved.error().message += "; until then, choose an unused id yourself with --id";
   }
-  // An id that was reserved without being reported is simply never used, so the command can always be
-  // repeated.
+  // Report every failure as refused, which tells the operator that the command can be repeated. That is safe
+  // even if the reservation did succeed, because the reserved id then simply stays unused.
   if (!reserved) {
     reserved.error().outcome = base::Outcome::refused;
   }

@@ -23,7 +23,8 @@
 namespace parley::cli::setup {
 namespace {
 
-// A node with a large state checks it before it opens its admin socket.
+// The start may take this long, because a node checks its state before it opens its admin socket, and a state
+// can be large.
 constexpr std::chrono::seconds kNodeStartLimit{600};
 constexpr std::chrono::seconds kNodeStopLimit{90};
 constexpr std::size_t kShownLogLines = 5;
@@ -44,9 +45,9 @@ std::optional<pid_t> find_node_process(const std::string& data_folder) {
                                                                                : std::nullopt;
 }
 
-// A container's first process may never collect its exited children, so a zombie counts as exited. The state
-// shown is that of the main thread, which can exit before the others have released the node's ports and
-// locks.
+// Returns true if the process is gone, or is a zombie with no other threads. A zombie counts because a
+// container's first process may never reap its children. The thread count matters because /proc shows the
+// state of the main thread, which can exit before the other threads release the node's ports and locks.
 bool has_process_exited(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/status", process));
   std::string status;
@@ -68,8 +69,8 @@ std::vector<std::string> background_command(const Machine& machine) {
   return command;
 }
 
-// Starts the command in a session of its own, without this process's files and blocked signals. The error is
-// an errno value.
+// Starts the command in a new Unix session (setsid), without this process's open files and blocked signals.
+// The error is an errno value.
 std::expected<pid_t, int> spawn_detached(std::vector<std::string> command, const std::string& log_file) {
   std::vector<char*> words;
   for (std::string& word : command) {

@@ -84,7 +84,7 @@ class SettingsPlanner {
     if (request_.join) {
       set("id", std::to_string(request_.join->node.value()));
     } else if (request_.chat && (!has("advertise-http") || chat() != request_.chat->host_port)) {
-      // A listener that followed the old address follows the new one.
+      // If the node listens on the port of the chat's old address, move it to the port of the new address.
       if (const base::Address http = listen_address_of(plan_.settings, "http");
           http.port != 0 && http.port == chat().port) {
         set("http", base::to_string({http.host, request_.chat->host_port.port}));
@@ -112,7 +112,8 @@ class SettingsPlanner {
         set(file.key, std::nullopt);
       }
     }
-    // A machine that replaces a lost one may have taken over its address.
+    // Set `join` to the members' peer addresses, except this machine's own. The list can contain that address
+    // if this machine has taken over the address of a lost member.
     const std::string own_peer =
         base::to_string({own_address(), request_.peer_port != 0 ? request_.peer_port : std::uint16_t{7701}});
     const std::string listed = value_of(shared, "join");
@@ -134,14 +135,16 @@ class SettingsPlanner {
     return machine_.addresses.empty() ? "127.0.0.1" : machine_.addresses.front();
   }
 
-  // Listening on all addresses lets the node start even after the machine's address has changed.
+  // Returns the host on which the node listens: "*", unless --address names a loopback address. Listening on
+  // all addresses lets the node start even after the machine's address has changed.
   [[nodiscard]] std::string listen_host() const {
     return is_loopback_host(request_.address) ? request_.address : "*";
   }
 
   void plan_listener(const std::string& key, std::uint16_t asked_port, std::uint16_t default_port) {
     base::Address listen = listen_address_of(plan_.settings, key);
-    // The operator may have moved `http` behind a proxy, which a new address must not undo.
+    // --address resets the host on which each port listens. The exception is `http` behind a reverse proxy,
+    // whose host the operator has chosen to suit the proxy.
     const bool is_moved = !request_.address.empty() && (key != "http" || !has("proxies"));
     const bool is_asked = asked_port != 0 || is_moved;
     if (!is_asked && !is_first_setup_) {
@@ -189,7 +192,8 @@ class SettingsPlanner {
         plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
   }
 
-  // A restored chat continues to write its backups where they came from, if the service can reach that place.
+  // Chooses `backup-to` if it is not set. After a restore, that is the bucket or folder from which the chat
+  // was restored, provided that the service can access it. Otherwise it is the default folder.
   void plan_default_backups() {
     const std::string source = request_.restore ? request_.restore->location : "";
     const bool continues =
@@ -225,7 +229,8 @@ class SettingsPlanner {
     if (port.empty() && is_first_setup_ && !has("redirect-http")) {
       port = value_of(request_.shared.values, "redirect-http");
     }
-    // parleyd's default listens on all addresses, which a node that is limited to loopback must not do.
+    // Turn the redirect port off if the web app listens only on loopback. With ACME, parleyd would otherwise
+    // open that port on all addresses.
     const base::Address http = listen_address_of(plan_.settings, "http");
     if (port.empty() && is_turned_on(plan_.settings, "acme") && !has("redirect-http") && http.is_loopback() &&
         (is_first_setup_ || !is_turned_on(machine_.settings, "acme"))) {
@@ -237,7 +242,7 @@ class SettingsPlanner {
     }
   }
 
-  // parleyd rejects a setting that depends on a feature which is off, so turning a feature off removes them.
+  // Removes the settings that depend on a feature which is off, because parleyd would reject them.
   void drop_unused_settings() {
     const std::pair<const char*, std::vector<const char*>> features[] = {
         {"acme", {"acme-email", "acme-ca"}}, {"backup-to", {"backup-every", "backup-keep"}}};
@@ -278,7 +283,8 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
   return {};
 }
 
-// All backups in one location share one key, or have none.
+// Checks a new backup key for an unchanged backup location. All backups in one location must use the same
+// key, or none. So a newly generated key is refused, and a key that the operator supplies causes a warning.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
   if (!machine.has_data || request.join || request.restore || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||
@@ -340,7 +346,7 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
   if (const auto checked = check_backup_key_change(request, machine, *plan); !checked) {
     return std::unexpected(checked.error());
   }
-  // The domain of a cluster need not lead to every member.
+  // Check DNS only for a single server, because the domain of a cluster need not lead to every member.
   if (!request.join && machine.recorded_members <= 1) {
     warn_about_dns(machine, *plan);
   }

@@ -13,7 +13,7 @@ namespace parley::cli::setup {
 enum class DataStep : std::uint8_t {
   keep,    // The machine is set up already. Only settings that flags name may change.
   create,  // A new chat.
-  adopt,   // A single node's chat that has no public address yet, such as after an interrupted setup.
+  adopt,   // Keep a single node's existing chat, and finish setting it up, as after an interrupted setup.
   restore,
   join,
 };
@@ -27,7 +27,8 @@ struct Plan {
   DataStep data_step = DataStep::keep;
   bool sets_data_aside = false;
   bool sets_ca_aside = false;
-  bool needs_ca = false;  // The CA is received with a join, and created otherwise.
+  // True if a CA must be stored. It comes from the cluster in a join, and is otherwise created.
+  bool needs_ca = false;
 
   SettingChanges changes;  // Only those that differ from the settings file.
   SettingValues settings;  // All settings after the changes.

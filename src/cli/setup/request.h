@@ -40,13 +40,14 @@ struct Request {
   std::uint16_t http_port = 0;
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
-  std::string redirect_port;   // A port, "off", or empty.
-  SettingChanges settings;     // The settings that have a flag of the same name.
-  SettingValues files;         // The contents of the files that flags name, by their key in kSharedFiles.
-  std::string new_backup_key;  // Used if the machine has no backup key yet. Empty unless encryption is asked.
-  SharedSettings shared;       // With `join`, what the inviter has sent.
+  std::string redirect_port;  // A port, "off", or empty.
+  SettingChanges settings;    // The settings that have a flag of the same name.
+  SettingValues files;        // The contents of the files that flags name, by their key in kSharedFiles.
+  // A fresh key, used if the machine has no backup key yet. Empty without --encrypt-backups.
+  std::string new_backup_key;
+  SharedSettings shared;  // With `join`, what the inviter has sent.
 
-  std::string data_folder;  // Like the next two, empty for the default.
+  std::string data_folder;  // Each of these three paths is empty if the default is to be used.
   std::string tls_folder;
   std::string log_file;
   bool may_use_systemd = true;
@@ -62,7 +63,8 @@ struct Paths {
   std::string log_file;  // Used only without systemd.
   std::string parleyd;
 
-  // Holds the RestoreRequest::source() of the present data, so that a repeated command restores nothing.
+  // Returns the path of a file that records from which backup the current data was restored, as the text of
+  // RestoreRequest::source(). If the same command is repeated, the file shows that the restore is done.
   [[nodiscard]] std::string restore_marker() const { return settings_folder + "/restored-from"; }
 };
 

@@ -29,8 +29,8 @@ inline constexpr std::array kSharedFiles = {SharedFile{"acme-ca", "acme-ca.pem"}
                                             SharedFile{"certificate-key", "privkey.pem"}};
 
 struct SharedSettings {
-  // The keys of kSharedKeys that are set. `join` lists the members' peer addresses, and `redirect-http` is a
-  // port or "off".
+  // The values of those settings in kSharedKeys that are set. There are two further keys: `join` lists the
+  // members' peer addresses, and `redirect-http` is a port or "off".
   SettingValues values;
   SettingValues files;  // The contents of each file, by its key in kSharedFiles.
   bool operator==(const SharedSettings&) const = default;

@@ -67,7 +67,7 @@ std::string describe_certificate(const Summary& summary) {
   if (summary.is_rehearsal) {
     return "From the cluster's private CA, because a rehearsal orders no certificate.";
   }
-  // The node's own error includes the remedy.
+  // An error from the node already says what to do, so general advice is given only if there is no error.
   const std::string cause =
       ordered.last_error.empty()
           ? "The domain must lead to this machine, and port 443 must be open to the internet."

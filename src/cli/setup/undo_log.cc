@@ -124,7 +124,8 @@ base::Result<void> UndoLog::write_file(const std::string& path, std::string_view
     if (!previous) {
       return delete_path(target);
     }
-    // A write that failed, for example on a full disk, has left the old contents in place.
+    // Restore the old contents only if they have changed. A write that failed, for example on a full disk,
+    // has left them in place, and writing them again could fail too.
     return base::read_regular_file(target).value_or("") == *previous
                ? base::Result<void>()
                : write_owned_file(target, *previous, before.st_mode & 0777, {before.st_uid, before.st_gid});

@@ -14,7 +14,8 @@ namespace {
 using backup_repository::Repository;
 using backup_repository::WrittenBackup;
 
-// The copy of the state is deleted when this function returns, so it does not take up space during pruning.
+// Copies the node's state, and writes the backup from that copy. The copy is deleted when this function
+// returns, so it does not take up space during pruning.
 backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& attempt,
                                                         const Repository& repository) {
   const auto source = attempt.open_source(repository.stop());
@@ -46,7 +47,8 @@ std::vector<std::string> warnings_about(const WrittenBackup& written, const Repo
   return warnings;
 }
 
-// Returns how many of the cluster's backups remain, or 0 if that is not known.
+// Prunes old backups and collects their garbage. Returns how many of the cluster's backups remain, or 0 if
+// that is not known.
 std::size_t prune_repository(const BackupAttempt& attempt, const Repository& repository,
                              const WrittenBackup& written, std::vector<std::string>& warnings) {
   const BackupRecord& record = attempt.claimed;
@@ -63,7 +65,8 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
                                    backup_repository::manifest_object_name(pruned->damaged.front())));
     return pruned->kept;
   }
-  // A collection lists every object, so it runs only if there can be garbage.
+  // Garbage collection lists every object, so it is skipped unless there can be garbage: from a pruned
+  // backup, or from an earlier backup that failed, had a warning or abandoned its lock.
   if (pruned->deleted == 0 && record.failures == 0 && record.warning.empty() &&
       !written.has_found_abandoned_lock) {
     return pruned->kept;

@@ -1,5 +1,5 @@
-// One attempt at a scheduled backup: it writes and verifies the backup, prunes old backups, and collects
-// their garbage. It blocks, and does not touch the cluster record.
+// A backup attempt is one node's try at making a scheduled backup: it writes and verifies the backup, prunes
+// old backups, and collects their garbage. It blocks, and does not read or write the stored BackupRecord.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct BackupAttempt {
   outbound::Sender& sender;
   const BackupSourceFactory& open_source;
   std::function<std::int64_t()> now_unix_s;
-  BackupRecord claimed;  // The record as this node wrote it when it claimed the backup.
+  BackupRecord claimed;  // The record as this node wrote it when it took the backup lease.
 };
 
 // The error is a message for the operator.

@@ -1,7 +1,8 @@
 // BackupRecord is the value of the cluster record through which the nodes coordinate their scheduled backups.
 //
-// A node claims a due backup by writing its id into the record, and renews that claim, its lease, while it
-// works. If the renewals stop, another node ends the attempt as failed, and the backup is tried again.
+// A node claims a due backup by writing its id into the record. It then holds the backup lease, which keeps
+// other nodes from starting a backup, and which it renews while it works. If the lease is not renewed for
+// kBackupLease_s, another node records the backup attempt as failed, and the backup is tried again.
 #pragma once
 
 #include <cstdint>
@@ -38,10 +39,13 @@ struct BackupRecord {
   std::int64_t since_unix_s = 0;  // When this cluster first claimed a backup.
 
   BackupLease lease;
-  // The time at which the last scheduled backup was due. The schedule counts from here, so it does not drift.
+  // The time at which the last good scheduled backup was due. The next one is due one interval after this
+  // time, rather than after that backup's end, so the schedule does not drift.
   std::int64_t served_unix_s = 0;
   std::uint64_t finished_attempts = 0;
-  // The operator's request is open while this is greater than `finished_attempts`.
+  // The number of the backup attempt that an operator has requested with `parley cluster backups now`. A
+  // backup is due at once while this is greater than `finished_attempts`. `requested_at` is the node that
+  // received the request.
   std::uint64_t requested_attempt = 0;
   base::NodeId requested_at;
 
@@ -51,7 +55,7 @@ struct BackupRecord {
   std::vector<base::NodeId> failed_nodes;  // Each node once. The node that failed most recently is last.
   std::string last_error;
 
-  std::vector<RecordedPlace> places;  // The first one holds the last good backup.
+  std::vector<RecordedPlace> places;  // The repositories in use. The first one holds the last good backup.
   std::uint64_t last_good_written_bytes = 0;
   std::string warning;
   backup_repository::SpotCheckProgress spot_check;

@@ -63,7 +63,8 @@ std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interv
     delay_s = std::min(
         {kFirstRetryDelay_s << std::min(record.failures - 1, 10U), kLongestRetryDelay_s, interval_s});
   }
-  // A time in the future was written while the clocks were wrong, and must not suspend the backups.
+  // The backup is due at once if there was none before, or if the recorded time is in the future. Such a time
+  // was written while the clocks were wrong, and must not suspend the backups.
   return from_unix_s == 0 || from_unix_s > now_unix_s + kToleratedClockStep_s ? now_unix_s
                                                                               : from_unix_s + delay_s;
 }
@@ -75,7 +76,7 @@ std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& s
     return 0;
   }
   const std::int64_t step_s = std::clamp<std::int64_t>(interval_s / 4, 2, 10);
-  // A node that lacks blobs is likely to make an incomplete backup.
+  // A node that lacks blobs waits two steps longer, because it is likely to make an incomplete backup.
   std::int64_t steps = (is_requested ? 1 : 0) + (status.missing_blobs > 0 ? 2 : 0);
   if (const auto failed = std::ranges::find(record.failed_nodes, status.self);
       failed != record.failed_nodes.end()) {
@@ -93,7 +94,8 @@ void record_success(BackupRecord& record, const GoodBackup& backup, std::int64_t
   if (record.served_unix_s == 0 || record.served_unix_s > started_unix_s) {
     record.served_unix_s = started_unix_s;
   }
-  // A requested backup between two scheduled ones leaves the schedule as it is. Missed times are skipped.
+  // Advance to the last scheduled time at or before the start of this backup. This skips scheduled times that
+  // were missed, and changes nothing for a requested backup between two scheduled ones.
   record.served_unix_s += (started_unix_s - record.served_unix_s) / interval_s * interval_s;
   record.lease = {};
   ++record.finished_attempts;

@@ -1,5 +1,5 @@
-// The rules of the backup schedule, as pure functions of the record: when a backup is due, which node makes
-// it, and how its result changes the record.
+// The rules of the backup schedule, as pure functions of the BackupRecord: when a backup is due, which node
+// makes it, and how its result changes the record.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,12 @@ namespace parley::operations {
 // Shortens a message or a path for the record, and makes it valid UTF-8, which the API requires.
 [[nodiscard]] std::string recordable_text(const std::string& text);
 
-// If another cluster wrote the record, makes that cluster a predecessor and drops its claim and its schedule.
-// Every backup contains a record with a claim, namely that of the backup itself.
+// Makes `record` belong to the cluster `cluster_id`. A restored cluster finds the original cluster's record
+// in its state, including the backup lease under which that very backup was made. In that case, this function
+// adds the original cluster to `predecessors`, keeps `origin`, and resets all other fields.
 void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 
-// Returns when the next attempt is due, which is never later than one interval from now.
+// Returns when the next backup attempt is due, which is never later than one interval from now.
 [[nodiscard]] std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interval_s,
                                                std::int64_t now_unix_s);
 
@@ -36,7 +37,7 @@ struct GoodBackup {
   backup_repository::SpotCheckProgress spot_check;
 };
 
-// Both functions end the attempt of the node that holds the lease.
+// Both functions record the result of the running backup attempt, and release the backup lease.
 void record_success(BackupRecord& record, const GoodBackup& backup, std::int64_t interval_s);
 void record_failure(BackupRecord& record, const std::string& error, std::int64_t now_unix_s);
 

@@ -15,7 +15,7 @@ namespace {
 using backup_repository::SettingError;
 
 struct DurationUnit {
-  std::string_view plural;  // Every beginning of this word names the unit, such as "h" and "hour".
+  std::string_view plural;  // Any prefix of this word also names the unit, such as "h" or "hour".
   std::string_view other_name;
   std::chrono::seconds length;
 };
@@ -74,7 +74,7 @@ std::expected<std::optional<BackupSettings>, SettingError> parse_backup_settings
     settings.keep = *keep;
   }
   if (location.empty()) {
-    // Otherwise the operator would believe that backups are being made.
+    // Reject a schedule without a location. Otherwise the operator would believe that backups are being made.
     for (const char* key : {"backup-every", "backup-keep"}) {
       if (!lookup(key).empty()) {
         return std::unexpected(

@@ -113,7 +113,8 @@ class BackupTask::Scheduler {
     }
     std::uint64_t attempt = 0;
     const auto updated = update([&](BackupRecord& record) {
-      // A running backup may lack the newest writes, so the request refers to the attempt after it.
+      // A backup that is already running may lack the newest writes, so it does not satisfy the request. In
+      // that case, request the backup attempt that follows it.
       attempt = record.finished_attempts + (record.lease.holder.is_none() ? 1 : 2);
       record.requested_attempt = attempt;
       record.requested_at = cluster_.status().self;
@@ -164,8 +165,9 @@ class BackupTask::Scheduler {
     }
   }
 
-  // Returns for how many seconds this node has been waiting on this version of the record. Counting on this
-  // node's own clock makes the lease independent of the difference between two nodes' clocks.
+  // Returns the seconds since this node first saw this version of the record. Each renewal of the backup
+  // lease creates a new version, so a long wait means that the lease has expired. No time that another node
+  // recorded is used, so differences between the nodes' clocks do not matter.
   std::int64_t waited_on(base::Position version) {
     const std::int64_t now_unix_s = cluster_.now_unix_s();
     if (std::exchange(watched_version_, version) != version || now_unix_s < watched_since_unix_s_) {
@@ -174,7 +176,8 @@ class BackupTask::Scheduler {
     return now_unix_s - watched_since_unix_s_;
   }
 
-  // The last good backup does not count if the node that made it has been given a new location since.
+  // Returns true if this node made the last good backup, and its `backup-to` has changed since. A backup is
+  // then due at once, unless a backup attempt has failed meanwhile and its retry delay applies.
   [[nodiscard]] bool has_location_changed(const BackupRecord& record, base::NodeId self) const {
     return record.failures == 0 && !record.places.empty() && record.places.front().place.node == self &&
            record.places.front().place.location != recordable_text(settings_->repository.location);
@@ -207,7 +210,8 @@ class BackupTask::Scheduler {
   void end_if_abandoned(StoredRecord stored) {
     is_waiting_for_upgrade_ = false;
     const base::NodeId holder = stored.record.lease.holder;
-    // This node is not working on a backup now, so its own lease stems from before a restart.
+    // The backup is abandoned if its lease has expired, or if this node is the holder. This node is not
+    // making a backup now, so a backup lease in its name is left over from before a restart.
     if (holder == cluster_.status().self || waited_on(stored.version) > kBackupLease_s) {
       record_failure(stored.record, kAbandonedBackupError, cluster_.now_unix_s());
       if (store(stored)) {
@@ -238,7 +242,7 @@ class BackupTask::Scheduler {
       if (is_renewed.value_or(false)) {
         renewed_unix_s = now_unix_s;
       } else if (is_renewed || now_unix_s - renewed_unix_s > kBackupLease_s) {
-        cancel.request_stop();  // Another node has ended the attempt, or may do so at any moment.
+        cancel.request_stop();  // Stop: this node has lost the backup lease, or may lose it at any moment.
       }
     }
     BackupAttemptResult result = running.get();
@@ -279,8 +283,10 @@ class BackupTask::Scheduler {
   // The following fields are used only by run_once().
   std::optional<base::Position> watched_version_;
   std::int64_t watched_since_unix_s_ = 0;
-  std::optional<std::uint64_t> unconfirmed_token_;  // The token of a claim whose write may have succeeded.
-  std::optional<FinishedAttempt> unreported_;       // A result that could not be written to the record yet.
+  // The BackupLease::token that this node last tried to write, while it is unknown whether the write
+  // succeeded.
+  std::optional<std::uint64_t> unconfirmed_token_;
+  std::optional<FinishedAttempt> unreported_;  // A result that could not be written to the record yet.
 };
 
 BackupTask::BackupTask(std::optional<BackupSettings> settings, ClusterAccess& cluster,

@@ -26,7 +26,7 @@ using BackupSourceFactory = std::function<backup::SourceResult(const std::stop_t
 class BackupTask final : public Task {
  public:
   // A node without `settings` makes no backups, but still reports those of the other nodes. While a backup
-  // runs, the task renews its lease after every `renewal_interval` of real time.
+  // runs, the task renews its backup lease after every `renewal_interval` of real time.
   BackupTask(std::optional<BackupSettings> settings, ClusterAccess& cluster, outbound::Sender& sender,
              BackupSourceFactory open_source,
              std::chrono::milliseconds renewal_interval = std::chrono::seconds(10));
@@ -36,7 +36,7 @@ class BackupTask final : public Task {
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
 
-  // A stale read needs no majority.
+  // Returns the status of the cluster's backups. With the default `mode`, it also works without a majority.
   [[nodiscard]] base::Result<BackupStatus> status(node::ReadMode mode = node::ReadMode::stale);
   // Makes a backup due at once, preferably on this node. That backup has ended once
   // BackupStatus::finished_attempts reaches the returned number. Fails with NO_BACKUP_LOCATION on a node

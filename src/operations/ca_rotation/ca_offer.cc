@@ -7,7 +7,8 @@
 namespace parley::operations {
 namespace {
 
-// A request is the fingerprint of the old CA. In the second request, the new CA follows in PEM.
+// offer_ca() sends each member two requests. The first, which asks whether the member can rotate, contains
+// only the fingerprint of the old CA. The second contains that fingerprint, followed by the new CA in PEM.
 constexpr std::size_t kOfferFingerprintBytes = 32;
 constexpr std::chrono::seconds kOfferTimeout{5};
 constexpr std::string_view kCannotRotate = "CANNOT_ROTATE";

@@ -1,7 +1,7 @@
 // An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
-// stores the offer, but trusts that CA only once the rotation record names it. An offer is a peer request, so
-// the key never enters the log. A request goes out on the connection that the sender has dialled to the
-// member's address, and never on a connection that another machine has opened.
+// stores the offer, but trusts that CA only once the rotation record names it. An offer is a direct request,
+// so the key never enters the log. A direct request goes out on the connection that the sender has dialled to
+// the member's address, and never on a connection that another machine has opened.
 #pragma once
 
 #include <cstdint>

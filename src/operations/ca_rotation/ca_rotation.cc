@@ -17,7 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kRotationIdlePoll{1'000};
 constexpr std::chrono::milliseconds kRotationActivePoll{100};
 constexpr std::chrono::milliseconds kRotationRetry{500};
-// Each attempt to rotate a second time makes every member store a new key, so those attempts are rarer.
+// If a recipient of the new CA is removed during a rotation, the leader begins a second rotation. A failure
+// to begin it is retried only after this longer delay, because each try makes every member store a new key.
 constexpr std::chrono::milliseconds kSecondRotationRetry{5'000};
 
 std::set<base::NodeId> rotation_members(const node::NodeStatus& status) {
@@ -32,8 +33,10 @@ bool was_recipient_removed(const RotationRecord& rotation, const std::set<base::
   return !std::ranges::includes(members, rotation.recipients);
 }
 
-// Returns the members that keep the current phase from ending. After a recipient was removed, a member that
-// is not a recipient may be the removed machine under a new id. The next key must not go to that member.
+// Returns the members that keep the current phase from ending:
+// - members that have not completed the phase;
+// - if a recipient of the new CA was removed, also all members that are not recipients. Such a member may be
+//   the removed machine under a new id, and must not receive the key of the second rotation.
 std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
                                           const std::set<base::NodeId>& members) {
   std::vector<base::NodeId> awaited;
@@ -74,7 +77,8 @@ CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
                           base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
                         auto done = check_uses_only_tls(keyring.get(), allows_plaintext);
                         if (done) {
-                          // The keyring compares this time with this machine's clock.
+                          // Use this machine's clock rather than the cluster's, because the keyring later
+                          // compares this time with the machine's clock.
                           done = receive_ca_offer(*keyring, request, std::time(nullptr));
                         }
                         return done ? base::Result<std::string>() : std::unexpected(done.error());
@@ -109,7 +113,8 @@ base::Result<RotationStatus> CaRotation::status(node::ReadMode mode) const {
   if (!rotation) {
     return std::unexpected(rotation.error());
   }
-  // A caller that sees the rotation finish may add a machine before the task's next poll.
+  // Allow joins again now, instead of at the task's next poll. A caller that sees that the rotation has
+  // finished may add a machine at once.
   if (mode == node::ReadMode::linearizable && !is_active(*rotation)) {
     settings_.keyring->set_rotation_unfinished(false);
   }
@@ -165,7 +170,7 @@ std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) 
   if (!settings_.keyring) {
     return std::chrono::hours(1);
   }
-  // A stale read sends nothing to other nodes, so an idle task uses only that kind.
+  // While no rotation is in progress, poll with stale reads, which send nothing to other nodes.
   if (!settings_.keyring->cas().is_rotating()) {
     const auto seen = read_rotation(cluster_, node::ReadMode::stale);
     if (seen) {
@@ -192,8 +197,8 @@ base::Result<void> CaRotation::advance(RotationRecord rotation) {
     if (!settings_.keyring->cas().is_rotating()) {
       return {};
     }
-    // The cluster was restored or recovered during a rotation, so the other members of that rotation are
-    // gone.
+    // This node still has two CAs, but no rotation is active: the cluster was restored or recovered during a
+    // rotation. The other members of that rotation are gone, so abandon it and keep only the current CA.
     auto dropped = drop_other_ca();
     if (dropped) {
       spdlog::warn("abandoned an unfinished CA rotation; run `parley cluster rotate-ca` again");
@@ -208,7 +213,7 @@ base::Result<void> CaRotation::advance(RotationRecord rotation) {
     rotation.done.insert(status.self);
     return store_progress(cluster_, rotation);
   }
-  // Only the leader is sure to know the newest list of members.
+  // Only the leader begins the next phase, because only it is sure to know the newest list of members.
   if (status.is_leader && awaited_members(rotation, rotation_members(status)).empty()) {
     return begin_next_phase(std::move(rotation));
   }
@@ -254,7 +259,8 @@ base::Result<void> CaRotation::drop_other_ca() {
 }
 
 void CaRotation::log_failure(const base::Result<void>& result) {
-  // Losing a compare-and-set to another member is normal, and the node reports a missing leader itself.
+  // Two kinds of error are not logged: losing a compare-and-set to another member, which is normal, and a
+  // problem of the node such as a missing leader, which the node reports itself.
   if (result || result.error().reason == kRecordChanged ||
       result.error().node_problem != base::NodeProblem::none) {
     return;

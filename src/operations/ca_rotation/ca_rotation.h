@@ -30,7 +30,8 @@ namespace parley::operations {
 struct CaRotationSettings {
   std::shared_ptr<tls::Keyring> keyring;  // Null if the node runs without TLS.
   bool allows_plaintext = false;          // The `insecure` setting.
-  // Calls gateway::PeerTransport::renew_connections(). Only run_once() uses it.
+  // Applies a change of the trusted CAs to the open peer connections, and returns true once none is left to
+  // replace (see gateway::PeerTransport::renew_connections()). Only run_once() calls it.
   std::function<bool()> renew_peer_connections = [] { return true; };
 };
 

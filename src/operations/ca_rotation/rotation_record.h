@@ -20,8 +20,8 @@ struct RotationRecord {
   std::string new_ca;
   std::set<base::NodeId> recipients;     // The members that have received the new CA's key.
   std::set<base::NodeId> done;           // The members that have completed the current phase.
-  std::uint64_t finished_rotations = 0;  // Includes this rotation once it has finished.
-  base::Position version;                // As in Record.
+  std::uint64_t finished_rotations = 0;  // How many rotations have finished, including this one once it has.
+  base::Position version;                // The version of the cluster record (see Record::version).
 
   [[nodiscard]] bool is_in_progress() const {
     return phase != RotationPhase::none && phase != RotationPhase::finished;

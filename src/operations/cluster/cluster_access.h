@@ -34,9 +34,9 @@ struct Record {
 // The reason of the error with which write() reports that another write came first.
 inline constexpr std::string_view kRecordChanged = "RECORD_CHANGED";
 
-// Answers a request from the member `from`, with a response of at most 64 KiB. `from` is the node at the
-// other end of the peer connection, and never a claim in the request. The handler runs on a thread of the
-// ClusterAccess, possibly for several requests at once, and may block briefly.
+// Answers a direct request from the member `from`, with a response of at most 64 KiB. `from` is taken from
+// the peer connection and not from the request's contents. The handler runs on a thread of the ClusterAccess,
+// possibly for several requests at once, and may block briefly.
 using PeerRequestHandler =
     std::function<base::Result<std::string>(base::NodeId from, const std::string& request)>;
 
@@ -54,8 +54,8 @@ class ClusterAccess {
   [[nodiscard]] virtual base::Result<std::vector<Record>> list(std::string_view prefix,
                                                                node::ReadMode mode) = 0;
   // Stores `record.value` if the stored record still has `record.version`, and returns the new version. Fails
-  // with UPGRADE_UNFINISHED while a member does not know records. After an error with an unknown outcome,
-  // read the record to find out whether the write happened.
+  // with UPGRADE_UNFINISHED while a member runs a release without cluster records. After an error with an
+  // unknown outcome, read the record to find out whether the write happened.
   [[nodiscard]] virtual base::Result<base::Position> write(const Record& record) = 0;
 
   // Returns the highest id that any current or former member has had. The read is linearizable.
@@ -67,7 +67,7 @@ class ClusterAccess {
   [[nodiscard]] virtual base::Result<std::string> ask(base::NodeId to, std::string_view topic,
                                                       std::string request,
                                                       std::chrono::milliseconds timeout) = 0;
-  // Call this before the tasks start.
+  // Sets the function that answers other nodes' ask() calls for `topic`. Call this before the tasks start.
   virtual void set_handler(std::string topic, PeerRequestHandler handler) = 0;
 };
 

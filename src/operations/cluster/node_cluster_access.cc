@@ -95,7 +95,8 @@ base::Result<T> NodeClusterAccess::query_state(node::ReadMode mode,
           if (!reader) {
             done(std::unexpected(reader.error()));
           } else if ((*reader)->cluster_id().is_none()) {
-            // The empty state of a joining node must not pass for a cluster without records.
+            // A joining node's state is still empty. Fail, so that a task does not conclude that no records
+            // exist.
             done(std::unexpected(base::refused(base::Code::unavailable, "NOT_FOUNDED",
                                                "This node has not received the cluster's state yet.")));
           } else {
@@ -150,8 +151,9 @@ base::Result<base::NodeId> NodeClusterAccess::highest_node_id() {
   return highest;
 }
 
-// A record in the log would stop a member of an older release (rule 19). If the state already has the format,
-// all members have supported it, including those that are unreachable now.
+// Fails unless all members support cluster records, because a WriteRecord command in the log would stop a
+// member of an older release (rule 19). If the state is already in the format that introduced records, all
+// members have supported that format, including those that are unreachable now.
 base::Result<void> NodeClusterAccess::check_records_supported() {
   constexpr chat::StateFormat kNeeded = chat::WriteRecord::kSinceFormat;
   const node::NodeStatus current = node_.status();

@@ -7,9 +7,10 @@
 namespace parley::operations {
 namespace {
 
-// Holds the highest reserved id, in decimal.
+// The name of the cluster record that holds the highest reserved id, in decimal.
 constexpr std::string_view kReservedIdRecord = "node-id/highest-reserved";
-// Each conflict means that another reservation succeeded, so this many reservations can run at once.
+// How often a reservation is tried if its compare-and-set conflicts. Each conflict means that another
+// reservation succeeded, so this many concurrent reservations all succeed.
 constexpr int kMaxReservationAttempts = 64;
 // The highest id that parleyd accepts (kMaxNodeId in parleyd/options.cc).
 constexpr base::NodeId::rep kHighestUsableNodeId = 1'000'000;

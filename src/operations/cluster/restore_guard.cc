@@ -22,7 +22,8 @@ base::Result<bool> RestoreGuard::confirm() {
   }
   mark->value.clear();
   const auto written = cluster_.write(*mark);
-  // Only a confirmation changes the mark in a running cluster, so a conflict means that the work is done.
+  // In a running cluster, only a confirmation changes the rehearsal record. So a conflict means that another
+  // call has just confirmed the restore, which counts as success.
   if (!written && written.error().reason != kRecordChanged) {
     return std::unexpected(written.error());
   }

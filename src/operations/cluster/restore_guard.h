@@ -2,14 +2,15 @@
 // and must neither write nor delete backups, because the original cluster may still be running with the same
 // domain and the same backup location.
 //
-// `parleyd --restore` and `parleyd --recover-alone` both make a new cluster from an existing state. They
-// write the record chat::kRehearsalRecord into that state before the new cluster first starts, so the mark
-// does not depend on what the backup contained. No other cluster has the mark. The cluster is a rehearsal
-// until an admin confirms it.
+// `parleyd --restore` and `parleyd --recover-alone` both make a new cluster from an existing state. They mark
+// it as a rehearsal by writing the record chat::kRehearsalRecord into that state before the first start,
+// whatever the backup contained. No other cluster has that mark. The cluster stays a rehearsal until
+// `parley cluster confirm-restore` is run.
 //
-// `--recover-alone` counts too, because it cannot verify that the other members are gone: the operator may
-// have copied a data folder for a trial, or the majority may only be cut off. Waiting by mistake costs one
-// command, which `parley doctor` names. Pruning the backups of a running cluster cannot be undone.
+// `--recover-alone` creates a rehearsal too, because it cannot verify that the other members are gone: the
+// operator may have copied a data folder for a trial, or the majority may only be cut off. If a real cluster
+// is treated as a rehearsal, the operator only has to run one command, which `parley cluster doctor` names.
+// If a copy prunes the backups of a running cluster, that cannot be undone.
 //
 // Thread-safe. The methods block like those of ClusterAccess.
 #pragma once

@@ -105,13 +105,15 @@ v1::GetHealthResponse HealthChecks::get_health() {
   return response;
 }
 
-// A report from a second ago could describe a peer that has stopped since, so the cache is not used here.
+// This collects fresh reports instead of using recent_reports(), because a cached report could describe a
+// peer that has stopped since.
 v1::CheckRestartResponse HealthChecks::check_restart() {
   const node::NodeStatus status = cluster_.status();
   health::RestartVerdict verdict;
   if (!status.cluster_id.is_none()) {
     const TaskSample sample = tasks_.sample();
-    // A restart may be what a stuck rotation needs, and the rotation continues afterwards.
+    // A stuck CA rotation does not forbid a restart. The restart may be what it needs, and it continues
+    // afterwards.
     const bool is_ca_rotating = sample.rotation && !health::is_stuck(*sample.rotation, cluster_.now_unix_s());
     verdict = health::check_restart(
         {.self = status.self.value(),

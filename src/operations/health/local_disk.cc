@@ -10,7 +10,8 @@
 namespace parley::operations {
 namespace {
 
-// Each is the beginning of a type's name. "fuse." leaves out "fuseblk", which is a local disk.
+// A file system counts as remote if its type begins with one of these texts. The dot in "fuse." excludes
+// "fuseblk", which is a local disk.
 constexpr std::array<std::string_view, 11> kRemoteFileSystems = {
     "nfs", "cifs", "smb", "fuse.", "autofs", "ceph", "9p", "virtiofs", "afs", "lustre", "gfs"};
 

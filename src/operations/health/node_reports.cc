@@ -130,8 +130,8 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
   } else if (is_older_release && !addresses.hides_client_port()) {
     observation.report = health::probe_node(addresses, base::to_string(status.cluster_id), deadline);
   }
-  // A follower counts an open connection as contact, even if the peer's process hangs. So for a peer that can
-  // be asked, only its response counts.
+  // A peer is in contact if it sent a report. `member.healthy` is used only for a peer of an older release,
+  // because on a follower it just means that a connection is open, even if the peer's process hangs.
   observation.is_in_contact = observation.report || (is_older_release && member.healthy);
   if (!observation.report) {
     const std::string& address = is_older_release ? member.client_address : member.peer_address;

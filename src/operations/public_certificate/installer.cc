@@ -10,7 +10,7 @@ namespace parley::operations::public_certificate {
 
 base::Result<VersionedState> Installer::refresh() {
   const std::scoped_lock lock(mutex_);
-  // Reading only the version costs much less than unsealing the record.
+  // Skip the work if the record's version is unchanged. Reading the version costs much less than decrypting.
   const auto sealed =
       cluster_.read(std::string(kSecretRecordPrefix) + secret_name(domain_), node::ReadMode::stale);
   if (sealed && sealed->version == installed_.version && !installed_.is_unreadable) {
@@ -43,7 +43,8 @@ void Installer::install_certificate(const StoredCertificate& certificate, std::i
   }
 }
 
-// Both kinds of answer are installed, because they contain no secret and the server asks for only one.
+// Installs the answers for both HTTP-01 and TLS-ALPN-01, whichever type the order uses. That is harmless,
+// because the answers contain no secret and the ACME server asks for only one of them.
 void Installer::install_challenge(const StoredOrder& order, std::int64_t now_unix_s) {
   keyring_.set_http_challenge(order.token, order.key_authorization);
   if (order.key_authorization.empty()) {

@@ -22,7 +22,8 @@ void append_former_key(std::vector<T>& list, T entry) {
   }
 }
 
-// Returns true if the request succeeded or can never succeed. Otherwise schedules a retry.
+// Returns true if the request to deactivate or revoke needs no retry, because it succeeded or the server
+// refused it for good. Otherwise schedules a retry and returns false.
 bool is_settled(StepContext& context, std::string_view action, const acme::Result<void>& result) {
   FormerKeys& former = context.state.former;
   if (result || result.error().is_refusal()) {
@@ -45,7 +46,8 @@ bool revoke_certificate(StepContext& context, const StoredCertificate& certifica
     context.state.former.error.clear();
     return true;
   }
-  if (!context.are_nodes_ready()) {  // A node must not present a revoked certificate.
+  // Wait until the nodes have installed the new certificate, so that none presents a revoked one.
+  if (!context.are_nodes_ready()) {
     return false;
   }
   const auto revoked = context.client.revoke(issued->der, certificate.key_pem);

@@ -8,7 +8,8 @@ namespace parley::operations::public_certificate {
 
 // Stops using the account, and marks it for deactivation.
 void retire_account(StepContext& context);
-// Keeps the current certificate's key after its replacement, in case a CA rotation exposes it.
+// Call this before replacing the current certificate. It saves that certificate and its key in State::former,
+// so that the certificate can be revoked if a CA rotation exposes the key.
 void remember_former_certificate(StepContext& context);
 // Deactivates one exposed account, or revokes one exposed certificate that has been replaced.
 void distrust_former_keys(StepContext& context);

@@ -10,7 +10,8 @@ base::Result<std::string> ask_for_report(ClusterAccess& cluster, base::NodeId no
   return cluster.ask(node, secret_name(domain), "", std::chrono::seconds(2));
 }
 
-// Only a node that uses ACME for the domain has a handler for the domain's topic.
+// Returns true if the response shows that the node does not use ACME for this domain. Such a node has no
+// handler for the domain's direct requests.
 bool lacks_handler(const base::Result<std::string>& response) {
   return !response && response.error().code == base::Code::unimplemented;
 }

@@ -13,7 +13,8 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// The time for which an order's errors and delays are tolerated, and the longest wait between two polls.
+// How long an order may keep failing or make no progress before it is abandoned. This is also the longest
+// wait between two polls of the order's status.
 constexpr std::int64_t kOrderPatience_s = 3'600;
 
 acme::Account account_of(const StepContext& context) {
@@ -52,8 +53,9 @@ void back_off_or_forget_account(StepContext& context, std::string_view action, c
   back_off(context, action, error);
 }
 
-// Polls often at first, and then less often. An order that may have been finalized gets more time, because
-// replacing it could yield a second certificate.
+// Schedules the next poll of the order's status, with a wait that grows while the order makes no progress.
+// Abandons the order after an hour without progress. An order that may have been finalized gets a day,
+// because replacing it could yield a second certificate.
 void poll_later(StepContext& context, std::int64_t retry_after_s) {
   if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderPatience_s : tls::kDay_s)) {
     abandon_order(context, {.message = "the ACME server has stopped working on it"});
@@ -69,7 +71,8 @@ void update_email(StepContext& context) {
     back_off(context, "change the ACME account's e-mail address", updated.error());
     return;
   }
-  if (!updated) {  // A refused address must not prevent the renewal.
+  // If the server refuses the e-mail address, continue anyway, so that the renewal is not blocked.
+  if (!updated) {
     spdlog::warn("cannot change the ACME account's e-mail address: {}", updated.error().message);
   }
   context.state.account.email = email;
@@ -214,8 +217,9 @@ void download_certificate(StepContext& context, const acme::Order& order) {
   const acme::Error error =
       chain ? acme::Error{.message = "the ACME server sent an unusable certificate: " + issued.error()}
             : chain.error();
-  // Without the key, which a restore of an older backup can cause, no download can succeed. Otherwise the
-  // download may only have been damaged, and is repeated for a while.
+  // The download failed or the certificate is unusable. Retry later, except in two cases:
+  // - The certificate's key is not stored, as after a restore of an older backup. No download can help.
+  // - The server responds but does not deliver a usable certificate, and the order is over an hour old.
   const bool has_server_answered = chain || error.is_refusal() || error.http_status == 404;
   if (credential.key_pem.empty() || (has_server_answered && order_age_s(context) > kOrderPatience_s)) {
     record_issuance(context.state.history, context.situation.now_unix_s);
@@ -225,8 +229,9 @@ void download_certificate(StepContext& context, const acme::Order& order) {
   }
 }
 
-// An order that may have been finalized is given up only after a while, because the server's refusal may be
-// temporary. Its certificate then counts towards the rate limit, although it never arrived.
+// Handles a failure to fetch the order: retries later, or drops the order if the server refuses it. An order
+// that may have been finalized is kept until it is an hour old, because the refusal may be temporary. If such
+// an order is dropped, it counts towards the rate limit, because its certificate may have been issued.
 void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
   const bool may_be_issued = !context.state.order.key_pem.empty();
   const bool is_refused = error.is_refusal() || error.http_status == 404;
@@ -245,7 +250,8 @@ void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
 
 void handle_invalid_order(StepContext& context, const acme::Order& order) {
   State& state = context.state;
-  // An order with a key has passed validation, and one without a challenge has not attempted it.
+  // Find out whether the order became invalid through a failed validation. That is impossible if the order
+  // has a key, which is stored only after validation has passed, or if no challenge was chosen.
   if (state.order.key_pem.empty() && !state.order.challenge_type.empty() &&
       !order.authorization_urls.empty()) {
     const auto authorization =
@@ -274,7 +280,8 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
 void switch_server(StepContext& context) {
   State& state = context.state;
   const std::string& directory_url = context.situation.settings.directory_url;
-  // While the operator changes the setting node by node, each failover would switch the server again.
+  // Switch only once all responding nodes name the new server, unless a certificate is due now. Otherwise
+  // each change of leader could switch back and forth while the operator changes the setting node by node.
   const bool can_wait = renewal_time(state, context.situation) > context.situation.now_unix_s;
   if (can_wait && !context.survey().all_use(directory_url)) {
     context.wait_s = 10;

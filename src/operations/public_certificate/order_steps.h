@@ -1,9 +1,10 @@
 // The steps that obtain a certificate. Each call makes at most one change to the State.
 //
-// Two rules ensure that a renewal yields only one certificate, even if two nodes act at once. First, an order
-// is finalized only after its URL and the certificate's key are stored, and the server finalizes an order
-// only once. Second, such an order is never abandoned because the server is unreachable or has an internal
-// error.
+// Two rules ensure that a renewal yields only one certificate, even if two nodes act at once:
+// - An order is finalized only after its URL and the certificate's key are stored in the State, and the
+//   server finalizes an order only once.
+// - Once that key is stored, an unreachable server or an internal error of the server never causes the order
+//   to be abandoned.
 #pragma once
 
 #include "operations/public_certificate/step_context.h"

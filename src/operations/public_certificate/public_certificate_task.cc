@@ -15,9 +15,10 @@ namespace {
 
 using public_certificate::Step;
 
-// How often a node looks for a new certificate or a due step. A look costs two reads of the local state.
+// How often a node checks for a new certificate or a due step. Each check reads the local state twice.
 constexpr std::chrono::milliseconds kCertificateCheckInterval{1'000};
-// The node's state opens shortly after the start. Until then browsers get the private CA's certificate.
+// How soon to retry while the node's state cannot be read, as is the case just after a start. The wait is
+// short, because browsers get the private CA's certificate until the state has been read.
 constexpr std::chrono::milliseconds kUnreadableStateRetry{100};
 
 void perform_certificate_step(Step step, public_certificate::StepContext& context) {
@@ -94,8 +95,9 @@ std::chrono::milliseconds PublicCertificateTask::run_once(const std::stop_token&
 }
 
 bool PublicCertificateTask::advance(const std::stop_token& stop) {
-  // These reads fail on a node that is cut off from the majority, so such a node sends no requests. The
-  // rotation is read last, so that no stored key can have a newer generation than the one that is read here.
+  // Both reads are linearizable, so a node that is cut off from the majority sends no ACME requests. The
+  // rotation record is read second, so that its count of finished rotations is at least the generation of
+  // every key in the State (see state.h).
   const auto stored =
       public_certificate::read_state(secrets_, settings_.domain, node::ReadMode::linearizable);
   if (!stored) {
@@ -105,8 +107,9 @@ bool PublicCertificateTask::advance(const std::stop_token& stop) {
   if (!rotation) {
     return false;
   }
-  // During a rotation, this node may lack the new cluster key only for the moment. A rotation that a restore
-  // copied from another cluster never finishes, so it is no reason to wait.
+  // An unreadable State is normally replaced with a new one. During a CA rotation, wait instead, because this
+  // node may be about to receive the key that decrypts it. A rotation record that a restore copied from
+  // another cluster is no reason to wait, because that rotation never finishes.
   if (stored->is_unreadable && rotation->is_in_progress() &&
       rotation->cluster_id == base::to_string(cluster_.status().cluster_id)) {
     return false;
@@ -156,7 +159,8 @@ bool PublicCertificateTask::save(const State& state, const public_certificate::V
     save_error_.clear();
     return written.has_value();
   }
-  // The backoff in the State cannot grow while writes fail, so this node slows down its requests by itself.
+  // The State could not be saved, so its backoff cannot slow down the requests to the ACME server. Pause this
+  // node instead, twice as long after each failed save.
   constexpr unsigned kMaxDoublings = 8;
   const bool has_sent_requests = session_.directory.has_value() || !state.backoff.error.empty();
   pause(has_sent_requests ? std::int64_t{1} << std::min(failed_saves_++, kMaxDoublings) : 1);
@@ -173,7 +177,8 @@ std::int64_t PublicCertificateTask::stalled_s() const {
   return cluster_.now_unix_s() - due_since_unix_s_.value_or(cluster_.now_unix_s());
 }
 
-// A clock that was set back ends the pause.
+// Returns true during the wait that pause() began. The pause also ends if the clock is set back to before its
+// start.
 bool PublicCertificateTask::is_paused() const {
   const std::int64_t now_unix_s = cluster_.now_unix_s();
   return paused_unix_s_ <= now_unix_s && now_unix_s < pause_end_unix_s_;

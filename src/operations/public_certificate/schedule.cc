@@ -38,7 +38,8 @@ void remember_event(std::vector<std::int64_t>& times_unix_s, std::int64_t now_un
   }
 }
 
-// Returns the time from which one more event keeps the events of any `period_s` within kRateLimit.
+// Returns the earliest time at which one more event is allowed, given at most kRateLimit events in any
+// `period_s`. `times_unix_s` holds the most recent events, oldest first. Returns 0 if no wait is needed.
 std::int64_t rate_limit_end(const std::vector<std::int64_t>& times_unix_s, std::int64_t period_s,
                             std::int64_t now_unix_s) {
   return times_unix_s.size() < kRateLimit || is_from_the_future(times_unix_s.front(), now_unix_s)
@@ -46,9 +47,10 @@ std::int64_t rate_limit_end(const std::vector<std::int64_t>& times_unix_s, std::
              : times_unix_s.front() + period_s;
 }
 
-// The first retries come quickly, because a validation also fails when the server happens to pick a dead
-// node's address. The middle ones suit an operator who is still correcting DNS or a firewall. The last ones
-// are rare, because Let's Encrypt pauses a domain after about 1,000 failures in a row.
+// Returns the seconds to wait after `failures` failed validations in a row:
+// - The first retries come quickly, because the server may just have picked a dead node's address.
+// - Retries every 15 minutes suit an operator who is still correcting DNS or a firewall.
+// - Later retries are rare, because Let's Encrypt pauses a domain after about 1,000 failures in a row.
 std::int64_t wait_after_failed_validations(std::uint32_t failures) {
   constexpr std::array<std::int64_t, 3> kFirstWaits = {5, 30, 3 * kMinute_s};
   if (failures <= kFirstWaits.size()) {
@@ -90,7 +92,8 @@ Step due_step(const State& state, const Situation& situation) {
   if (state.directory_url != situation.settings.directory_url) {
     return Step::switch_server;
   }
-  // An order that may have been finalized is completed first. Otherwise its certificate could not be revoked.
+  // Retire an account whose key is exposed, but first complete an order that may have been finalized.
+  // Otherwise that order's certificate would never be downloaded, and so could not be revoked.
   if (!state.account.key_pem.empty() && state.account.generation != situation.generation &&
       state.order.key_pem.empty()) {
     return Step::retire_account;
@@ -116,14 +119,16 @@ std::int64_t renewal_time(const State& state, const Situation& situation) {
   }
   const std::int64_t lifetime_s = certificate.lifetime_s();
   const bool is_suggested = certificate.suggested_renewal_unix_s != 0;
-  // A late suggestion is overruled, because failed validations need time for their retries.
+  // Renew at the time that the server suggests, but at the latest with a sixth of the lifetime left, so that
+  // failed validations can be retried. Without a suggestion, renew with a third of the lifetime left.
   const std::int64_t due_unix_s = is_suggested ? std::min(certificate.suggested_renewal_unix_s,
                                                           certificate.not_after_unix_s - lifetime_s / 6)
                                                : certificate.not_after_unix_s - lifetime_s / 3;
   if (is_from_the_future(certificate.obtained_unix_s, situation.now_unix_s)) {
     return due_unix_s;
   }
-  // If this cluster's clock is far ahead, every new certificate seems due. A minimum age slows that loop.
+  // Never renew a certificate that was obtained very recently. If this cluster's clock is far ahead, every
+  // new certificate seems due at once, and the cluster would otherwise order one after another.
   const std::int64_t minimum_age_s = std::min(lifetime_s / 10, is_suggested ? kHour_s : 2 * tls::kDay_s);
   return std::max(due_unix_s, certificate.obtained_unix_s + minimum_age_s);
 }
@@ -138,8 +143,8 @@ std::int64_t next_attempt_time(const State& state, const Situation& situation) {
                    certificate_limit_end(state.history, situation.now_unix_s)});
 }
 
-// A server whose certificates last less than a week cannot have a weekly limit that low, so the period
-// shrinks to the certificates' lifetime.
+// The limit on certificates applies to one week, or to the certificates' lifetime if that is shorter. A
+// server with such short-lived certificates must allow more frequent renewals than Let's Encrypt's limit.
 std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s) {
   const std::int64_t period_s =
       history.last_lifetime_s > 0 ? std::min(history.last_lifetime_s, kWeek_s) : kWeek_s;
@@ -178,7 +183,8 @@ void apply_renewal_window(StoredCertificate& certificate,
   const auto& [start_unix_s, end_unix_s, retry_after_s] = **window;
   certificate.next_window_check_unix_s =
       now_unix_s + (retry_after_s > 0 ? std::clamp(retry_after_s, kMinute_s, tls::kDay_s) : kUsualInterval_s);
-  // A random time spreads the load of all the server's clients.
+  // Choose a random time in the window, so that the server's clients do not all renew at once. An earlier
+  // choice is kept while it lies in the window.
   std::int64_t& chosen_unix_s = certificate.suggested_renewal_unix_s;
   if (chosen_unix_s < start_unix_s || chosen_unix_s > end_unix_s || chosen_unix_s == 0) {
     std::random_device random;

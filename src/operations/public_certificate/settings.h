@@ -23,8 +23,8 @@ struct PublicCertificateStatus {
   std::optional<std::int64_t> expires_unix_s;  // Unset while the cluster has no certificate.
   // When the next order starts, or a failed step is retried. Unset while an order is making progress.
   std::optional<std::int64_t> next_attempt_unix_s;
-  // Says why the last attempt failed or why none can be made, and what the operator can do about it. Empty
-  // if nothing is wrong.
+  // Says why the last try to obtain a certificate failed, or what prevents a try, and what the operator can
+  // do about it. Empty if nothing is wrong.
   std::string last_error;
 };
 

@@ -1,8 +1,8 @@
 // Everything that the cluster remembers about the public certificate of one domain. It is stored as JSON in a
 // single secret record, so that each step of an order is one atomic write.
 //
-// A *generation* is the number of CA rotations that had finished when a key was created. A machine that a
-// later rotation shut out could still read the key, so a key of an earlier generation is *exposed*.
+// A key's *generation* is the number of CA rotations that had finished when the key was created. If another
+// rotation has finished since, the key is *exposed*: the machine that the rotation shut out may have read it.
 #pragma once
 
 #include <cstdint>
@@ -77,7 +77,8 @@ struct RateHistory {
 // The keys that are no longer in use. The server must be told to distrust them if they are exposed.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
-  std::vector<StoredCertificate> certificates;  // Without their issuers.
+  // Each `chain_pem` holds only the certificate, not its issuers.
+  std::vector<StoredCertificate> certificates;
   std::int64_t retry_unix_s = 0;
   std::string error;
   bool operator==(const FormerKeys&) const = default;

@@ -1,6 +1,6 @@
-// StepContext holds what one step of the work may use. A step sends a few requests to the ACME server and
-// edits `state`, which the task then saves. The task may be killed between the two, so every step is safe to
-// repeat, and no step sends a request that relies on an edit of its own.
+// StepContext holds everything that one Step (see schedule.h) may use. A step sends a few requests to the
+// ACME server and edits `state`, which the task then saves. The node may crash before the save. So every step
+// must be safe to repeat, and a request may rely only on values that an earlier step has saved.
 #pragma once
 
 #include <cstdint>

@@ -74,7 +74,8 @@ base::Result<Secret> SecretRecords::read(std::string_view name, node::ReadMode m
   if (!keyring_) {
     return no_cluster_key();
   }
-  // A rotation may add or drop a CA during the read, so the CAs from both before and after are tried.
+  // A CA rotation may add or drop a CA while the record is being read. So decryption is tried with the
+  // cluster keys of the CAs from both before and after the read.
   const tls::CaSet cas_before = keyring_->cas();
   const auto record = cluster_.read(std::string(kSecretRecordPrefix).append(name), mode);
   if (!record) {
@@ -108,7 +109,8 @@ base::Result<base::Position> SecretRecords::write(const Secret& secret) const {
   const tls::CertificateAuthority ca = keyring_->cas().current();
   record.value = seal_value(ca, record.name, secret.value);
   auto written = cluster_.write(record);
-  // If this node switched to a new CA during the write, the rotation's resealing may have missed the record.
+  // If this node switched to a new CA during the write, seal the value again with the new cluster key. The
+  // rotation's call of reseal_all() may have run too early to see this write.
   const tls::CertificateAuthority ca_after = keyring_->cas().current();
   if (!written || ca_after.fingerprint() == ca.fingerprint()) {
     return written;
