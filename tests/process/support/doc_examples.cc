@@ -61,6 +61,8 @@ std::string read_file(const std::filesystem::path& path) {
 }  // namespace
 
 DocPage read_doc_page(const std::string& markdown, std::string_view word) {
+  const std::regex whole_word(fmt::format(R"(\b{}\b)", word));
+  const auto has_word = [&](const std::string& text) { return std::regex_search(text, whole_word); };
   DocPage page;
   std::istringstream lines(markdown);
   std::vector<std::string> block;
@@ -74,7 +76,7 @@ DocPage read_doc_page(const std::string& markdown, std::string_view word) {
       }
       continue;
     }
-    if (in_block && std::ranges::any_of(block, [word](const auto& text) { return text.contains(word); })) {
+    if (in_block && std::ranges::any_of(block, has_word)) {
       read_block(block, number - 1 - static_cast<int>(block.size()), page);
     }
     in_block = !in_block;
