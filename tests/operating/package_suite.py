@@ -78,7 +78,7 @@ class Package(ProgramTest):
                 self.assertIn("\\fB\\&" + flag, text)
         for line, offered in {"parley clu": ["cluster"], "parley --profile bench cluster re": ["remove", "replace"],
                               "parley cluster backup --veri": ["--verify"], "parley inbox --js": ["--json"],
-                              "parleyd --rest": ["--restore"], "parleyd check": ["check-config"]}.items():
+                              "parleyd --rest": ["--restore", "--restore-name"], "parleyd check": ["check-config"]}.items():
             program, *_, last = words = line.split()
             scripts = {
                 "bash": f"source share/bash-completion/completions/{program}; COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
