@@ -36,8 +36,12 @@ class Health(ProgramTest):
         cluster.start()
         admin, member = register(cluster, "ann"), register(cluster, "bob")
         self.assertIn("may restart now", self.may_restart(1, "--wait"))
-        wait_until(lambda: self.responding(cluster, admin) == [1, 2, 3], "all nodes report")
-        for node in self.health(cluster, admin)["nodes"]:
+
+        def complete_reports():
+            nodes = self.health(cluster, admin)["nodes"]
+            return [node["nodeId"] for node in nodes if node.get("responded")] == [1, 2, 3] and nodes
+
+        for node in wait_until(complete_reports, "all nodes report"):
             self.assertLessEqual(int(node["diskFreeBytes"]), int(node["diskTotalBytes"]))
             self.assertIn(node["version"], self.command(BUILD / "parleyd", "--version"))
         with self.assertRaisesRegex(Refused, "admin"):
