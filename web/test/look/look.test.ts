@@ -57,7 +57,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
       await page.getByRole('button', { name: 'Create account' }).click();
     },
   ],
-  ['list', ''],
+  ['list', '#/conversations'],
   ['Activity', '#/activity'],
   ['nothing yet', '?scene=empty'],
   ['conversation', '#/with/amara/100'],
