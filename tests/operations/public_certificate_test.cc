@@ -18,7 +18,7 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 using AcmeReplacement = std::optional<outbound::Result>;
 
 constexpr std::int64_t kOneHour_s = 3'600;
@@ -130,7 +130,7 @@ class AcmeCluster {
   std::array<Node, 3> nodes_;
 };
 
-class PublicCertificate : public testing::Test, public AcmeCluster {
+class PublicCertificate : public ::testing::Test, public AcmeCluster {
  protected:
   // Replaces the response to every request for `resource`, or for all resources if it is empty.
   void fail_requests(const std::string& resource, const outbound::Result& response) {
@@ -172,7 +172,7 @@ TEST_F(PublicCertificate, SendsAndWritesNothingWhileNothingIsDue) {
 // true. Returns the number of events.
 int disturb_each_event(bool is_renewal, const std::function<void(AcmeCluster&, std::function<bool()>)>& arm) {
   for (int event = 0;; ++event) {
-    SCOPED_TRACE(testing::Message() << "event " << event << (is_renewal ? " of a renewal" : ""));
+    SCOPED_TRACE(::testing::Message() << "event " << event << (is_renewal ? " of a renewal" : ""));
     AcmeCluster nodes;
     if (is_renewal) {
       nodes.run(4);
@@ -296,8 +296,8 @@ TEST_F(PublicCertificate, AlternatesChallengesWithinTheLimitOfFailedValidations)
   EXPECT_EQ(server.orders[0].attempted_challenge, "tls-alpn-01");
   EXPECT_EQ(server.orders[1].attempted_challenge, "http-01");
   EXPECT_EQ(server.orders[2].attempted_challenge, "tls-alpn-01");
-  EXPECT_THAT(error_at(2), testing::AllOf(HasSubstr("details of connection"), HasSubstr("DNS record"),
-                                          HasSubstr("Node 3 does not respond")));
+  EXPECT_THAT(error_at(2), ::testing::AllOf(HasSubstr("details of connection"), HasSubstr("DNS record"),
+                                            HasSubstr("Node 3 does not respond")));
 }
 
 TEST_F(PublicCertificate, AvoidsHttpIfANodeHasNoRedirectPort) {
@@ -366,7 +366,7 @@ TEST_F(PublicCertificate, FollowsTheRenewalWindowWithinTheWeeklyLimit) {
   obtain_first();
   constexpr std::int64_t kWindowStart_s = 1'801'440'000;
   EXPECT_THAT(node(2).task->status().next_attempt_unix_s.value(),
-              testing::AllOf(testing::Ge(kWindowStart_s), testing::Le(kWindowStart_s + kOneDay_s)));
+              ::testing::AllOf(::testing::Ge(kWindowStart_s), ::testing::Le(kWindowStart_s + kOneDay_s)));
   // From now on, the window of every new certificate lies in the past.
   cluster.set_time(kWindowStart_s + kOneDay_s);
   run(6 * kOneDay_s, kOneHour_s);
@@ -465,7 +465,7 @@ TEST_F(PublicCertificate, IsOrderedAgainAfterARestoreButOnlyOnceThatIsConfirmed)
   restart_all();
   server.requests.clear();
   run();
-  EXPECT_THAT(server.requests, testing::IsEmpty());
+  EXPECT_THAT(server.requests, ::testing::IsEmpty());
   EXPECT_THAT(error_at(2), HasSubstr("parley cluster confirm-restore"));
   ASSERT_TRUE(node(1).guard->confirm());
   run();
