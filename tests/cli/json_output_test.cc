@@ -29,8 +29,8 @@ struct CommandCase {
   bool calls_a_node = true;
 };
 
-// Returns one invocation of each command, by name. `export`, `open`, `demo` and `bench` need real nodes to
-// produce a JSON result, and `chat` never produces one, so only their errors are tested here.
+// Returns one invocation of each command, by name. `export`, `open`, `setup`, `demo` and `bench` need real
+// nodes to produce a JSON result, and `chat` never produces one, so only their errors are tested here.
 std::map<std::string, CommandCase> all_commands() {
   const std::string password = "correct horse\n";
   return {
@@ -82,6 +82,12 @@ std::map<std::string, CommandCase> all_commands() {
       {"export", {{""}, "", false, false, false}},
       {"cluster", {{"status"}, ""}},
       {"open", {{"--print", "--http", "127.0.0.1:1"}, "", false, false, false}},
+      {"setup",
+       {{"--config", "/proc/none/parleyd.toml", "--no-acme", "--domain", "not a domain"},
+        "",
+        false,
+        false,
+        false}},
       {"demo", {{"--pause", "nan"}, "", false, false, false}},
       {"bench", {{"send", "--seconds", "nan"}, "", false, false, false}},
   };
