@@ -64,7 +64,8 @@ class ActivityModel:
             for each in mentioned:
                 self.follow_unless_unfollowed(each, thread, self.last_reply(thread))
             self.replies[thread].append(message)
-            self.follow(position, user, thread, remove=False)
+            if self.thread_read_positions[user].get(thread) is None:  # Unlike FollowThread, a reply creates no item for its author.
+                self.thread_read_positions[user][thread] = position
             for each in self.members[room]:
                 if each != user and self.thread_read_positions[each].get(thread) is not None:
                     self.thread_items[each][thread] = True
