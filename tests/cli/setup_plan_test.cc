@@ -188,6 +188,13 @@ TEST_F(SetupPlan, NamesThatLetsEncryptCannotCheckGetThePrivateCa) {
   EXPECT_THAT(plan().settings, Contains(Key("acme")));
 }
 
+TEST_F(SetupPlan, WarnsIfLinksLeadToAnotherPortThanTheNodeListensOn) {
+  request_.http_port = 8443;
+  EXPECT_THAT(plan().warnings, ElementsAre(Field(&Warning::text, HasSubstr("add :8443 to the domain"))));
+  request_.http_port = 443;
+  EXPECT_THAT(plan().warnings, IsEmpty());
+}
+
 TEST_F(SetupPlan, WarnsIfTheDomainLeadsElsewhere) {
   machine_.domain_addresses = {};
   EXPECT_THAT(plan().warnings, ElementsAre(Field(&Warning::text, HasSubstr("no DNS record"))));

@@ -42,6 +42,7 @@ class SettingsPlanner {
       plan_shared_settings();
     }
     plan_listener("http", request_.http_port, request_.join ? request_.join->http_port : chat().port);
+    warn_if_links_use_another_port();
     plan_listener("client", request_.client_port, 7700);
     plan_listener("peer", request_.peer_port, 7701);
     if (is_first_setup_ && !request_.join) {
@@ -90,6 +91,18 @@ class SettingsPlanner {
         set("http", base::to_string({http.host, request_.chat->host_port.port}));
       }
       set("advertise-http", base::origin_of(base::WebScheme::https, request_.chat->host_port));
+    }
+  }
+
+  // Different ports are correct behind a router or a proxy that forwards the domain's port, so this is no
+  // error.
+  void warn_if_links_use_another_port() {
+    if (!request_.join && request_.http_port != 0 && request_.http_port != chat().port) {
+      plan_.warnings.push_back(
+          {"LINKS_USE_ANOTHER_PORT",
+           fmt::format("links will lead to port {0}, but the node listens on port {1}; unless something "
+                       "forwards port {0} to this node, add :{1} to the domain",
+                       chat().port, request_.http_port)});
     }
   }
 
