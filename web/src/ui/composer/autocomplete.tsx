@@ -7,6 +7,10 @@ import { replaceRange } from './text_editing';
 
 const kListLabels = { '@': 'People to mention', '#': 'Rooms to link to', ':': 'Emoji to insert' };
 
+function removeBefore(text: string, position: number, length: number): string {
+  return text.slice(0, position - length) + text.slice(position);
+}
+
 export function useAutocomplete(
   room: Room | undefined,
   text: string,
@@ -33,10 +37,8 @@ export function useAutocomplete(
   };
   return {
     close,
-    // The text without the word for which suggestions are open, so that a half-typed mention causes no
-    // warning.
-    settledText:
-      word && suggestions.length > 0 ? text.slice(0, cursor - word.typed.length) + text.slice(cursor) : text,
+    // Leaves out the word for which suggestions are open, so that a half-typed mention causes no warning.
+    settledText: word && suggestions.length > 0 ? removeBefore(text, cursor, word.typed.length) : text,
     typedAt: (position: number): void => {
       setCursor(position);
       setAt(0);
