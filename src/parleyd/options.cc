@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/net/listen_address.h"
+#include "base/node_id_limit.h"
 #include "base/text/trim_and_split.h"
 #include "parleyd/operations_options.h"
 #include "parleyd/setting_values.h"
@@ -14,7 +15,6 @@ namespace parley::parleyd {
 namespace {
 
 constexpr std::size_t kMaxNodes = 9;
-constexpr std::uint32_t kMaxNodeId = 1'000'000;
 constexpr std::uint32_t kMaxPriority = 1'000;
 
 // Always parses in base 10, so "010" is ten and "0x10" is invalid.
@@ -32,7 +32,7 @@ std::optional<std::uint32_t> parse_number(std::string_view text, std::uint32_t m
 }
 
 std::optional<base::NodeId> parse_node_id(std::string_view text) {
-  const auto number = parse_number(text, kMaxNodeId);
+  const auto number = parse_number(text, base::kMaxNodeId);
   return number && *number != 0 ? std::optional(base::NodeId(*number)) : std::nullopt;
 }
 
@@ -330,7 +330,8 @@ Parsed<Options> read_options(const Settings& settings) {
   const Setting id = find_setting(settings, "id");
   const auto node = parse_node_id(id.text);
   if (!node) {
-    return setting_error(id, "\"" + id.text + "\" is not a number from 1 to " + std::to_string(kMaxNodeId));
+    return setting_error(id,
+                         "\"" + id.text + "\" is not a number from 1 to " + std::to_string(base::kMaxNodeId));
   }
   options.id = *node;
   const Setting priority = find_setting(settings, "priority");

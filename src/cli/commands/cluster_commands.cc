@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/node_id_limit.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/cluster/ca_rotation_flow.h"
@@ -20,7 +21,6 @@ namespace parley::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kNodeStatusTimeout{1'500};
-constexpr std::uint64_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd --id.
 
 // The parsed arguments of all commands in this file. The commands share ownership of one instance.
 struct ClusterArgs {
@@ -268,9 +268,9 @@ Argument node_id_argument(const ClusterArgsPtr& args, Arity arity, const std::st
         if (const ParseStatus parsed = count_into(args->id)(value); !parsed) {
           return parsed;
         }
-        return args->id <= kMaxNodeId
+        return args->id <= base::kMaxNodeId
                    ? ParseStatus()
-                   : std::unexpected(fmt::format("{} exceeds the maximum of {}", args->id, kMaxNodeId));
+                   : std::unexpected(fmt::format("{} exceeds the maximum of {}", args->id, base::kMaxNodeId));
       }};
 }
 

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "base/node_id_limit.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/setup/invitation.h"
@@ -55,7 +56,7 @@ void add_invite_command(Command& cluster) {
       {.name = "--id",
        .value_name = "N",
        .help = "Give the new machine this node id, for example after parley cluster replace N",
-       .parse = integer_into(args->id, 1, 1'000'000)},
+       .parse = integer_into(args->id, 1, base::kMaxNodeId)},
       {.name = "--config",
        .value_name = "FILE",
        .help = "The settings file of the node on this machine (default /etc/parley/parleyd.toml)",

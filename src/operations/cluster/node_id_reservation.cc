@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string>
 
+#include "base/node_id_limit.h"
+
 namespace parley::operations {
 namespace {
 
@@ -12,8 +14,6 @@ constexpr std::string_view kReservedIdRecord = "node-id/highest-reserved";
 // How often a reservation is tried if its compare-and-set conflicts. Each conflict means that another
 // reservation succeeded, so this many concurrent reservations all succeed.
 constexpr int kMaxReservationAttempts = 64;
-// The highest id that parleyd accepts (kMaxNodeId in parleyd/options.cc).
-constexpr base::NodeId::rep kHighestUsableNodeId = 1'000'000;
 
 base::Result<base::NodeId> try_to_reserve_node_id(ClusterAccess& cluster) {
   const auto highest_member = cluster.highest_node_id();
@@ -27,7 +27,7 @@ base::Result<base::NodeId> try_to_reserve_node_id(ClusterAccess& cluster) {
   base::NodeId::rep highest_reserved = 0;  // Stays 0 if the record does not exist yet.
   std::from_chars(record->value.data(), record->value.data() + record->value.size(), highest_reserved);
   const base::NodeId highest = std::max(*highest_member, base::NodeId(highest_reserved));
-  if (highest.value() >= kHighestUsableNodeId) {
+  if (highest.value() >= base::kMaxNodeId) {
     return std::unexpected(base::refused(base::Code::out_of_range, "NO_NODE_ID_LEFT",
                                          "A node of this cluster has used the highest possible id. Choose an "
                                          "unused id for the new node yourself."));

@@ -11,14 +11,13 @@
 
 #include "base/net/address.h"
 #include "base/net/listen_address.h"
+#include "base/node_id_limit.h"
 #include "node/files/blob_membership.h"
 #include "service/handlers.h"
 #include "service/handlers/admin_operation_errors.h"
 
 namespace parley::service {
 namespace {
-
-constexpr std::uint32_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd's --id.
 
 base::Error outcome_not_seen_error() {
   return base::outcome_unknown(base::Code::unavailable, "END_NOT_SEEN",
@@ -188,13 +187,13 @@ void fill_position(const node::AdminOutcome& outcome, Response& response) {
 
 // Fails the call and returns false if `id` is out of range.
 bool check_node_id(CallBase& call, std::uint32_t id) {
-  if (id != 0 && id <= kMaxNodeId) {
+  if (id != 0 && id <= base::kMaxNodeId) {
     return true;
   }
   auto error = base::refused(base::Code::invalid_argument, "INVALID_NODE_ID",
-                             "node_id must be a number from 1 to " + std::to_string(kMaxNodeId) + ".");
+                             "node_id must be a number from 1 to " + std::to_string(base::kMaxNodeId) + ".");
   error.field = "node_id";
-  error.limit = "1 to " + std::to_string(kMaxNodeId);
+  error.limit = "1 to " + std::to_string(base::kMaxNodeId);
   call.fail(std::move(error));
   return false;
 }
