@@ -108,18 +108,25 @@ void set_credentials(CURL* transfer, const Request& request) {
   }
 }
 
-void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline) {
+// With `has_fallback`, connecting gets only half of its time, which leaves time for the next address.
+void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline, bool has_fallback) {
   // A timeout of 0 would mean no timeout.
   const auto left =
       std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()),
                std::chrono::milliseconds(1));
   curl_easy_setopt(transfer, CURLOPT_TIMEOUT_MS, static_cast<long>(left.count()));
-  curl_easy_setopt(transfer, CURLOPT_CONNECTTIMEOUT_MS,
-                   static_cast<long>(std::min(left, kConnectTimeout).count()));
+  const auto connect_ms = static_cast<long>(std::min(left, kConnectTimeout).count());
+  curl_easy_setopt(transfer, CURLOPT_CONNECTTIMEOUT_MS, has_fallback ? (connect_ms + 1) / 2 : connect_ms);
   curl_easy_setopt(transfer, CURLOPT_NOSIGNAL, 1L);
 }
 
 int refuse_own_lookup(void* /*resolver*/, void* /*reserved*/, void* /*context*/) { return 1; }
+
+int note_connection(void* has_connected, char* /*remote_address*/, char* /*local_address*/,
+                    int /*remote_port*/, int /*local_port*/) {
+  *static_cast<bool*>(has_connected) = true;
+  return CURL_PREREQFUNC_OK;
+}
 
 Response make_response(CURL* transfer, std::string body) {
   long status = 0;
@@ -158,6 +165,20 @@ Failure describe_failure(CURLcode code, const std::string& host, std::string_vie
 
 Result CurlSession::perform(const Request& request, const Destination& destination,
                             std::chrono::steady_clock::time_point deadline, const std::stop_token& stop) {
+  for (Destination remaining = destination;; remaining.addresses.erase(remaining.addresses.begin())) {
+    bool has_connected = false;
+    Result result = transfer_once(request, remaining, deadline, stop, has_connected);
+    // A request that may have reached the server is never repeated.
+    if (result || has_connected || !needs_own_fallback(remaining) || stop.stop_requested() ||
+        result.error().kind == FailureKind::untrusted || std::chrono::steady_clock::now() >= deadline) {
+      return result;
+    }
+  }
+}
+
+Result CurlSession::transfer_once(const Request& request, const Destination& destination,
+                                  std::chrono::steady_clock::time_point deadline, const std::stop_token& stop,
+                                  bool& has_connected) {
   // libcurl keeps pointers to these values, so they are declared before the transfer and outlive it.
   std::array<char, CURL_ERROR_SIZE> error_text{};
   ResponseCollector collector{.max_body_bytes = request.max_response_bytes};
@@ -182,9 +203,11 @@ Result CurlSession::perform(const Request& request, const Destination& destinati
   curl_easy_setopt(transfer, CURLOPT_WRITEDATA, &collector);
   curl_easy_setopt(transfer, CURLOPT_HEADERFUNCTION, &ResponseCollector::on_header);
   curl_easy_setopt(transfer, CURLOPT_HEADERDATA, &collector);
+  curl_easy_setopt(transfer, CURLOPT_PREREQFUNCTION, &note_connection);
+  curl_easy_setopt(transfer, CURLOPT_PREREQDATA, &has_connected);
   set_method_and_body(transfer, request);
   set_credentials(transfer, request);
-  set_timeouts(transfer, deadline);
+  set_timeouts(transfer, deadline, needs_own_fallback(destination));
 
   const CURLcode code = run_until_done(transfer, stop);
   if (collector.is_too_large) {

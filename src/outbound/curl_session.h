@@ -24,6 +24,14 @@ class CurlSession {
                                std::chrono::steady_clock::time_point deadline, const std::stop_token& stop);
 
  private:
+  // Runs one transfer. Sets `has_connected` just before the request is sent.
+  [[nodiscard]] Result transfer_once(const Request& request, const Destination& destination,
+                                     std::chrono::steady_clock::time_point deadline,
+                                     const std::stop_token& stop, bool& has_connected);
+  // libcurl tries all addresses itself, except through a proxy, to which it can pass only one.
+  [[nodiscard]] bool needs_own_fallback(const Destination& destination) const {
+    return !proxy_.empty() && destination.addresses.size() > 1;
+  }
   [[nodiscard]] std::vector<std::string> pin_addresses(const Destination& destination);
   [[nodiscard]] CURLcode run_until_done(CURL* transfer, const std::stop_token& stop);
 

@@ -278,5 +278,21 @@ TEST_F(OutboundClient, AsksNamedProxyForTheCheckedAddressInsteadOfTheName) {
   EXPECT_EQ(result.get().value().body, "ok");
 }
 
+TEST_F(OutboundClient, AsksProxyForTheNextAddressButNeverRepeatsASentRequest) {
+  ClientOptions with_proxy = options("127.0.0.0/8", {"127.0.0.2", "127.0.0.3", "127.0.0.4"});
+  with_proxy.proxy = "http://127.0.0.1:" + server_.port();
+  Client client(with_proxy);
+  auto result = start(client, secure());
+  server_.accept();
+  EXPECT_THAT(server_.answer("HTTP/1.1 503 Unreachable\r\nContent-Length: 0\r\n\r\n"),
+              StartsWith("CONNECT 127.0.0.2:"));
+  ASSERT_NO_FATAL_FAILURE(server_.accept());
+  EXPECT_THAT(server_.answer("HTTP/1.1 200 OK\r\n\r\n"), StartsWith("CONNECT 127.0.0.3:"));
+  server_.start_tls(ca_.issue_certificate(base::NodeId(1), {"server.test"}, std::time(nullptr)));
+  EXPECT_THAT(server_.answer("not HTTP\r\n\r\n"), StartsWith("GET /secret "));
+  EXPECT_EQ(kind(result.get()), FailureKind::unreachable);
+  EXPECT_FALSE(server_.has_connection());
+}
+
 }  // namespace
 }  // namespace parley::outbound
