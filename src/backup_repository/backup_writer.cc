@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <atomic>
 #include <mutex>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include "backup_repository/parallel.h"
@@ -22,6 +24,17 @@ struct PlannedBlob {
   BlobPlan plan = BlobPlan::upload;
 };
 
+// Divides all ids into consecutive ranges, each of which is expected to hold at most `max_ids` of `ids` ids.
+std::vector<IdRange> ranges_that_fit(std::uint64_t ids, std::size_t max_ids) {
+  std::vector<IdRange> ranges{IdRange()};
+  while (ids > max_ids * ranges.size() && ranges.front().can_split()) {
+    for (const IdRange& range : std::exchange(ranges, {})) {
+      std::ranges::copy(range.split(), std::back_inserter(ranges));
+    }
+  }
+  return ranges;
+}
+
 class BackupWriter {
  public:
   BackupWriter(const Repository& repository, backup::Source& source, const WriteOptions& options,
@@ -39,7 +52,7 @@ class BackupWriter {
     manifest_.summary.contents.created_unix_ms = static_cast<std::uint64_t>(started_unix_s) * 1'000;
     const std::string name = make_backup_name(started_unix_s);
     auto done = write_state();
-    done = done ? write_blobs(IdRange(), source_.contents().blobs) : done;
+    done = done ? write_blobs() : done;
     done = done ? write_index() : done;
     done = done ? update_full_check_request() : done;
     done = done ? publish(name) : done;
@@ -70,16 +83,21 @@ class BackupWriter {
     });
   }
 
-  Result<void> write_blobs(const IdRange& range, std::uint64_t expected_count) {
-    if (expected_count > options_.max_ids_in_memory && range.can_split()) {
-      const std::vector<IdRange> parts = range.split();
-      Result<void> done;
-      for (const IdRange& part : parts) {
-        done = done ? write_blobs(part, expected_count / parts.size()) : done;
-      }
-      return done;
+  // Each batch costs a scan of all the source's blobs, so a batch takes as many ranges as fit in memory.
+  Result<void> write_blobs() {
+    const std::uint64_t blobs = std::max<std::uint64_t>(source_.contents().blobs, 1);
+    const std::vector<IdRange> ranges = ranges_that_fit(blobs, options_.max_ids_in_memory);
+    const std::size_t batch_size =
+        std::max<std::size_t>(options_.max_ids_in_memory * ranges.size() / blobs, 1);
+    Result<void> done;
+    for (std::size_t first = 0; done && first < ranges.size(); first += batch_size) {
+      done = write_batch(std::span(ranges).subspan(first, std::min(batch_size, ranges.size() - first)));
     }
-    auto blobs = plan_blobs(range);
+    return done;
+  }
+
+  Result<void> write_batch(std::span<const IdRange> ranges) {
+    auto blobs = plan_blobs(ranges);
     if (!blobs) {
       return std::unexpected(blobs.error());
     }
@@ -96,12 +114,12 @@ class BackupWriter {
     return done;
   }
 
-  // Returns the source's blobs in the range, sorted by id.
-  Result<std::vector<PlannedBlob>> plan_blobs(const IdRange& range) {
+  // Returns the source's blobs in the ranges, sorted by id.
+  Result<std::vector<PlannedBlob>> plan_blobs(std::span<const IdRange> ranges) {
     std::vector<PlannedBlob> blobs;
     const auto visited = source_.visit_blobs([&](const base::ReferencedBlob& blob) {
       if (const ObjectId id = repository_.codec().id_from_hash(ObjectKind::blob, blob.hash);
-          range.contains(id)) {
+          std::ranges::any_of(ranges, [&id](const IdRange& range) { return range.contains(id); })) {
         blobs.push_back({id, blob.hash, blob.size_bytes});
       }
       return !repository_.stop().stop_requested();
@@ -120,9 +138,11 @@ class BackupWriter {
       }
       return keep_lock_alive();
     };
-    if (const auto listed = repository_.store().list(range.name_prefix(), note_stored, repository_.stop());
-        !listed) {
-      return std::unexpected(listed.error());
+    for (const IdRange& range : ranges) {
+      if (const auto listed = repository_.store().list(range.name_prefix(), note_stored, repository_.stop());
+          !listed) {
+        return std::unexpected(listed.error());
+      }
     }
     return blobs;
   }

@@ -16,18 +16,49 @@ std::int64_t creation_time_of(const ListedBackup& backup) {
 }
 
 // Removes from the list `backups` those that this cluster may not prune (see Ownership). Every backup in the
-// list must have a summary.
+// list must have a summary, and the newest must come first.
 void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& ownership) {
   std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
+  std::set<base::ClusterId> seen;
   for (const ListedBackup& backup : backups) {
-    if (creation_time_of(backup) > ownership.since_unix_s) {
-      owned.erase(backup.summary->contents.cluster_id);
+    // Only a cluster's newest backup counts, because an older one may have been dated in the future.
+    const base::ClusterId& cluster_id = backup.summary->contents.cluster_id;
+    if (seen.insert(cluster_id).second && creation_time_of(backup) > ownership.since_unix_s) {
+      owned.erase(cluster_id);
     }
   }
   owned.insert(ownership.cluster_id);
   std::erase_if(backups, [&owned](const ListedBackup& backup) {
     return !owned.contains(backup.summary->contents.cluster_id);
   });
+}
+
+// Applies the policy to `backups`, which are sorted newest first.
+//
+// A backup is misdated if its time is later than that of a newer backup. Either the clock was ahead then, or
+// it is behind now. The policy is therefore applied twice, and a backup is kept if either pass keeps it. The
+// pass without the misdated backups ensures that they displace no others. The pass with them ensures that a
+// clock that is behind does not make all earlier backups expire at once.
+std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
+                                      const std::vector<ListedBackup>& backups) {
+  std::vector<std::int64_t> all_times;
+  std::vector<std::int64_t> plausible_times;
+  std::vector<std::size_t> plausible_indexes;
+  for (std::size_t i = 0; i < backups.size(); ++i) {
+    all_times.push_back(creation_time_of(backups[i]));
+    if (plausible_times.empty() || all_times.back() <= plausible_times.back()) {
+      plausible_times.push_back(all_times.back());
+      plausible_indexes.push_back(i);
+    }
+  }
+  std::vector<bool> is_kept = select_kept(policy, all_times);
+  const std::vector<bool> is_plausible_kept = select_kept(policy, plausible_times);
+  for (std::size_t i = 0; i < plausible_indexes.size(); ++i) {
+    if (is_plausible_kept[i]) {
+      is_kept[plausible_indexes[i]] = true;
+    }
+  }
+  return is_kept;
 }
 
 // After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that were
@@ -57,7 +88,8 @@ bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
 }  // namespace
 
 Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
-                                  const Ownership& ownership, const std::string& verified_name) {
+                                  const Ownership& ownership,
+                                  const std::optional<std::string>& verified_name) {
   auto backups = repository.list_backups();
   if (!backups) {
     return std::unexpected(backups.error());
@@ -70,13 +102,18 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
   }
   std::erase_if(*backups, [](const ListedBackup& backup) { return !backup.summary; });
   keep_only_owned(*backups, ownership);
-  if (std::ranges::find(*backups, verified_name, &ListedBackup::name) == backups->end()) {
+  if (verified_name && std::ranges::find(*backups, *verified_name, &ListedBackup::name) == backups->end()) {
     return fail(
-        fmt::format("{} does not list the new backup {}", repository.store().location(), verified_name));
+        fmt::format("{} does not list the new backup {}", repository.store().location(), *verified_name));
   }
-  std::vector<std::int64_t> times;
-  std::ranges::transform(*backups, std::back_inserter(times), creation_time_of);
-  std::vector<bool> is_kept = select_kept(policy, times);
+  if (backups->empty()) {
+    return result;
+  }
+  // A restore advances the log position, so positions also order a cluster's backups after its predecessors'.
+  std::ranges::stable_sort(*backups, std::greater(), [](const ListedBackup& backup) {
+    return backup.summary->contents.position.value();
+  });
+  std::vector<bool> is_kept = select_kept_backups(policy, *backups);
   keep_newest_of_predecessors(*backups, ownership, is_kept);
   const auto newest_complete = std::ranges::find(
       *backups, 0U, [](const ListedBackup& backup) { return backup.summary->contents.missing_blobs; });
@@ -101,8 +138,8 @@ Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOw
     return std::unexpected(lock.error());
   }
   const auto names = repository.backup_names();
-  if (!names || names->empty()) {
-    return names ? Result<std::uint64_t>(0) : std::unexpected(names.error());
+  if (!names) {
+    return std::unexpected(names.error());
   }
   ObjectStore& store = repository.store();
   const auto refuse_loss = [&](const std::string& backup_name, const Error& loss) -> Result<void> {

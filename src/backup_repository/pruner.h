@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,16 +31,18 @@ struct PruneResult {
 };
 
 // Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
-// caller has just written and verified; nothing is deleted unless it is present. These backups are kept
-// regardless of the policy:
-// - the backup `verified_name`;
+// caller has just written and verified, if any; nothing is deleted unless it is present. The backups' order
+// is that of their log positions. These backups are kept regardless of the policy:
+// - the newest backup, and the backup `verified_name`;
 // - the newest backup that lacks no blob;
 // - the newest backup of each predecessor, for 30 days after `ownership.since_unix_s`.
 [[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
-                                                const Ownership& ownership, const std::string& verified_name);
+                                                const Ownership& ownership,
+                                                const std::optional<std::string>& verified_name);
 
 // Returns the size of the deleted objects in bytes. Fails with ErrorKind::busy while another cluster writes a
 // backup. Also fails if a manifest or an index is lost, because it is then unknown which objects are in use.
+// Also deletes the objects of an interrupted backup, which the next backup would otherwise reuse.
 [[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
                                                     std::size_t max_ids_in_memory = kMaxIdsInMemory);
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <map>
 #include <tuple>
 
 namespace parley::backup_repository {
@@ -74,6 +75,30 @@ Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, c
              : fail(ErrorKind::damaged, damage.message + ", and no backup has an intact copy of it");
 }
 
+// Sorts by the time in the name, and by log position within one second. A clock can be wrong, but a cluster's
+// log position only grows. So a backup counts as no newer than any backup that follows it in its cluster's
+// log.
+void sort_newest_first(std::vector<ListedBackup>& backups) {
+  std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
+    return backup.summary ? backup.summary->contents.position.value() : UINT64_MAX;
+  });
+  std::map<base::ClusterId, std::string> earliest_of_cluster;
+  std::map<std::string, std::string> time_of_backup;
+  for (const ListedBackup& backup : backups) {
+    std::string time = backup.name.substr(0, kBackupNamePattern.rfind('-'));
+    if (backup.summary) {
+      std::string& earliest =
+          earliest_of_cluster.try_emplace(backup.summary->contents.cluster_id, time).first->second;
+      earliest = std::min(earliest, time);
+      time = earliest;
+    }
+    time_of_backup[backup.name] = std::move(time);
+  }
+  std::ranges::stable_sort(backups, std::greater(), [&time_of_backup](const ListedBackup& backup) {
+    return std::string_view(time_of_backup.at(backup.name));
+  });
+}
+
 }  // namespace
 
 std::string make_backup_name(std::int64_t unix_s) {
@@ -140,11 +165,7 @@ Result<std::vector<ListedBackup>> Repository::list_backups() const {
       return std::unexpected(manifest.error());
     }
   }
-  // Sort by the time in the name, newest first. Backups from the same second are sorted by log position.
-  std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
-    return std::pair(std::string_view(backup.name).substr(0, kBackupNamePattern.rfind('-')),
-                     backup.summary ? backup.summary->contents.position.value() : UINT64_MAX);
-  });
+  sort_newest_first(backups);
   return backups;
 }
 

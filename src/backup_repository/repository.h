@@ -49,7 +49,8 @@ class Repository {
 
   // Returns the names of all backups, without reading their manifests.
   [[nodiscard]] Result<std::vector<std::string>> backup_names() const;
-  // Returns all backups, newest first. Those with a damaged manifest are sorted by the time in their names.
+  // Returns all backups, newest first. Log positions order the intact backups of one cluster, and the times
+  // in the names order all others.
   [[nodiscard]] Result<std::vector<ListedBackup>> list_backups() const;
   [[nodiscard]] Result<Manifest> read_manifest(const std::string& backup_name) const;
   [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;

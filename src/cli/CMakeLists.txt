@@ -33,7 +33,8 @@ parley_library(parley_cli
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
     terminal/progress.cc terminal/qr_code.cc
     setup/chat_address.cc setup/completion.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
-    setup/invitation.cc setup/join_line.cc setup/local_node.cc setup/network_probes.cc setup/node_service.cc
-    setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc setup/undo_log.cc
+    setup/invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
+    setup/node_service.cc setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc
+    setup/undo_log.cc
   DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

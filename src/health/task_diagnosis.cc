@@ -41,6 +41,11 @@ std::string remedy_for_acme(const PublicCertificateState& certificate, std::int6
       wait_s > 0 ? "in " + describe_duration(wait_s) : "soon");
 }
 
+std::string remedy_for_pending_order(const PublicCertificateState& certificate, std::int64_t now_unix_s) {
+  return (certificate.last_error.empty() ? "wait a minute for the first order to finish; otherwise " : "") +
+         remedy_for_acme(certificate, now_unix_s);
+}
+
 // Certificates last from days to months, so the thresholds are fractions of the lifetime. Renewal begins when
 // a third is left.
 Finding check_public_certificate(const PublicCertificateState& certificate, std::int64_t now_unix_s) {
@@ -51,7 +56,7 @@ Finding check_public_certificate(const PublicCertificateState& certificate, std:
   if (certificate.expires_unix_s == 0) {
     return {kAcme, has_failed ? Health::wrong : Health::warning,
             fmt::format("{} has no public certificate yet, so browsers show a warning{}", domain, cause),
-            has_failed ? remedy : "wait a minute for the first order to finish; otherwise " + remedy};
+            remedy_for_pending_order(certificate, now_unix_s)};
   }
   const std::int64_t left_s = certificate.expires_unix_s - now_unix_s;
   const std::int64_t lifetime_s = certificate.expires_unix_s - certificate.issued_unix_s;
@@ -60,22 +65,59 @@ Finding check_public_certificate(const PublicCertificateState& certificate, std:
             fmt::format("the certificate for {} expired {} ago{}", domain, describe_duration(-left_s), cause),
             remedy};
   }
+  if (certificate.is_from_staging) {
+    return {kAcme, Health::warning,
+            fmt::format("the certificate for {} is from Let's Encrypt's staging server, so browsers show a "
+                        "warning{}",
+                        domain, cause),
+            certificate.is_from_other_server ? remedy_for_pending_order(certificate, now_unix_s)
+                                             : "set acme to letsencrypt on every node, and restart them"};
+  }
   const std::string expiry =
       fmt::format("the certificate for {} expires in {}", domain, describe_duration(left_s));
   if (has_failed || left_s < lifetime_s / 5) {
     return {kAcme, left_s < lifetime_s / 10 ? Health::wrong : Health::warning,
             expiry + " and has not been renewed" + cause, remedy};
   }
+  if (certificate.is_from_other_server) {
+    return {kAcme, Health::warning, expiry + " and is not from the server that the acme setting names",
+            remedy_for_pending_order(certificate, now_unix_s)};
+  }
   return {kAcme, Health::ok, expiry + " and renews automatically"};
+}
+
+void add_certificate_findings(const PublicCertificateState& certificate, std::int64_t now_unix_s,
+                              std::vector<Finding>& findings) {
+  findings.push_back(check_public_certificate(certificate, now_unix_s));
+  if (!certificate.revocation_error.empty()) {
+    findings.push_back(
+        {kAcme, Health::warning,
+         "the ACME server still trusts a key from before the CA rotation: " + certificate.revocation_error,
+         "correct that cause; the leader tries again by itself"});
+  }
+}
+
+// Returns true if there is a good backup, and it was made with another backup-to setting than this node's.
+bool is_last_backup_elsewhere(const BackupState& backups) {
+  const auto without_final_slashes = [](std::string_view location) {
+    return location.substr(0, location.find_last_not_of('/') + 1);
+  };
+  return backups.last_good_unix_s != 0 &&
+         without_final_slashes(backups.last_good_location) != without_final_slashes(backups.location);
+}
+
+std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
+  // This node cannot know whether a folder that only another node uses is shared, so it names that node.
+  const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
+                                                            : backups.is_on_local_disk;
+  return fmt::format("the last good backup is {} old, in {}{}",
+                     describe_duration(now_unix_s - backups.last_good_unix_s), backups.last_good_location,
+                     names_node ? fmt::format(" on node {}", backups.last_good_node) : "");
 }
 
 Finding check_backup_age(const BackupState& backups, std::int64_t now_unix_s) {
   const bool has_backup = backups.last_good_unix_s != 0;
-  const std::string machine =
-      backups.is_on_local_disk ? fmt::format(" on node {}", backups.last_good_node) : "";
-  std::string description = has_backup ? fmt::format("the last good backup is {} old, in {}{}",
-                                                     describe_duration(now_unix_s - backups.last_good_unix_s),
-                                                     backups.location, machine)
+  std::string description = has_backup ? describe_last_backup(backups, now_unix_s)
                                        : "there is no good backup in " + backups.location + " yet";
   if (backups.running_node != 0) {
     description += fmt::format("; node {} is making one now", backups.running_node);
@@ -103,10 +145,22 @@ Finding check_backup_age(const BackupState& backups, std::int64_t now_unix_s) {
 void add_backup_findings(const BackupState& backups, std::int64_t now_unix_s,
                          std::vector<Finding>& findings) {
   if (backups.location.empty()) {
-    findings.push_back({kBackups, Health::ok, "none are scheduled; the backup-to setting turns them on"});
+    findings.push_back(
+        {kBackups, Health::ok,
+         backups.last_good_unix_s == 0
+             ? "none are scheduled; the backup-to setting turns them on"
+             : "none are scheduled on this node; " + describe_last_backup(backups, now_unix_s)});
     return;
   }
   findings.push_back(check_backup_age(backups, now_unix_s));
+  if (is_last_backup_elsewhere(backups)) {
+    findings.push_back(
+        {kBackups, Health::warning,
+         fmt::format("this node's backup-to is {}, but node {} wrote the last good backup to {}",
+                     backups.location, backups.last_good_node, backups.last_good_location),
+         "give every node the same backup-to setting, restart the nodes that you changed, then run parley "
+         "cluster backups now"});
+  }
   if (!backups.warning.empty()) {
     findings.push_back(
         {kBackups, Health::warning, "the last good backup reported a problem", backups.warning});
@@ -152,7 +206,7 @@ std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_un
                         "parley cluster confirm-restore"});
   } else {
     if (tasks.public_certificate) {
-      findings.push_back(check_public_certificate(*tasks.public_certificate, now_unix_s));
+      add_certificate_findings(*tasks.public_certificate, now_unix_s, findings);
     }
     if (tasks.backups) {
       add_backup_findings(*tasks.backups, now_unix_s, findings);

@@ -17,19 +17,23 @@ struct PublicCertificateState {
   std::int64_t issued_unix_s = 0;
   std::int64_t expires_unix_s = 0;
   std::int64_t next_attempt_unix_s = 0;
-  std::string last_error;  // The cause and the remedy of the last failure. Empty if nothing is wrong.
+  std::string last_error;        // The cause and the remedy of the last failure. Empty if nothing is wrong.
+  std::string revocation_error;  // The same for the keys from before a CA rotation.
+  bool is_from_staging = false;  // Let's Encrypt's staging server issued the certificate.
+  bool is_from_other_server = false;  // The setting `acme` does not name the server that issued it.
 };
 
 struct BackupState {
-  std::string location;  // Empty if no backups are scheduled.
+  std::string location;  // This node's backup-to setting. Empty if this node makes no backups.
   std::int64_t interval_s = 0;
   std::int64_t scheduled_since_unix_s = 0;
   std::int64_t last_good_unix_s = 0;
   std::uint32_t last_good_node = 0;
+  std::string last_good_location;  // The backup-to setting with which the last good backup was made.
   std::uint32_t running_node = 0;  // 0 if no backup is running.
   std::string last_error;          // Empty if the last attempt succeeded.
   std::string warning;             // A problem that did not make the last good backup fail, with its remedy.
-  bool is_on_local_disk = false;   // The location is a folder on a disk of the node's own machine.
+  bool is_on_local_disk = false;   // `location` is a folder on a disk of the node's own machine.
 };
 
 // A rotation of the cluster's CA that has not finished.

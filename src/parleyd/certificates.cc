@@ -9,6 +9,7 @@
 
 #include "base/net/listen_address.h"
 #include "parleyd/folder_owner.h"
+#include "tls/certificate_files.h"
 
 namespace parley::parleyd {
 namespace {
@@ -22,6 +23,19 @@ std::vector<std::string> certificate_hosts(const Options& options) {
     }
   }
   return {hosts.begin(), hosts.end()};
+}
+
+tls::Result<void> present_stored_certificate(tls::Keyring& keyring,
+                                             const operations::PublicCertificateSettings& acme) {
+  const auto copy = tls::load_credential(acme.copy_file, acme.copy_file);
+  if (!copy) {
+    return std::unexpected(copy.error());
+  }
+  const std::time_t now_unix_s = std::time(nullptr);
+  if (const std::string dates = tls::check_dates(copy->chain_pem, now_unix_s); !dates.empty()) {
+    return std::unexpected("the certificate " + dates);
+  }
+  return keyring.set_public_certificate(acme.domain, *copy, now_unix_s);
 }
 
 }  // namespace
@@ -47,6 +61,15 @@ std::expected<Certificates, std::string> Certificates::open(const Options& optio
 
 tls::CertificateProblem Certificates::problem() const {
   return keyring_ ? keyring_->problem() : tls::CertificateProblem();
+}
+
+void Certificates::load_public_certificate_copy(const operations::PublicCertificateSettings& acme) {
+  if (!keyring_ || ::access(acme.copy_file.c_str(), F_OK) != 0) {
+    return;
+  }
+  if (const auto loaded = present_stored_certificate(*keyring_, acme); !loaded) {
+    spdlog::info("ignoring the copy of the public certificate in {}: {}", acme.copy_file, loaded.error());
+  }
 }
 
 void Certificates::refresh() {

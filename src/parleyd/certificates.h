@@ -19,6 +19,9 @@ class Certificates {
   // Returns null if the node runs without --tls.
   [[nodiscard]] std::shared_ptr<tls::Keyring> keyring() const { return keyring_; }
   [[nodiscard]] tls::CertificateProblem problem() const;
+  // Presents the node's copy of the public certificate, if it has a usable one, until the replicated state
+  // provides the current certificate. Call it before the ports accept connections.
+  void load_public_certificate_copy(const operations::PublicCertificateSettings& acme);
   // Renews or reloads the certificates if necessary, and logs each new problem once. Call it about once a
   // second.
   void refresh();

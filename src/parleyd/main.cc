@@ -266,6 +266,9 @@ std::optional<int> run(const Options& options) {
   if (!certificates) {
     return fail_startup(certificates.error());
   }
+  if (options.acme) {
+    certificates->load_public_certificate_copy(*options.acme);
+  }
   const gateway::Encryption encryption{.keyring = certificates->keyring(),
                                        .allows_plaintext = options.insecure};
   const auto metrics = std::make_unique<gateway::Metrics>(base::version());

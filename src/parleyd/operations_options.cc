@@ -123,8 +123,13 @@ Parsed<void> fill_acme(const Settings& settings, Options& options) {
   if (!trusted) {
     return std::unexpected(trusted.error());
   }
-  options.acme = operations::PublicCertificateSettings{
-      .directory_url = *url, .domain = *domain, .email = *email, .trusted_cas_pem = *trusted};
+  options.acme =
+      operations::PublicCertificateSettings{.directory_url = *url,
+                                            .domain = *domain,
+                                            .email = *email,
+                                            .trusted_cas_pem = *trusted,
+                                            .outgoing_proxy = options.outgoing.proxy,
+                                            .copy_file = options.tls_folder + "/public-certificate.pem"};
   return {};
 }
 

@@ -58,6 +58,7 @@ class FakeSource final : public backup::Source {
     return state_.substr(offset_bytes, size_bytes);
   }
   backup::Status visit_blobs(const std::function<bool(const base::ReferencedBlob&)>& visit) override {
+    ++blob_scans;
     for (const auto& [hash, blob] : blobs_) {
       if (!visit({hash, static_cast<std::uint32_t>(blob.size()), true})) {
         break;
@@ -72,6 +73,7 @@ class FakeSource final : public backup::Source {
   }
 
   std::atomic<int> blob_reads{0};
+  std::atomic<int> blob_scans{0};
   std::set<std::string> lost_blobs;  // No node has these blobs.
 
  private:

@@ -48,6 +48,33 @@ TEST(S3CredentialsFile, AcceptsTheUsualForms) {
   }
 }
 
+TEST(S3CredentialsFile, AcceptsTheJsonOfTheAwsCommandLine) {
+  for (const char* text :
+       {"{\r\n  \"AccessKey\": {\r\n    \"UserName\": \"a,b\",\r\n    \"AccessKeyId\": \"ID\",\r\n"
+        "    \"SecretAccessKey\": \"se/cr+et=\",\r\n    \"CreateDate\": \"2027-01-15T08:00:00Z\"\r\n  "
+        "}\r\n}\r\n",
+        R"({"AccessKey":{"AccessKeyId":"ID","SecretAccessKey":"se/cr+et=","SessionToken":null}})",
+        "\"AccessKeyId\": \"ID\",\n\"SecretAccessKey\": \"se/cr+et=\",\n"}) {
+    EXPECT_TRUE(parse_s3_credentials(text) == (S3Credentials{"ID", "se/cr+et=", ""})) << text;
+  }
+  EXPECT_FALSE(parse_s3_credentials("{\n\"AccessKey\": {\n\"SecretAccessKey\": \"secret\"\n}\n}"));
+  EXPECT_FALSE(parse_s3_credentials(R"({"UserName":"backup"})"));
+}
+
+TEST(S3Address, TakesTheRegionFromTheEndpoint) {
+  for (const char* endpoint :
+       {"https://s3.dualstack.eu-west-1.amazonaws.com", "https://s3-eu-west-1.amazonaws.com",
+        "https://s3.eu-west-1.example.org:9000"}) {
+    EXPECT_EQ(parse_s3_region("", endpoint), "eu-west-1") << endpoint;
+    EXPECT_EQ(parse_s3_region("other-1", endpoint), "other-1") << endpoint;
+  }
+  for (const char* endpoint : {"https://s3.amazonaws.com", "https://s3-external-1.amazonaws.com",
+                               "https://s3-accelerate.amazonaws.com", "https://s3-my-firm.example.org",
+                               "https://s3.my-firm.org:9000", "http://[::1]:8333"}) {
+    EXPECT_EQ(parse_s3_region("", endpoint), "us-east-1") << endpoint;
+  }
+}
+
 TEST(S3Address, AcceptsWhatPeopleType) {
   EXPECT_EQ(parse_s3_location(" S3://my-bucket//chat/a b/ ")->prefix, "chat/a b/");
   EXPECT_EQ(parse_s3_location("s3://my-bucket/")->prefix, "");

@@ -20,10 +20,12 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Key;
 using ::testing::Not;
+using ::testing::UnorderedElementsAre;
 
 constexpr base::ClusterId kOurCluster{.bytes = {1}};
 constexpr base::ClusterId kOtherCluster{.bytes = {2}};
 constexpr RetentionPolicy kKeepOne{.recent = 1, .daily = 0, .weekly = 0, .monthly = 0};
+constexpr RetentionPolicy kKeepThreeDays{.recent = 0, .daily = 3, .weekly = 0, .monthly = 0};
 constexpr const char* kSecret = "correct horse battery staple";
 
 class RepositoryTest : public ::testing::Test {
@@ -49,6 +51,15 @@ class RepositoryTest : public ::testing::Test {
     const auto repository = Repository::open_for_writing(access, {});
     return repository ? write_from(*repository, source) : std::unexpected(repository.error());
   }
+
+  // Writes a backup of one chat on the given day of the clock, with a higher log position than all before.
+  std::string write_on_day(int day, base::ClusterId cluster = kOurCluster) {
+    now_unix_s = time_on_day(day);
+    FakeSource source(monday, cluster, ++position);
+    const WriteOptions options{.origin = kOtherCluster, .now_unix_s = owner().now_unix_s};
+    return write_backup(open(), source, options).value().name;
+  }
+  static std::int64_t time_on_day(std::int64_t day) { return 1'800'000'000 + (day * 86'400); }
 
   Result<std::uint64_t> prune_all_but(const std::string& name, const Repository& repository) {
     const auto pruned = prune_backups(repository, kKeepOne, {kOurCluster}, name);
@@ -92,6 +103,7 @@ class RepositoryTest : public ::testing::Test {
   RepositoryAccess access{
       std::make_shared<S3Store>(S3Options{.location = {"bucket"}, .endpoint = FakeS3::kEndpoint}, s3)};
   std::atomic<std::int64_t> now_unix_s{1'800'000'000};
+  std::uint64_t position = 0;
   SpotCheckProgress spot_check;
   std::size_t max_ids = kMaxIdsInMemory;
   const FakeChat monday{"monday's state", numbered_blobs(0, 4)};
@@ -132,6 +144,60 @@ TEST_F(RepositoryTest, WorksInRangesWhenTheIdsDoNotFitInMemory) {
   const std::size_t needed = 150 + 1 + open().read_manifest(name)->indexes.size();
   EXPECT_EQ(count_objects("data/"), needed);
   EXPECT_EQ(verify(open()).checked_objects, needed);
+}
+
+TEST_F(RepositoryTest, ScansTheBlobsOnlyAsOftenAsMemoryRequires) {
+  const FakeChat chat{"state", numbered_blobs(0, 160)};
+  for (const auto& [limit, scans] : {std::pair(160U, 1), {159U, 2}, {40U, 4}}) {
+    max_ids = limit;
+    s3.objects.clear();
+    FakeSource source(chat, kOurCluster, 1);
+    expect_restores(write_from(open(), source).value().name, chat);
+    EXPECT_EQ(source.blob_scans, scans) << limit;
+    EXPECT_EQ(write_from(open(), source).value().summary.added_bytes, 0U);
+    EXPECT_EQ(source.blob_reads, 160);
+  }
+}
+
+TEST_F(RepositoryTest, BackupFromAClockThatWasAheadIsNotRestoredByDefault) {
+  write_on_day(400, kOtherCluster);
+  const std::string corrected = write_on_day(1, kOtherCluster);
+  EXPECT_EQ(choose_backup(open(), ""), corrected);
+  const std::string after_restore = write_on_day(2);
+  EXPECT_EQ(choose_backup(open(), ""), after_restore);
+}
+
+TEST_F(RepositoryTest, BackupFromAClockThatWasAheadDisplacesNoOtherAndExpires) {
+  const auto prune_after = [this](const std::string& name) {
+    EXPECT_EQ(outcome_of(prune_backups(open(), kKeepThreeDays, {kOurCluster}, name)), "success");
+    return open().backup_names().value();
+  };
+  const std::string first = write_on_day(1);
+  const std::string misdated = write_on_day(400);
+  const std::string second = write_on_day(2);
+  const std::string third = write_on_day(3);
+  EXPECT_THAT(prune_after(third), UnorderedElementsAre(first, misdated, second, third));
+  const std::string fourth = write_on_day(4);
+  EXPECT_THAT(prune_after(fourth), UnorderedElementsAre(second, third, fourth));
+}
+
+TEST_F(RepositoryTest, ClockThatIsBehindDoesNotMakeAllEarlierBackupsExpire) {
+  write_on_day(1);
+  const std::string second = write_on_day(2);
+  const std::string third = write_on_day(3);
+  const std::string misdated = write_on_day(-400);
+  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepThreeDays, {kOurCluster}, misdated)), "success");
+  EXPECT_THAT(open().backup_names().value(), UnorderedElementsAre(second, third, misdated));
+  EXPECT_EQ(choose_backup(open(), ""), misdated);
+}
+
+TEST_F(RepositoryTest, MisdatedBackupDoesNotMakeAPredecessorSeemToBeRunning) {
+  write_on_day(400, kOtherCluster);
+  const std::string theirs = write_on_day(1, kOtherCluster);
+  const std::string ours = write_on_day(2);
+  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, time_on_day(2)}, ours)),
+            "success");
+  EXPECT_THAT(open().backup_names().value(), ElementsAre(ours, theirs));
 }
 
 TEST_F(RepositoryTest, InterruptionAtEveryRequestOfABackupDamagesNoEarlierBackup) {

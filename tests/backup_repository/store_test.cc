@@ -61,6 +61,21 @@ TEST(FolderStore, NamesThePathThatItCannotWrite) {
               HasSubstr("/file/backups: Not a directory"));
 }
 
+TEST(FolderStore, RefusesOnlyDataObjectsWhenTheDiskIsNearlyFull) {
+  constexpr std::uint64_t kGiB = std::uint64_t{1} << 30U;
+  const test::TestFolder folder;
+  std::filesystem::space_info disk{.capacity = 100 * kGiB, .free = 9 * kGiB, .available = 3 * kGiB};
+  FolderStore store(folder.path(), [&disk](const std::filesystem::path&) { return disk; });
+  EXPECT_EQ(outcome_of(store.put("data/ab/1", "bytes", {})), "success");
+  disk.available = (2 * kGiB) + (kGiB / 3);  // A node still accepts uploads at this level.
+  const auto refused = store.put("data/ab/2", "bytes", {});
+  ASSERT_THAT(outcome_of(refused), HasSubstr("lower backup-keep"));
+  EXPECT_EQ(refused.error().kind, ErrorKind::no_space);
+  EXPECT_THAT(listed_names(store, "data/"), ElementsAre("data/ab/1 5"));
+  EXPECT_EQ(outcome_of(store.put("locks/1", "bytes", {})), "success");
+  EXPECT_TRUE(measure_disk(folder.path()));
+}
+
 TEST(FolderStore, GarbageCollectionDeletesTheRemainsOfAnInterruptedWrite) {
   const test::TestFolder folder;
   const RepositoryAccess access{std::make_shared<FolderStore>(folder.path())};

@@ -238,6 +238,35 @@ TEST_F(SetupPlan, AnotherDomainNeedsStartOver) {
   EXPECT_EQ(plan().changes, (SettingChanges{{"acme", std::nullopt}, {"advertise-http", "https://chat.lan"}}));
 }
 
+TEST_F(SetupPlan, ANameOutsideTheCasDomainNeedsAnotherCertificate) {
+  carry_out();
+  request_ = {.chat = *parse_chat_address("team.chat.example.org")};
+  EXPECT_THAT(refusal_message(), Not(HasSubstr("`acme`")));
+  request_ = {.chat = *parse_chat_address("talk.example.org")};
+  machine_.ca_covers_domain = false;
+  EXPECT_THAT(refusal_message(), HasSubstr("`acme` or `certificate`"));
+}
+
+TEST_F(SetupPlan, StartingOverAtTheSameAddressLeavesAcmeOff) {
+  request_.settings["acme"] = std::nullopt;
+  carry_out();
+  request_.settings.clear();
+  request_.starts_over = true;
+  EXPECT_THAT(plan().settings, Not(Contains(Key("acme"))));
+  request_.restore = {.location = "s3://b/p"};
+  EXPECT_THAT(plan().settings, Not(Contains(Key("acme"))));
+  EXPECT_THAT(plan().why_private_ca, HasSubstr("--acme letsencrypt"));
+  request_.chat = *parse_chat_address("talk.example.org");
+  EXPECT_THAT(plan().settings, Contains(Pair("acme", "letsencrypt")));
+}
+
+TEST_F(SetupPlan, WarnsOfTheStagingServer) {
+  for (const char* acme : {"LetsEncrypt-Staging", "https://acme-staging-v02.api.letsencrypt.org/directory"}) {
+    request_.settings["acme"] = acme;
+    EXPECT_THAT(plan().warnings, ElementsAre(Field(&Warning::reason, "ACME_STAGING"))) << acme;
+  }
+}
+
 TEST_F(SetupPlan, NeverStartsASecondChatOnAMachineThatLostItsData) {
   machine_.recorded_members = 1;
   EXPECT_THAT(refusal_message(), HasSubstr("disk is mounted"));

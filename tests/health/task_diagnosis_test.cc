@@ -36,8 +36,16 @@ std::string certificate_lines(std::int64_t lifetime_s, std::int64_t left_s, cons
                                             .last_error = error}}});
 }
 
+PublicCertificateState new_certificate() {
+  return {.domain = "chat.example", .issued_unix_s = kNow, .expires_unix_s = kNow + 90 * kDay};
+}
+
 BackupState daily_backup(std::int64_t age_s) {
-  return {.location = "s3://b/p", .interval_s = kDay, .last_good_unix_s = kNow - age_s, .last_good_node = 2};
+  return {.location = "s3://b/p",
+          .interval_s = kDay,
+          .last_good_unix_s = kNow - age_s,
+          .last_good_node = 2,
+          .last_good_location = "s3://b/p"};
 }
 
 TEST(TaskDiagnosis, FeaturesThatAreOffCauseNoWarning) {
@@ -59,6 +67,24 @@ TEST(TaskDiagnosis, JudgesExpiryByTheCertificatesLifetime) {
   EXPECT_THAT(certificate_lines(90 * kDay, 15 * kDay), StartsWith("warning"));
   EXPECT_THAT(certificate_lines(90 * kDay, 5 * kDay), StartsWith("wrong"));
   EXPECT_THAT(certificate_lines(90 * kDay, -3 * kHour), AllOf(StartsWith("wrong"), HasSubstr("3 hours ago")));
+}
+
+TEST(TaskDiagnosis, WarnsOfACertificateFromStagingOrFromAnotherServer) {
+  PublicCertificateState certificate = new_certificate();
+  certificate.is_from_staging = true;
+  EXPECT_THAT(lines_for({.public_certificate = certificate}),
+              AllOf(StartsWith("warning acme"), HasSubstr("staging server")));
+  certificate = new_certificate();
+  certificate.is_from_other_server = true;
+  EXPECT_THAT(lines_for({.public_certificate = certificate}),
+              AllOf(StartsWith("warning acme"), HasSubstr("not from the server")));
+}
+
+TEST(TaskDiagnosis, ReportsAFailedRevocationApartFromTheCertificate) {
+  PublicCertificateState certificate = new_certificate();
+  certificate.revocation_error = "Could not revoke";
+  EXPECT_THAT(lines_for({.public_certificate = certificate}),
+              AllOf(StartsWith("ok acme"), HasSubstr("\nwarning acme"), HasSubstr("Could not revoke")));
 }
 
 TEST(TaskDiagnosis, ReportsTheAgeOfTheLastGoodBackup) {
@@ -85,11 +111,26 @@ TEST(TaskDiagnosis, AFailedBackupIsAnErrorOnlyWithoutARecentGoodOne) {
 
 TEST(TaskDiagnosis, WarnsOfBackupsOnALocalDisk) {
   BackupState backups = daily_backup(kHour);
-  backups.location = "/var/backups/parley";
+  backups.location = backups.last_good_location = "/var/backups/parley";
   backups.is_on_local_disk = true;
   EXPECT_THAT(
       lines_for({.backups = backups}),
       HasSubstr("in /var/backups/parley on node 2\nwarning backups: /var/backups/parley is on a local"));
+}
+
+TEST(TaskDiagnosis, WarnsIfTheLastBackupIsNotAtThisNodesLocation) {
+  BackupState backups = daily_backup(3 * kHour);
+  backups.location = "s3://b/p/";
+  EXPECT_EQ(lines_for({.backups = backups}),
+            "ok backups: the last good backup is 3 hours old, in s3://b/p\n");
+  backups.last_good_location = "/srv/backups";
+  EXPECT_THAT(lines_for({.backups = backups}),
+              AllOf(HasSubstr("3 hours old, in /srv/backups on node 2\nwarning backups: "),
+                    HasSubstr("this node's backup-to is s3://b/p/")));
+  backups.location.clear();
+  EXPECT_EQ(lines_for({.backups = backups}),
+            "ok backups: none are scheduled on this node; the last good backup is 3 hours old, in "
+            "/srv/backups on node 2\n");
 }
 
 TEST(TaskDiagnosis, ARehearsalReplacesTheFindingsOfThePausedTasks) {

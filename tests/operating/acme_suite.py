@@ -2,11 +2,12 @@
 """Tests automatic certificates against pebble. `./dev soak acme` adds renewals and more faults."""
 import contextlib
 import http.client
+import shutil
 import socket
 import unittest
 
 from acme_fixture import DOMAIN, AcmeTest
-from fixtures import BUILD, TIMEOUT_S, register
+from fixtures import BUILD, TIMEOUT_S, register, wait_until
 
 
 class Acme(AcmeTest):
@@ -16,6 +17,10 @@ class Acme(AcmeTest):
             connection.request(verb, path, headers=headers)
             response = connection.getresponse()
             return response.status, response.headers["Location"]
+
+    def accepts_connection(self, node):
+        with socket.socket() as probe:
+            return probe.connect_ex((self.nodes.address(node), self.https_port)) == 0
 
     def test_three_nodes_share_one_certificate_although_the_leader_dies_while_finalizing(self):
         self.start_servers()
@@ -37,6 +42,14 @@ class Acme(AcmeTest):
         self.nodes.launch(survivor)
         self.wait_for_certificate(1)
         self.assertEqual(len(self.pebble.issued()), 1)
+
+        # A node presents the certificate from its first connection on, even if its state never opens.
+        self.nodes.kill_node(survivor)
+        shutil.rmtree(self.nodes.data_folder(survivor))
+        self.nodes.launch(survivor)
+        wait_until(lambda: self.accepts_connection(survivor), "the node listens")
+        self.assertIn(self.presented_serial(survivor), self.pebble.issued())
+        self.assertEqual((self.nodes.folder / f"tls{survivor}/public-certificate.pem").stat().st_mode & 0o777, 0o600)
 
     def test_one_node_explains_a_blocked_port_and_falls_back_to_http(self):
         self.start_servers(is_https_blocked=True)

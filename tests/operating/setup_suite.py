@@ -9,6 +9,7 @@ import os
 import pty
 import re
 import select
+import shutil
 import signal
 import socket
 import ssl
@@ -150,6 +151,8 @@ class Setup(ProgramTest):
         self.assertIn("priority = 7  # my edit\n", host.config.read_text())
         self.assertEqual(host.register("eve").get("code"), "permission_denied")
         pid, settings = host.pid(), host.config.read_text()
+        self.assertIn(f"To stop it, run `kill {pid}`", shown)
+        self.assertIn("They stay on this machine", shown)
         again = self.set_up(host, *host.domain)
         self.assertEqual((again["changed"], host.pid(), host.config.read_text()), (False, pid, settings))
         self.assertIn("token", host.register("ann", link))
@@ -159,6 +162,9 @@ class Setup(ProgramTest):
         self.assertRegex(self.parley("admin", "people"), r"ann .*admin")
         self.assertIn("leader", self.parley("cluster", "status"))
         self.assertIn("majority", self.parley("cluster", "doctor", code=None))
+        with mock.patch.dict(os.environ, PARLEYD_CONFIG="missing.toml"):
+            self.assertIn("majority", self.parley("cluster", "doctor", "--config", host.config, code=None))
+        self.assertIn("missing.toml", self.parley("cluster", "doctor", "--config", "missing.toml", code=2))
         self.assertIn("not logged in", self.parley("--servers", f"127.0.0.1:{host.client}", "admin", "invite", code=1))
         self.assertIn("not logged in", self.parley("sessions", code=1))
 
@@ -237,6 +243,87 @@ class Setup(ProgramTest):
         self.first.kill()
         self.assertIn("cannot reach the inviting node", self.refused(self.host("fourth"), "--join", code, code=3))
 
+    def test_failed_join_is_reversed_only_until_the_cluster_has_reached_the_node(self):
+        self.set_up(self.first, *self.first.domain)
+        second, third = self.host("second"), self.host("third")
+        code = self.invite()
+        # The second machine advertises a port that accepts no connections, as if a firewall blocked it.
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        second.config.write_text(f'http = "127.0.0.1:{second.http}"\nclient = "127.0.0.1:{second.client}"\n'
+                                 f'peer = "127.0.0.1:{second.peer}"\nadvertise-peer = "127.0.0.1:{closed.getsockname()[1]}"\n')
+        before = second.files()
+        output = self.parley("setup", "--config", second.config, "--http-port", second.http, "--join", code, "--wait", 1, code=1)
+        self.assertRegex(output, r"(?s)Open that port.*as it was before.*parley cluster remove 2")
+        self.assertEqual((second.files(), second.pid()), (before, None))
+        joined = self.set_up(second, "--join", code)
+        self.assertEqual((joined["nodeId"], joined["members"]), (2, 2))
+
+        # A third node is ready only once it votes, which takes two seconds after its first contact with the leader.
+        code = self.invite()
+        with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *third.flags, "--join", code)], stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE, text=True) as process:
+            next(line for line in process.stderr if "Copying the chat" in line)
+            process.terminate()
+            rest = process.stderr.read()
+        if process.returncode != 0:  # On a busy machine the signal may arrive only after the node is ready.
+            self.assertIn("has added this machine as node 3, so nothing was reversed", rest)
+        self.assertTrue(third.pid())
+        self.assertTrue(self.set_up(third, "--join", code)["voter"])
+
+    def test_invite_is_refused_until_every_member_has_completed_a_ca_rotation(self):
+        self.set_up(self.first, *self.first.domain)
+        second, tls = self.host("second"), self.first.folder / "tls"
+        self.set_up(second, "--join", self.invite())
+        old_ca = (tls / "authority.crt").read_text()
+        obstacle = second.folder / "tls/authority.part-1"
+        obstacle.mkdir()  # Node 2 cannot delete this, so it cannot complete the last step.
+        with subprocess.Popen([BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data], stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as rotation:
+            try:
+                wait_until(lambda: (tls / "authority.crt").read_text() != old_ca and not (tls / "previous-authority.pem").exists(),
+                           "node 1 has completed its steps")
+                refusal = self.parley("cluster", "invite", code=1)
+            finally:
+                obstacle.rmdir()
+            self.assertEqual(rotation.wait(TIMEOUT_S), 0)
+        self.assertIn("rotate-ca --wait", refusal)
+        self.assertEqual(json.loads(self.parley("--json", "cluster", "invite"))["nodeId"], 3)
+
+    def test_restore_warns_about_an_old_backup(self):
+        old = ROOT / "tests/released/format-1.backup"
+        done = subprocess.run([str(word) for word in (BUILD / "parley", "--json", "setup", *self.first.flags, *self.first.domain, "--restore", old,
+                                                      "--rehearsal")], capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
+        warnings = {line["warning"]["reason"]: line["warning"]["message"] for line in map(json.loads, done.stderr.splitlines())}
+        self.assertRegex(warnings.get("OLD_BACKUP", ""), r"this backup is \d+ (hours|days) old")
+
+    def test_replaced_key_is_kept_although_the_output_is_closed(self):
+        host = self.first
+        self.set_up(host, *host.domain, "--encrypt-backups")
+        old_key, new_key = (host.folder / "backup.key").read_text(), "ab" * 32 + "\n"
+        (self.folder / "new.key").write_text(new_key)
+        reader, closed = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, closed)
+        subprocess.run([BUILD / "parley", "setup", "--config", host.config, "--backup-key-file", self.folder / "new.key"],
+                       stdout=closed, stderr=closed, timeout=TIMEOUT_S, check=False)
+        self.assertEqual([file.read_text() for file in sorted(host.folder.glob("backup.key*"))], [new_key, old_key])
+        self.assertTrue(host.pid())
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can give files to another user")
+    def test_files_belong_to_the_owner_of_the_data_folder(self):
+        host, user = self.first, 65_534
+        self.folder.chmod(0o755)
+        host.data.mkdir()
+        os.chown(host.data, user, user)
+        # That user may have no access to the build folder.
+        parley = shutil.copy(BUILD / "parley", self.folder)
+        shutil.copy(BUILD / "parleyd", self.folder)
+        self.command(parley, "setup", *host.flags, *host.domain, "--encrypt-backups")
+        self.assertEqual(Path(f"/proc/{host.pid()}").stat().st_uid, user)
+        owned = [host.folder / name for name in ("backup.key", "backups", "tls", "tls/authority.key", "data/log")]
+        self.assertEqual({path: path.stat().st_uid for path in [host.config, *owned]}, {host.config: 0} | dict.fromkeys(owned, user))
+
     def test_restore_as_a_rehearsal_for_real_and_over_an_existing_chat(self):
         first, other = self.first, self.host("other")
         first.register("ann", self.set_up(first, *first.domain, "--encrypt-backups")["adminLink"])
@@ -246,7 +333,9 @@ class Setup(ProgramTest):
         self.assertIn("--rehearsal", self.refused(other, *restore, code=2))
         self.assertIn("key", self.refused(other, *restore, "--real"))
         restore += ["--backup-key-file", first.folder / "backup.key"]
-        self.assertRegex(self.run_on_terminal("rehearsal\n", *other.flags, *restore), r"(?s)Reading the backup .*Restored: .*confirm-restore")
+        shown = self.run_on_terminal("rehearsal\n", *other.flags, *restore)
+        self.assertRegex(shown, r"(?s)Reading the backup .*Restored: .*confirm-restore")
+        self.assertNotIn("this backup is", shown)
         self.assertTrue(self.set_up(other, *restore, "--rehearsal")["rehearsal"])
         first.kill()
         self.assertFalse(self.set_up(other, *restore, "--real")["changed"])

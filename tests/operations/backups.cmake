@@ -1,2 +1,2 @@
-list(APPEND operations_test_sources backup_task_test.cc)
+list(APPEND operations_test_sources backup_attempt_test.cc backup_task_test.cc)
 list(APPEND operations_test_depends parley_operations_backups)

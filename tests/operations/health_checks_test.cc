@@ -78,6 +78,15 @@ TEST_F(HealthChecksTest, ACommandNamesTheDataFolder) {
   EXPECT_EQ(find("restore").value().command(), R"(parley cluster confirm-restore --data '/it'\''s')");
 }
 
+TEST_F(HealthChecksTest, NamesTheLocationThatHoldsTheLastBackup) {
+  backups_ = BackupStatus{.location = "s3://empty",
+                          .interval_s = 60,
+                          .last_good_unix_s = cluster_.now_unix_s(),
+                          .places = {{.location = "s3://used"}}};
+  const std::string description = find("backups").value().description();
+  EXPECT_TRUE(description.ends_with("in s3://used")) << description;
+}
+
 TEST_F(HealthChecksTest, MetricsKeepTheirValuesWhileTheStateIsUnreadable) {
   backups_ = BackupStatus{.location = "s3://b", .interval_s = 60, .last_good_unix_s = 7};
   monitor_.sample();

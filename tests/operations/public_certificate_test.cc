@@ -351,6 +351,19 @@ TEST_F(PublicCertificate, RetriesAtOnceWithCorrectedSettings) {
   obtain_first();
 }
 
+TEST_F(PublicCertificate, RetriesAtOnceWithACorrectedProxy) {
+  fail_requests("", acme::FakeServer::unreachable());
+  node(2).settings.outgoing_proxy = "http://only-for-node-2.test:3128";
+  restart(2);
+  run(20 * kOneHour_s, kOneHour_s);
+  advance(-kOneHour_s);
+  run(300, 60);
+  EXPECT_THAT(error_at(2), HasSubstr("outgoing-proxy"));
+  server.before = nullptr;
+  restart_all([](auto& settings) { settings.outgoing_proxy = "http://proxy.test:3128"; });
+  obtain_first();
+}
+
 TEST_F(PublicCertificate, SlowsDownWhileItsProgressCannotBeSaved) {
   cluster.on_write([this](base::NodeId, const Record&) {
     return server.orders.empty() ? WriteFault::none : WriteFault::refused;
@@ -447,6 +460,20 @@ TEST_F(PublicCertificate, SwitchesTheServerOnceAllNodesAgree) {
   EXPECT_TRUE(presents_newest());
 }
 
+TEST_F(PublicCertificate, FromStagingIsReportedUntilTheConfiguredServerReplacesIt) {
+  restart_all([](auto& settings) { settings.directory_url = kStagingDirectoryUrl; });
+  obtain_first();
+  EXPECT_TRUE(node(1).task->status().is_from_staging);
+  EXPECT_FALSE(node(1).task->status().is_from_other_server);
+  restart_all([](auto& settings) { settings.directory_url = acme::FakeServer::kDirectory; });
+  (void)node(2).task->run_once({});
+  EXPECT_TRUE(node(2).task->status().is_from_other_server);
+  EXPECT_EQ(error_at(2), "");
+  run();
+  EXPECT_FALSE(node(2).task->status().is_from_staging);
+  EXPECT_FALSE(node(2).task->status().is_from_other_server);
+}
+
 TEST(PublicCertificateSettingsOfNodes, AFollowerOrdersIfTheLeaderDoesNotUseAcme) {
   AcmeCluster nodes(2);
   nodes.run();
@@ -486,12 +513,13 @@ TEST_F(PublicCertificate, GetsNewKeysAfterACaRotationAndTheOldOnesAreDistrusted)
   run(30);
   EXPECT_EQ(server.issued.size(), 3U);
   EXPECT_TRUE(presents_newest());
-  EXPECT_THAT(error_at(2), HasSubstr("Could not revoke"));
+  EXPECT_EQ(error_at(2), "");
+  EXPECT_THAT(node(2).task->status().revocation_error, HasSubstr("Could not revoke"));
   server.before = nullptr;
   run(kOneHour_s, 600);
   EXPECT_EQ(server.revoked.size(), 2U);
   EXPECT_EQ(server.issued.size(), 3U);
-  EXPECT_EQ(error_at(2), "");
+  EXPECT_EQ(node(2).task->status().revocation_error, "");
 }
 
 TEST(PublicCertificateSettingsOfNodes, AreNormalizedOrRefusedWithTheCause) {

@@ -2,8 +2,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <memory>
@@ -11,20 +13,39 @@
 
 #include "base/os/atomic_file.h"
 #include "base/os/file_descriptor.h"
+#include "base/text/format_size.h"
 
 namespace parley::backup_repository {
 namespace {
 
-// Describes errno, and adds a remedy for the mistakes that are common with a new backup folder.
-std::unexpected<Error> folder_error(std::string_view verb, const std::string& path) {
-  const int code = errno;
-  std::string message = base::file_error(verb, path).error();
+constexpr const char* kNoSpaceRemedy =
+    "; free space on that disk, lower backup-keep, or set backup-to to another disk or an S3 bucket";
+
+// Returns how much free space data objects must leave on a disk. On a disk of 1 GiB or more, this is 256 MiB
+// above the level at which a node refuses uploads (see blobs/store.cc). A node refuses other writes much
+// later.
+std::uint64_t space_to_leave_free(std::uint64_t disk_bytes) {
+  return std::min<std::uint64_t>(512U << 20U, disk_bytes / 2) +
+         std::min<std::uint64_t>(2ULL << 30U, disk_bytes / 20);
+}
+
+// Adds to `message` a remedy for the error `code`, if that error is common with a backup folder.
+std::unexpected<Error> error_with_remedy(int code, std::string message) {
+  if (code == ENOSPC || code == EDQUOT) {
+    return fail(ErrorKind::no_space, message + kNoSpaceRemedy);
+  }
   if (code == EROFS) {
     message += "; under systemd, add the folder to the service's ReadWritePaths= (systemctl edit parleyd)";
   } else if (code == EACCES) {
     message += "; the backup folder must belong to the user that parleyd runs as";
   }
   return fail(std::move(message));
+}
+
+// Describes errno.
+std::unexpected<Error> folder_error(std::string_view verb, const std::string& path) {
+  const int code = errno;
+  return error_with_remedy(code, base::file_error(verb, path).error());
 }
 
 Result<void> sync_parent_of(const std::filesystem::path& path) {
@@ -55,6 +76,13 @@ Result<void> prepare_folder(const std::filesystem::path& folder) {
 
 }  // namespace
 
+std::optional<std::filesystem::space_info> measure_disk(const std::filesystem::path& folder) {
+  std::error_code error;
+  const std::filesystem::space_info disk = std::filesystem::space(folder, error);
+  // Some network file systems report a size of 0 instead of an error.
+  return error || disk.capacity == 0 ? std::nullopt : std::optional(disk);
+}
+
 Result<void> FolderStore::put(const std::string& name, std::string_view bytes, const std::stop_token& stop) {
   if (stop.stop_requested()) {
     return interrupted();
@@ -63,14 +91,31 @@ Result<void> FolderStore::put(const std::string& name, std::string_view bytes, c
   if (auto prepared = prepare_folder(path.parent_path()); !prepared) {
     return prepared;
   }
+  if (name.starts_with("data/")) {
+    if (auto fits = check_free_space(path.parent_path(), bytes.size()); !fits) {
+      return fits;
+    }
+  }
+  errno = 0;  // AtomicFileWriter returns only a message, but leaves the failed system call's code in errno.
   auto file = base::AtomicFileWriter::create(path);
   if (!file) {
-    return fail(file.error());
+    return error_with_remedy(errno, file.error());
   }
   std::ignore = file->chown_to_folder_owner();  // Many network shares do not allow a change of owner.
   auto written = file->write(bytes);
   written = written ? file->commit() : written;
-  return written ? Result<void>() : fail(written.error());
+  return written ? Result<void>() : error_with_remedy(errno, written.error());
+}
+
+Result<void> FolderStore::check_free_space(const std::filesystem::path& subfolder,
+                                           std::size_t object_bytes) const {
+  const auto disk = measure_(subfolder);
+  if (!disk || disk->available >= space_to_leave_free(disk->capacity) + object_bytes) {
+    return {};
+  }
+  return fail(ErrorKind::no_space,
+              fmt::format("the backup does not fit into {}, because backups leave {} of its disk free{}",
+                          folder_, base::format_size(space_to_leave_free(disk->capacity)), kNoSpaceRemedy));
 }
 
 Result<std::string> FolderStore::get(const std::string& name, const std::stop_token& stop) {

@@ -17,6 +17,25 @@ bool has_only_letters_digits_and(std::string_view others, std::string_view text)
   });
 }
 
+// Returns the part of the host name in which S3 providers put the region, or an empty string.
+std::string_view region_in_endpoint(std::string_view endpoint) {
+  const auto parts = split_at(":/", endpoint);  // The scheme, the host, and perhaps a port.
+  const std::string_view host = parts.size() >= 2 ? parts[1] : "";
+  const auto labels = split_at(".", host);
+  if (labels.size() >= 5 && host.starts_with("s3.dualstack.")) {
+    return labels[2];
+  }
+  if (labels.size() >= 4 && host.starts_with("s3.")) {
+    return labels[1];
+  }
+  // s3-external-1 is an old name of the endpoint in us-east-1.
+  if (labels.size() == 3 && host.starts_with("s3-") && host.ends_with(".amazonaws.com") &&
+      labels[0] != "s3-external-1") {
+    return labels[0].substr(labels[0].find('-') + 1);
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_s3_location(std::string_view text) { return lower_case(base::trimmed(text)).starts_with("s3:"); }
@@ -78,11 +97,8 @@ std::expected<std::string, std::string> parse_s3_region(std::string_view text, s
   if (!text.empty()) {
     return std::string(text);
   }
-  // The parts of https://s3.eu-west-1.amazonaws.com are the scheme, "s3", the region and a domain of two
-  // labels.
-  const auto parts = split_at(":/.", endpoint);
-  const bool names_region = parts.size() >= 5 && parts[1] == "s3" && parts[2].contains('-');
-  return std::string(names_region ? parts[2] : "us-east-1");
+  const std::string_view region = region_in_endpoint(endpoint);
+  return std::string(region.contains('-') ? region : "us-east-1");
 }
 
 }  // namespace parley::backup_repository

@@ -13,6 +13,9 @@ namespace {
 
 std::string without_quotes(std::string_view text) {
   text = base::trimmed(text);
+  if (text.ends_with("\",")) {  // A line that was copied from a JSON object.
+    text.remove_suffix(1);
+  }
   const bool is_quoted =
       text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.back() == text.front();
   return std::string(is_quoted ? text.substr(1, text.size() - 2) : text);
@@ -70,22 +73,41 @@ S3Credentials parse_unlabelled_lines(const std::vector<std::string_view>& lines)
   return credentials;
 }
 
+// Returns the lines that are neither empty nor comments.
+std::vector<std::string_view> significant_lines(std::string_view text) {
+  std::vector<std::string_view> lines = split_at("\n", text);
+  std::ranges::transform(lines, lines.begin(), base::trimmed);
+  std::erase_if(lines,
+                [](std::string_view line) { return line.empty() || line[0] == '#' || line[0] == ';'; });
+  return lines;
+}
+
+// Returns each member whose value is a string as "NAME": "VALUE". Keys contain neither JSON's punctuation nor
+// escapes, so splitting the text suffices.
+std::vector<std::string_view> json_members_as_lines(std::string_view json) {
+  std::vector<std::string_view> members = split_at("{}[],", json);
+  std::ranges::transform(members, members.begin(), base::trimmed);
+  std::erase_if(members, [](std::string_view member) { return !member.ends_with('"'); });
+  return members;
+}
+
 }  // namespace
 
 std::expected<S3Credentials, std::string> parse_s3_credentials(std::string_view text) {
   const std::string normalized = base::normalize_text(text);
-  std::vector<std::string_view> lines = split_at("\n", normalized);
-  std::ranges::transform(lines, lines.begin(), base::trimmed);
-  std::erase_if(lines,
-                [](std::string_view line) { return line.empty() || line[0] == '#' || line[0] == ';'; });
-
+  const bool is_json = base::trimmed(normalized).starts_with('{');
+  const std::vector<std::string_view> lines =
+      is_json ? json_members_as_lines(normalized) : significant_lines(normalized);
   auto profiles = parse_labelled_lines(lines);
   if (profiles.size() > 1 && !profiles.contains("[default]")) {
     return std::unexpected("it has several profiles, and none of them is [default]");
   }
-  S3Credentials credentials = profiles.size() > 1 ? profiles["[default]"]
-                              : profiles.empty()  ? parse_unlabelled_lines(lines)
-                                                  : profiles.begin()->second;
+  S3Credentials credentials;
+  if (!profiles.empty()) {
+    credentials = profiles.size() > 1 ? profiles["[default]"] : profiles.begin()->second;
+  } else if (!is_json) {
+    credentials = parse_unlabelled_lines(lines);
+  }
   if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) {
     return std::unexpected(
         "it must have the two lines aws_access_key_id = ID and aws_secret_access_key = SECRET");

@@ -19,6 +19,7 @@ struct S3Credentials {
 // - lines of `aws_access_key_id = ID` and `aws_secret_access_key = SECRET`, as in ~/.aws/credentials (if the
 //   file has several profiles, one must be [default]), in an environment file, or in the settings of s3cmd;
 // - the CSV file that the AWS console offers for download;
+// - the JSON that `aws iam create-access-key` prints;
 // - only the id and the secret, separated by a colon or a line break.
 //
 // The error is a message for the operator, and never quotes the text.

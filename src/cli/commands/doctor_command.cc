@@ -9,9 +9,11 @@
 
 #include "base/limits.h"
 #include "base/net/web_address.h"
+#include "base/os/read_file.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
+#include "cli/context/node_settings.h"
 #include "health/diagnosis.h"
 #include "health/node_probe.h"
 #include "health/task_diagnosis.h"
@@ -158,6 +160,23 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   return code;
 }
 
+// Returns a parser that reads the named settings file, and stores the data folder that the file names.
+ValueParser configured_data_folder_into(std::string& into) {
+  return [&into](const std::string& file) -> ParseStatus {
+    const auto text = base::read_text_file(file);
+    if (!text) {
+      return std::unexpected(text.error());
+    }
+    const auto settings = parse_node_settings(*text);
+    if (!settings) {
+      return std::unexpected(fmt::format("{}, {}", file, settings.error()));
+    }
+    into = value_of(*settings, "data");
+    return into.empty() ? std::unexpected(file + " has no `data`; name the data folder with --data instead")
+                        : ParseStatus();
+  };
+}
+
 }  // namespace
 
 void add_doctor_command(Command& cluster) {
@@ -166,7 +185,12 @@ void add_doctor_command(Command& cluster) {
                                  "Check majority, ports, disks, files, clocks, certificates, versions, "
                                  "admins and backups, and suggest fixes",
                                  "parley cluster doctor --data /var/lib/parley");
-  command.options = {data_option(*data)};
+  command.options = {data_option(*data),
+                     {.name = "--config",
+                      .value_name = "FILE",
+                      .help = "Take the data folder from this settings file",
+                      .parse = configured_data_folder_into(*data),
+                      .excludes = "--data"}};
   set_handler(command, [data](CliContext& context) { return run_doctor(context, *data); });
 }
 

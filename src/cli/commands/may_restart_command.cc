@@ -141,6 +141,29 @@ ExitCode print_restart_answer(const CliContext& context, const RestartAnswer& an
   return obstacles.empty() ? ExitCode::done : ExitCode::refused;
 }
 
+// With five or more voters, a node may restart while another voter is down. The operator should know that,
+// because the other voter may be the one that was restarted last.
+void warn_about_silent_voters(const CliContext& context, const std::string& data,
+                              const std::stop_token& stop) {
+  auto admin = client::AdminClient::connect(data);
+  if (!admin) {
+    return;
+  }
+  const auto status = admin->status({.timeout = kRestartProbeTimeout, .stop = stop});
+  if (!status) {
+    return;
+  }
+  for (const v1::Node& node : status->nodes()) {
+    if (node.id() != status->node_id() && node.suffrage() == v1::SUFFRAGE_VOTER && !node.healthy()) {
+      print_warning("VOTER_DOWN",
+                    fmt::format("node {} does not respond; the cluster keeps its majority during this "
+                                "restart, but it is safer to bring that node back first",
+                                node.id()),
+                    context.json());
+    }
+  }
+}
+
 // Returns what the command is waiting for, or an empty string if the wait is over.
 std::string reason_to_wait(const base::Result<RestartAnswer>& answer) {
   if (answer) {
@@ -187,6 +210,9 @@ ExitCode run_may_restart(CliContext& context, const MayRestartArgs& args) {
     return admin
                ? context.fail(base::refused(base::Code::unavailable, "NO_NODE", "the node has just started"))
                : admin.error();
+  }
+  if (*answer && (*answer)->verdict.obstacles.empty()) {
+    warn_about_silent_voters(context, data, stop);
   }
   return *answer ? print_restart_answer(context, **answer) : context.fail(answer->error());
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/setup/leader_wait.h"
 #include "cli/setup/node_service.h"
 #include "http_client/get.h"
 #include "tls/certificate_files.h"
@@ -11,8 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::chrono::seconds kFindLeaderLimit = 60s;
-constexpr std::chrono::seconds kFirewallHintDelay = 15s;
+constexpr std::chrono::seconds kReadyLimit = 60s;
 constexpr std::chrono::seconds kCatchUpLimit = 1h;
 constexpr std::chrono::seconds kCertificateLimit = 30s;
 
@@ -38,9 +38,11 @@ class Completion {
     summary_.has_changed = !plan_.changes_nothing();
     summary_.backup_location =
         is_turned_on(plan_.settings, "backup-to") ? plan_.settings.at("backup-to") : "";
+    summary_.is_backup_location_default = summary_.backup_location == machine_.paths.default_backups;
     summary_.backup_key_file = value_of(plan_.settings, "backup-key-file");
     summary_.has_new_backup_key = plan_.creates_backup_key;
     summary_.starts_at_boot = machine_.uses_systemd;
+    summary_.node_process = NodeService(machine_).process_id();
     return summary_;
   }
 
@@ -50,47 +52,38 @@ class Completion {
     return base::outcome_unknown(
         is_interrupted ? base::Code::cancelled : base::Code::unavailable,
         is_interrupted ? "INTERRUPTED" : error.reason,
-        fmt::format("{}\nThe node is installed, and {}. Run the same command again to finish. The node's log "
-                    "is in {}.",
-                    is_interrupted ? "interrupted" : error.message,
-                    is_node_running(machine_.paths.data) ? "keeps running" : "has stopped",
-                    NodeService(machine_).log_location()));
+        fmt::format("{}\n{} The node's log is in {}.", is_interrupted ? "interrupted" : error.message,
+                    describe_remaining_work(), NodeService(machine_).log_location()));
   }
 
-  // Updates state_. Returns false if the node has exited.
-  bool refresh_state() {
-    state_ = node_.status().value_or(state_);
-    // A node restarts by itself in some situations, so a short absence does not count.
-    return poll_until([this] { return is_node_running(machine_.paths.data); }, 5s, reporter_.stop);
-  }
-
-  [[nodiscard]] std::string firewall_advice() const {
-    const std::string key = plan_.settings.contains("advertise-peer") ? "advertise-peer" : "peer";
+  [[nodiscard]] std::string describe_remaining_work() const {
+    const bool is_running = is_node_running(machine_.paths.data);
+    const bool has_joined =
+        request_.join && (plan_.data_step == DataStep::join ||
+                          cluster_tag_of(state_.cluster_id) == request_.join->cluster_tag);
+    if (!has_joined) {
+      return fmt::format("The node is installed, and {}. Run the same command again to finish.",
+                         is_running ? "keeps running" : "has stopped");
+    }
     return fmt::format(
-        "The other members must be able to connect to {}. Open that port in the firewall, or name "
-        "a better address with --address. The cluster must also have a majority",
-        value_of(plan_.settings, key));
+        "The cluster has added this machine as node {0}, so nothing was reversed. The node has yet to catch "
+        "up "
+        "with the chat and its files. {1}. To take the machine out instead, run `parley cluster remove {0}` "
+        "on "
+        "another member.",
+        request_.join->node.value(),
+        is_running ? "It keeps running and does that by itself; run the same command again to wait for it"
+                   : "It has stopped; run the same command again to start it");
   }
 
   base::Result<void> wait_for_leader() {
-    const auto has_leader = [this] { return state_.knows_leader && state_.find(state_.id) != nullptr; };
-    const auto has_ended = [&] { return !refresh_state() || has_leader(); };
-    if (plan_.data_step == DataStep::join) {
-      reporter_.begin_step(
-          fmt::format("Asking the cluster to add this machine as node {}", request_.join->node.value()));
+    auto state = wait_for_leader_contact(request_, machine_, plan_, reporter_, [](const NodeState& node) {
+      return node.knows_leader && node.find(node.id) != nullptr;
+    });
+    if (!state) {
+      return std::unexpected(state.error());
     }
-    const std::chrono::seconds limit =
-        request_.join ? request_.wait.value_or(kFindLeaderLimit) : kFindLeaderLimit;
-    if (!poll_until(has_ended, std::min(limit, kFirewallHintDelay), reporter_.stop) &&
-        limit > kFirewallHintDelay && !reporter_.stop.stop_requested()) {
-      reporter_.warn({"NO_LEADER", "still waiting for the cluster's leader. " + firewall_advice()});
-      (void)poll_until(has_ended, limit - kFirewallHintDelay, reporter_.stop);
-    }
-    if (!has_leader()) {
-      return refusal("NO_LEADER", fmt::format("the node has not found the cluster's leader{}. {}.",
-                                              state_.trouble.empty() ? "" : " (" + state_.trouble + ")",
-                                              firewall_advice()));
-    }
+    state_ = *std::move(state);
     if (request_.join && !state_.cluster_id.empty() &&
         cluster_tag_of(state_.cluster_id) != request_.join->cluster_tag) {
       return refusal("OTHER_CLUSTER",
@@ -119,15 +112,14 @@ class Completion {
     bool has_reported_vote = !is_joining;
     const auto has_ended = [&] {
       const bool was_ready = is_ready();
-      is_running = refresh_state();
+      is_running = refresh_node_state(machine_, reporter_.stop, state_);
       const MemberState* const self = state_.find(state_.id);
       if (!was_ready && self != nullptr && self->is_voter && !std::exchange(has_reported_vote, true)) {
         reporter_.begin_step("This node votes now; copying the uploaded files");
       }
       return was_ready || !is_running;
     };
-    const std::chrono::seconds limit =
-        request_.join ? request_.wait.value_or(kCatchUpLimit) : kFindLeaderLimit;
+    const std::chrono::seconds limit = request_.join ? request_.wait.value_or(kCatchUpLimit) : kReadyLimit;
     if (!poll_until(has_ended, limit, reporter_.stop) || !is_running) {
       return refusal("NOT_READY",
                      fmt::format("the node is not ready yet{}; `parley cluster doctor` says why.",
@@ -185,6 +177,7 @@ class Completion {
     if (summary_.certificate_source != CertificateSource::acme) {
       return;
     }
+    summary_.uses_acme_staging = uses_acme_staging(plan_.settings);
     PublicCertificateState& certificate = summary_.public_certificate;
     const auto has_result = [&] {
       certificate = node_.public_certificate().value_or(certificate);

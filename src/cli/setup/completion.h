@@ -1,6 +1,7 @@
 // What `parley setup` does once the node runs: it waits until the node is a working member and has its
 // certificate, confirms a restore, and creates the admin's invitation. Each of these steps can be repeated,
-// so a failure here reverses nothing. Used only on the main thread.
+// and the cluster may already depend on the node, so a failure here reverses nothing. Used only on the main
+// thread.
 #pragma once
 
 #include "cli/setup/reporter.h"

@@ -80,6 +80,15 @@ base::Result<DataStep> step_for_new_chat(const Request& request, const Machine& 
   return machine.has_data ? DataStep::adopt : DataStep::create;
 }
 
+std::string advice_for_new_address(const Machine& machine) {
+  const bool is_ca_limited = !machine.ca_fingerprint.empty() && !machine.ca_covers_domain;
+  return fmt::format("To move that chat to another address, change `advertise-http` in {}{}",
+                     machine.paths.settings_file,
+                     is_ca_limited ? ". The new name also needs the setting `acme` or `certificate`, because "
+                                     "the cluster's CA is limited to another domain"
+                                   : "");
+}
+
 }  // namespace
 
 base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine) {
@@ -96,10 +105,8 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
   if (*step == DataStep::keep) {
     const auto present = chat_address_of(machine.settings);
     if (request.chat && present && present->host_port != request.chat->host_port) {
-      return conflict(
-          fmt::format("this machine serves the chat at {} already. To move that chat to another "
-                      "address, change `advertise-http` in {}",
-                      base::url_of(*present), machine.paths.settings_file));
+      return conflict(fmt::format("this machine serves the chat at {} already. {}", base::url_of(*present),
+                                  advice_for_new_address(machine)));
     }
     return plan;
   }

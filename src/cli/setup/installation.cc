@@ -9,10 +9,12 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/membership_record.h"
 #include "base/os/read_file.h"
 #include "base/os/temporary_folder.h"
 #include "cli/launcher/child_process.h"
 #include "cli/setup/chat_address.h"
+#include "cli/setup/leader_wait.h"
 #include "cli/setup/local_node.h"
 #include "cli/setup/network_probes.h"
 #include "cli/setup/node_service.h"
@@ -62,6 +64,30 @@ std::string find_foreign_entry(const std::string& folder, const std::vector<std:
   return {};
 }
 
+// Returns a warning if the backup that `parleyd --restore` describes in `output` is old. With daily backups,
+// which are the default, a newer backup should then exist somewhere.
+std::optional<Warning> check_backup_age(const std::string& output) {
+  constexpr std::chrono::hours kOldBackupAge{25};
+  std::tm made{};
+  const std::size_t at = output.rfind(", made ");  // See backup::describe().
+  if (at == std::string::npos || ::strptime(&output[at], ", made %Y-%m-%d %H:%M:%S UTC", &made) == nullptr) {
+    return std::nullopt;
+  }
+  const auto age =
+      std::chrono::floor<std::chrono::hours>(std::chrono::seconds(std::time(nullptr) - ::timegm(&made)));
+  if (age < kOldBackupAge) {
+    return std::nullopt;
+  }
+  return Warning{
+      "OLD_BACKUP",
+      fmt::format(
+          "this backup is {} old (made {:%Y-%m-%d %H:%M} UTC), so the restored chat lacks everything "
+          "since then. A newer backup may be on another machine; `parley cluster backups list` shows "
+          "those of a machine. To restore another backup, add --start-over",
+          age.count() < 48 ? fmt::format("{} hours", age.count()) : fmt::format("{} days", age.count() / 24),
+          made)};
+}
+
 class Installation {
  public:
   Installation(const Request& request, const Machine& machine, const Plan& plan,
@@ -103,6 +129,15 @@ class Installation {
     error.outcome = undone ? base::Outcome::refused : base::Outcome::unknown;
     error.message += undone ? "\nThis machine is as it was before. You can run the command again."
                             : "\nNot all changes could be reversed: " + undone.error().message;
+    // The leader adds a node on receiving its request, even if the leader cannot connect back to that node.
+    // This machine cannot see whether that has happened, and only a member may remove a node.
+    if (has_asked_to_join_) {
+      error.message += fmt::format(
+          "\nThe cluster may still list node {0} as a learner that does not respond. Running this command "
+          "again replaces that entry. If you give up on this machine, run `parley cluster remove {0}` on a "
+          "member. The node's log is in {1}.",
+          request_.join->node.value(), service_.log_location());
+    }
     return error;
   }
 
@@ -375,6 +410,9 @@ class Installation {
     for (std::string line; std::getline(lines, line) && !line.starts_with("Accounts,");) {
       reporter_.begin_step(line);
     }
+    if (const auto old = check_backup_age(*output)) {
+      reporter_.warn(*old);
+    }
     if (takes_over_backup_folder()) {
       // A network file system may refuse this. `parley cluster doctor` then reports the failing backups.
       (void)run_program({"chown", "--recursive", owner_argument(), restore.location});
@@ -448,7 +486,36 @@ class Installation {
                              ? "Starting the service parleyd"
                              : "Starting the node in the background, with its log in " + paths_.log_file);
     undo_.on_undo([this] { return service_.stop(); });
-    return service_.start(reporter_.stop);
+    return plan_.data_step == DataStep::join ? start_and_join() : service_.start(reporter_.stop);
+  }
+
+  // Fails only while the node has received nothing from the cluster. The cluster cannot depend on such a
+  // node, so its data may be deleted. Any later moment is too late for that, because the node may soon vote.
+  base::Result<void> start_and_join() {
+    const auto read_record = [this] {
+      return base::read_regular_file(base::membership_record_path(paths_.tls)).value_or("");
+    };
+    const std::string record_before = read_record();
+    auto started = service_.start(reporter_.stop);
+    has_asked_to_join_ = started || reporter_.stop.stop_requested();
+    if (!started) {
+      return started;
+    }
+    reporter_.begin_step(
+        fmt::format("Asking the cluster to add this machine as node {}", request_.join->node.value()));
+    const auto contacted = wait_for_leader_contact(
+        request_, machine_, plan_, reporter_,
+        [](const NodeState& node) { return node.knows_leader || !node.cluster_id.empty(); });
+    if (contacted) {
+      return {};
+    }
+    // The node may have joined since it last responded. It has then rewritten the membership record, at the
+    // latest while stopping. If it does not start again, complete_setup() reports that.
+    if (service_.stop() && read_record() != record_before) {
+      (void)service_.start({});
+      return {};
+    }
+    return std::unexpected(contacted.error());
   }
 
   const Request& request_;
@@ -459,6 +526,7 @@ class Installation {
   const Reporter& reporter_;
   const NodeService service_;
   UndoLog undo_;
+  bool has_asked_to_join_ = false;
 };
 
 }  // namespace

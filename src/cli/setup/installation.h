@@ -1,4 +1,5 @@
-// Carries out a plan, up to and including the start of the node. Used only on the main thread.
+// Carries out a plan, up to and including the start of the node. For a join, it also waits for the first
+// contact with the cluster's leader. Used only on the main thread.
 #pragma once
 
 #include <optional>

@@ -71,6 +71,24 @@ base::Result<SharedSettings> collect_shared_settings(const SettingValues& settin
   return shared;
 }
 
+// Nodes refuse joins until every member has completed a CA rotation. This machine's TLS folder does not show
+// that, because its node may have completed its own steps already.
+base::Result<void> check_no_ca_rotation(const LocalNode& node) {
+  auto is_rotating = node.is_rotating_ca();
+  if (is_rotating.value_or(false)) {
+    return refusal("CA_ROTATING",
+                   "the cluster's CA is being rotated, and no machine can join until that has finished; wait "
+                   "for it with `parley cluster rotate-ca --wait`, and then invite again");
+  }
+  // A node or a cluster of an older release cannot be rotating its CA.
+  if (is_rotating || is_rotating.error().code == base::Code::unimplemented ||
+      is_rotating.error().reason == "UPGRADE_UNFINISHED") {
+    return {};
+  }
+  is_rotating.error().outcome = base::Outcome::refused;
+  return std::unexpected(is_rotating.error());
+}
+
 base::Result<base::NodeId> choose_invited_id(const LocalNode& node, const NodeState& state,
                                              base::NodeId asked) {
   const MemberState* const holder = state.find(asked);
@@ -118,6 +136,9 @@ base::Result<Invitation> invite_machine(const std::string& settings_file, base::
   if (!inviter) {
     return refusal("NOT_MEMBER",
                    "this machine's node has not joined its cluster yet; run this command on a member");
+  }
+  if (const auto checked = check_no_ca_rotation(local); !checked) {
+    return std::unexpected(checked.error());
   }
   const auto shared = collect_shared_settings(*settings, *state, node);
   const auto id = shared ? choose_invited_id(local, *state, node) : std::unexpected(shared.error());

@@ -94,6 +94,14 @@ base::Result<void> LocalNode::confirm_restore() const {
                                                      [](const auto&) {});
 }
 
+base::Result<bool> LocalNode::is_rotating_ca() const {
+  return call_local_node<v1::GetCaRotationResponse>(
+      data_folder_, stop_, v1::GetCaRotationRequest(), [](const auto& response) {
+        const v1::CaRotationPhase phase = response.rotation().phase();
+        return phase != v1::CA_ROTATION_PHASE_UNSPECIFIED && phase != v1::CA_ROTATION_PHASE_FINISHED;
+      });
+}
+
 base::Result<bool> LocalNode::is_rehearsal() const {
   return call_local_node<v1::GetHealthResponse>(
       data_folder_, stop_, v1::GetHealthRequest(),

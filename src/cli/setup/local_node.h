@@ -52,6 +52,8 @@ class LocalNode {
   [[nodiscard]] base::Result<std::string> create_invitation() const;
   [[nodiscard]] base::Result<base::NodeId> reserve_node_id() const;
   [[nodiscard]] base::Result<void> confirm_restore() const;
+  // True until every member has completed the newest CA rotation.
+  [[nodiscard]] base::Result<bool> is_rotating_ca() const;
   // True if the cluster was restored from a backup, and the restore has not been confirmed.
   [[nodiscard]] base::Result<bool> is_rehearsal() const;
   [[nodiscard]] base::Result<PublicCertificateState> public_certificate() const;

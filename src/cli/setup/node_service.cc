@@ -175,6 +175,8 @@ base::Result<void> NodeService::enable() const {
   return machine_.uses_systemd ? run_systemctl({"enable", "parleyd"}) : base::Result<void>();
 }
 
+pid_t NodeService::process_id() const { return find_node_process(machine_.paths.data).value_or(0); }
+
 std::string NodeService::log_location() const {
   return machine_.uses_systemd ? "`journalctl -u parleyd`" : machine_.paths.log_file;
 }

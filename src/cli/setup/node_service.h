@@ -20,6 +20,8 @@ class NodeService {
   [[nodiscard]] base::Result<void> stop() const;
   // Makes the node start at boot. Does nothing without systemd.
   [[nodiscard]] base::Result<void> enable() const;
+  // Returns the id of the node's process, or 0 if it is unknown.
+  [[nodiscard]] pid_t process_id() const;
   // Returns the command or file that shows the node's log.
   [[nodiscard]] std::string log_location() const;
 

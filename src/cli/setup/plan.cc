@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/net/listen_address.h"
 #include "base/text/trim_and_split.h"
@@ -200,9 +201,18 @@ class SettingsPlanner {
     } else if (plan_.why_private_ca.empty() && acme.empty() && chat().port != kHttpsPort) {
       plan_.why_private_ca =
           fmt::format("Let's Encrypt checks a domain on port 443, but the chat uses port {}", chat().port);
+    } else if (plan_.why_private_ca.empty() && acme.empty() && replaces_chat_at_same_address()) {
+      plan_.why_private_ca = "this address was set up without ACME (--acme letsencrypt turns it on)";
     }
     set("acme",
         plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
+  }
+
+  // --no-acme leaves no setting behind. So if the settings name the chat's address already but have no
+  // `acme`, the operator has chosen to do without it.
+  [[nodiscard]] bool replaces_chat_at_same_address() const {
+    const auto former = chat_address_of(machine_.settings);
+    return (request_.restore || request_.starts_over) && former && former->host_port == chat();
   }
 
   // Chooses `backup-to` if it is not set. After a restore, that is the bucket or folder from which the chat
@@ -359,6 +369,11 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
   if (const auto checked = check_backup_key_change(request, machine, *plan); !checked) {
     return std::unexpected(checked.error());
   }
+  if (uses_acme_staging(plan->settings)) {
+    plan->warnings.push_back({"ACME_STAGING",
+                              "browsers do not trust certificates from Let's Encrypt's staging server; after "
+                              "the trial, run `parley setup --acme letsencrypt` on every machine"});
+  }
   // Check DNS only for a single server, because the domain of a cluster need not lead to every member.
   if (!request.join && machine.recorded_members <= 1) {
     warn_about_dns(machine, *plan);
@@ -388,6 +403,12 @@ std::optional<base::WebAddress> chat_address_of(const SettingValues& settings) {
 
 bool is_turned_on(const SettingValues& settings, const std::string& key) {
   return settings.contains(key) && settings.at(key) != "off";
+}
+
+bool uses_acme_staging(const SettingValues& settings) {
+  std::string acme(base::trimmed(value_of(settings, "acme")));
+  std::ranges::transform(acme, acme.begin(), [](unsigned char c) { return std::tolower(c); });
+  return acme == "letsencrypt-staging" || acme == "https://acme-staging-v02.api.letsencrypt.org/directory";
 }
 
 std::string backup_folder_of(const SettingValues& settings) {

@@ -53,6 +53,8 @@ struct Plan {
 [[nodiscard]] std::optional<base::WebAddress> chat_address_of(const SettingValues& settings);
 // True if a setting such as `acme` is present, and its value is not "off".
 [[nodiscard]] bool is_turned_on(const SettingValues& settings, const std::string& key);
+// True if `acme` names Let's Encrypt's staging server, whose certificates browsers do not trust.
+[[nodiscard]] bool uses_acme_staging(const SettingValues& settings);
 // Returns the folder in `backup-to`, or an empty string if backups are off or go to S3.
 [[nodiscard]] std::string backup_folder_of(const SettingValues& settings);
 

@@ -61,6 +61,10 @@ std::string describe_certificate(const Summary& summary) {
     case CertificateSource::acme:
       break;
   }
+  if (ordered.is_issued && summary.uses_acme_staging) {
+    return "Issued by Let's Encrypt's staging server, so browsers show a warning. For a trusted certificate, "
+           "run `parley setup --acme letsencrypt` on every machine.";
+  }
   if (ordered.is_issued) {
     return "Issued through ACME. It is renewed automatically.";
   }
@@ -86,7 +90,12 @@ std::string describe_backups(const Summary& summary) {
   std::string text =
       fmt::format("Automatic{}, to {}.", summary.backup_key_file.empty() ? "" : " and encrypted",
                   summary.backup_location);
-  if (!summary.backup_location.contains("://")) {
+  if (summary.is_backup_location_default) {
+    text +=
+        " They stay on this machine, and are lost if its disk fails. Keep a copy on another machine, or "
+        "choose "
+        "another location with `parley setup --backup-to LOCATION`.";
+  } else if (!summary.backup_location.contains("://")) {
     text += " Keep a copy on another machine.";
   }
   if (summary.has_new_backup_key) {
@@ -94,6 +103,14 @@ std::string describe_backups(const Summary& summary) {
                         summary.backup_key_file);
   }
   return text;
+}
+
+std::string describe_background_process(const Summary& summary) {
+  return fmt::format(
+      "Without systemd, nothing starts the node at boot or after a crash. Run `parley setup` again to start "
+      "it. To stop it, {}.",
+      summary.node_process > 0 ? fmt::format("run `kill {}`", summary.node_process)
+                               : "send SIGTERM to the process parleyd");
 }
 
 }  // namespace
@@ -112,11 +129,7 @@ std::vector<std::string> format_summary(const Summary& summary, std::size_t colu
                   columns);
   }
   if (!summary.starts_at_boot) {
-    add_paragraph(
-        lines, "Service:",
-        "Without systemd, nothing starts the node at boot or after a crash. Run `parley setup` again to "
-        "start it.",
-        columns);
+    add_paragraph(lines, "Service:", describe_background_process(summary), columns);
   }
   return lines;
 }

@@ -1,6 +1,8 @@
 // The result that `parley setup` prints, for people and as JSON. Thread-safe.
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -17,13 +19,16 @@ struct Summary {
   bool has_changed = false;
   bool starts_at_boot = false;
   bool is_rehearsal = false;
+  pid_t node_process = 0;  // Zero if unknown.
 
   CertificateSource certificate_source = CertificateSource::none;
   PublicCertificateState public_certificate;
+  bool uses_acme_staging = false;
   std::string why_private_ca;
   std::string ca_file;
 
   std::string backup_location;  // Empty if backups are off.
+  bool is_backup_location_default = false;
   std::string backup_key_file;
   bool has_new_backup_key = false;
 

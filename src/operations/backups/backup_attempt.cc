@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "backup_repository/pruner.h"
+#include "backup_repository/store/s3_address.h"
 #include "base/text/format_size.h"
 
 namespace parley::operations {
 namespace {
 
+using backup_repository::ErrorKind;
 using backup_repository::Repository;
 using backup_repository::WrittenBackup;
 
@@ -20,7 +22,12 @@ backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& att
                                                         const Repository& repository) {
   const auto source = attempt.open_source(repository.stop());
   if (!source) {
-    return backup_repository::fail(source.error());
+    // The copy may lack space because a backup folder shares its disk. A source's errors are only text; this
+    // one comes from node::FreeSpaceMonitor::check_free_space().
+    const bool may_be_crowded_out = source.error().contains("not enough disk space") &&
+                                    !backup_repository::is_s3_location(attempt.settings.repository.location);
+    return backup_repository::fail(may_be_crowded_out ? ErrorKind::no_space : ErrorKind::failed,
+                                   source.error());
   }
   return backup_repository::write_backup(repository, **source,
                                          {.origin = attempt.claimed.origin,
@@ -47,14 +54,17 @@ std::vector<std::string> warnings_about(const WrittenBackup& written, const Repo
   return warnings;
 }
 
+backup_repository::Ownership ownership_of(const BackupRecord& record) {
+  return {record.cluster_id, record.predecessors, record.since_unix_s};
+}
+
 // Prunes old backups and collects their garbage. Returns how many of the cluster's backups remain, or 0 if
 // that is not known.
 std::size_t prune_repository(const BackupAttempt& attempt, const Repository& repository,
                              const WrittenBackup& written, std::vector<std::string>& warnings) {
   const BackupRecord& record = attempt.claimed;
-  const auto pruned = backup_repository::prune_backups(
-      repository, attempt.settings.keep, {record.cluster_id, record.predecessors, record.since_unix_s},
-      written.name);
+  const auto pruned =
+      backup_repository::prune_backups(repository, attempt.settings.keep, ownership_of(record), written.name);
   if (!pruned) {
     warnings.push_back("old backups could not be deleted: " + pruned.error().message);
     return 0;
@@ -76,10 +86,28 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
   if (freed_bytes) {
     spdlog::info("pruned the backups: {} deleted, {} kept, {} freed", pruned->deleted, pruned->kept,
                  base::format_size(*freed_bytes));
-  } else if (freed_bytes.error().kind != backup_repository::ErrorKind::busy) {
+  } else if (freed_bytes.error().kind != ErrorKind::busy) {
     warnings.push_back("the space of old backups could not be freed: " + freed_bytes.error().message);
   }
   return pruned->kept;
+}
+
+// Frees space after a backup did not fit, and returns text to append to the error. Pruning deletes something
+// only if the operator has lowered backup-keep. Garbage collection deletes the objects of the failed backup,
+// and those of backups that the operator has deleted.
+std::string reclaim_space(const BackupAttempt& attempt, const Repository& repository) {
+  const auto pruned = backup_repository::prune_backups(repository, attempt.settings.keep,
+                                                       ownership_of(attempt.claimed), std::nullopt);
+  const auto freed_bytes = pruned ? backup_repository::collect_garbage(
+                                        repository, {attempt.claimed.cluster_id, attempt.now_unix_s})
+                                  : std::unexpected(pruned.error());
+  if (!freed_bytes) {
+    return ". Also, unused backup data could not be deleted: " + freed_bytes.error().message;
+  }
+  spdlog::info("pruned the backups for lack of space: {} deleted, {} kept, {} freed", pruned->deleted,
+               pruned->kept, base::format_size(*freed_bytes));
+  return pruned->deleted == 0 ? ""
+                              : ". Expired backups have now been deleted, and the cluster will try again";
 }
 
 }  // namespace
@@ -87,16 +115,23 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
 BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt, const std::stop_token& stop) {
   // The files with the keys are read for each attempt, so that new S3 credentials need no restart.
   const auto access = backup_repository::prepare_access(attempt.settings.repository, attempt.sender);
-  const auto repository =
-      access ? Repository::open_for_writing(*access, stop) : std::unexpected(access.error());
+  return access ? run_backup_attempt(attempt, *access, stop) : std::unexpected(access.error().message);
+}
+
+BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
+                                       const backup_repository::RepositoryAccess& access,
+                                       const std::stop_token& stop) {
+  const auto repository = Repository::open_for_writing(access, stop);
   const auto written =
       repository ? copy_and_write(attempt, *repository) : std::unexpected(repository.error());
   if (!written) {
-    return std::unexpected(written.error().message);
+    const bool lacks_space = repository && written.error().kind == ErrorKind::no_space;
+    return std::unexpected(written.error().message +
+                           (lacks_space ? reclaim_space(attempt, *repository) : ""));
   }
   const backup_repository::BackupSummary& summary = written->summary;
   spdlog::info("wrote and verified the backup {} in {}, adding {}: {}", written->name,
-               access->store->location(), base::format_size(summary.added_bytes),
+               access.store->location(), base::format_size(summary.added_bytes),
                backup::describe(summary.contents));
   std::vector<std::string> warnings = warnings_about(*written, *repository);
   const std::size_t kept = prune_repository(attempt, *repository, *written, warnings);

@@ -24,8 +24,13 @@ struct BackupAttempt {
 // The error is a message for the operator.
 using BackupAttemptResult = std::expected<GoodBackup, std::string>;
 
-// Once the backup is verified, a failure to prune is only a warning.
+// Once the backup is verified, a failure to prune is only a warning. An attempt that fails for lack of disk
+// space also prunes and collects garbage. Any other failure leaves the new objects for the next attempt.
 [[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
+                                                     const std::stop_token& stop);
+// Like the function above, but writes to `access` instead of the store that the settings describe.
+[[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
+                                                     const backup_repository::RepositoryAccess& access,
                                                      const std::stop_token& stop);
 
 }  // namespace parley::operations

@@ -93,10 +93,12 @@ v1::BackupStatus to_message(const BackupStatus& status) {
 v1::PublicCertificateStatus to_message(const PublicCertificateStatus& status) {
   v1::PublicCertificateStatus out;
   out.set_domain(status.domain);
-  if (status.issued_unix_s) {
+  // `parley setup` waits for these times, so they are absent until the configured server has issued a
+  // certificate.
+  if (status.issued_unix_s && !status.is_from_other_server) {
     out.mutable_issued_at()->set_seconds(*status.issued_unix_s);
   }
-  if (status.expires_unix_s) {
+  if (status.expires_unix_s && !status.is_from_other_server) {
     out.mutable_expires_at()->set_seconds(*status.expires_unix_s);
   }
   if (status.next_attempt_unix_s) {

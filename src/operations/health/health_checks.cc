@@ -36,7 +36,10 @@ health::TaskStates to_task_states(const TaskSample& sample) {
                                  .issued_unix_s = certificate->issued_unix_s.value_or(0),
                                  .expires_unix_s = certificate->expires_unix_s.value_or(0),
                                  .next_attempt_unix_s = certificate->next_attempt_unix_s.value_or(0),
-                                 .last_error = certificate->last_error};
+                                 .last_error = certificate->last_error,
+                                 .revocation_error = certificate->revocation_error,
+                                 .is_from_staging = certificate->is_from_staging,
+                                 .is_from_other_server = certificate->is_from_other_server};
   }
   if (const auto& backups = sample.backups) {
     states.backups = {
@@ -45,6 +48,7 @@ health::TaskStates to_task_states(const TaskSample& sample) {
         .scheduled_since_unix_s = backups->scheduled_since_unix_s,
         .last_good_unix_s = backups->last_good_unix_s,
         .last_good_node = backups->last_good_node.value(),
+        .last_good_location = backups->places.empty() ? "" : backups->places.front().location,
         .running_node = backups->running_node.value(),
         .last_error = backups->last_error,
         .warning = backups->warning,

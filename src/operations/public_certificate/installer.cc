@@ -2,8 +2,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/os/read_file.h"
 #include "operations/public_certificate/advice.h"
 #include "tls/acme_certificates.h"
+#include "tls/certificate_files.h"
 #include "tls/keyring.h"
 
 namespace parley::operations::public_certificate {
@@ -23,6 +25,7 @@ base::Result<VersionedState> Installer::refresh() {
   const State& state = stored->state;
   if (!state.certificate.chain_pem.empty() &&
       state.certificate.chain_pem != installed_.state.certificate.chain_pem) {
+    store_copy(state.certificate);
     install_certificate(state.certificate, cluster_.now_unix_s());
   }
   if (state.order.key_authorization != installed_.state.order.key_authorization) {
@@ -40,6 +43,17 @@ void Installer::install_certificate(const StoredCertificate& certificate, std::i
                  format_utc(certificate.not_after_unix_s));
   } else {
     spdlog::error("cannot use the public certificate for {}: {}", domain_, installed.error());
+  }
+}
+
+void Installer::store_copy(const StoredCertificate& certificate) const {
+  const std::string pem = certificate.key_pem + certificate.chain_pem;
+  if (copy_file_.empty() || base::read_regular_file(copy_file_).value_or("") == pem) {
+    return;
+  }
+  if (const auto written = tls::write_tls_file(copy_file_, pem); !written) {
+    spdlog::warn("{}; browsers may show a certificate warning for a moment after this node's next start",
+                 written.error());
   }
 }
 

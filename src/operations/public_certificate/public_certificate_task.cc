@@ -18,7 +18,7 @@ using public_certificate::Step;
 // How often a node checks for a new certificate or a due step. Each check reads the local state twice.
 constexpr std::chrono::milliseconds kCertificateCheckInterval{1'000};
 // How soon to retry while the node's state cannot be read, as is the case just after a start. The wait is
-// short, because browsers get the private CA's certificate until the state has been read.
+// short, because a node without a copy of the certificate presents the private CA's until then.
 constexpr std::chrono::milliseconds kUnreadableStateRetry{100};
 
 void perform_certificate_step(Step step, public_certificate::StepContext& context) {
@@ -56,7 +56,7 @@ PublicCertificateTask::PublicCertificateTask(PublicCertificateSettings settings,
       secrets_(secrets),
       restore_guard_(restore_guard),
       sender_(sender),
-      installer_(settings_.domain, cluster, secrets, keyring),
+      installer_(settings_, cluster, secrets, keyring),
       status_{.domain = settings_.domain} {
   cluster_.set_handler(public_certificate::secret_name(settings_.domain),
                        [this](base::NodeId, const std::string&) { return install_and_report(); });
@@ -189,7 +189,10 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return "This cluster was restored from a backup, so it does not contact the ACME server. If it replaces "
            "the original cluster, run `parley cluster confirm-restore`.";
   }
-  if (!state.directory_url.empty() && state.directory_url != settings_.directory_url) {
+  // If all nodes have the new setting, the switch to another server takes a moment, which is no obstacle.
+  constexpr std::int64_t kSwitchTime_s = 5;
+  if (!state.directory_url.empty() && state.directory_url != settings_.directory_url &&
+      stalled_s() > kSwitchTime_s) {
     return "The cluster still uses the ACME server " + state.directory_url +
            ", which differs from this node's setting `acme`. Give every node the same setting.";
   }
@@ -197,7 +200,9 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return save_error_;
   }
   constexpr std::int64_t kStalled_s = 120;
-  if (stalled_s() > kStalled_s) {
+  // During a backoff, a step seems due to a node whose settings differ from the leader's, for example in the
+  // proxy. That node should report the error behind the backoff.
+  if (stalled_s() > kStalled_s && state.backoff.retry_unix_s <= cluster_.now_unix_s()) {
     return "The work on the certificate has made no progress for over two minutes. Check that a majority of "
            "the "
            "nodes is running and has free disk space, and that every node runs this release. If so, the ACME "
@@ -215,15 +220,21 @@ void PublicCertificateTask::publish_status(const State& state, const Situation& 
         "The cluster has obtained 5 certificates for this domain within a week, which is the limit of Let's "
         "Encrypt. It orders the next one as soon as that limit allows.";
   }
-  if (error.empty()) {
-    error = state.backoff.error.empty() ? state.former.error : state.backoff.error;
+  // The failures and the schedule in the State say nothing about a server that the cluster does not use yet.
+  const bool is_same_server = state.directory_url == settings_.directory_url;
+  if (error.empty() && is_same_server) {
+    error = state.backoff.error;
   }
-  PublicCertificateStatus status{.domain = settings_.domain, .last_error = std::move(error)};
+  PublicCertificateStatus status{
+      .domain = settings_.domain, .last_error = std::move(error), .revocation_error = state.former.error};
   if (!state.certificate.chain_pem.empty()) {
     status.issued_unix_s = state.certificate.not_before_unix_s;
     status.expires_unix_s = state.certificate.not_after_unix_s;
+    status.is_from_staging = state.certificate.directory_url == kStagingDirectoryUrl;
+    status.is_from_other_server = state.certificate.directory_url != settings_.directory_url;
   }
-  if (const std::int64_t next_unix_s = next_attempt_time(state, situation); next_unix_s > now_unix_s) {
+  if (const std::int64_t next_unix_s = next_attempt_time(state, situation);
+      is_same_server && next_unix_s > now_unix_s) {
     status.next_attempt_unix_s = next_unix_s;
   }
   const std::scoped_lock lock(status_mutex_);

@@ -28,7 +28,8 @@ bool has_wait_ended(std::int64_t end_unix_s, std::int64_t now_unix_s) {
 }
 
 std::string settings_hash(const PublicCertificateSettings& settings) {
-  return base::to_hex(tls::sha256(settings.email + "\n" + settings.trusted_cas_pem).substr(0, 8));
+  const std::string values = settings.email + "\n" + settings.trusted_cas_pem + settings.outgoing_proxy;
+  return base::to_hex(tls::sha256(values).substr(0, 8));
 }
 
 void remember_event(std::vector<std::int64_t>& times_unix_s, std::int64_t now_unix_s) {

@@ -35,7 +35,7 @@ std::expected<std::string, std::string> acme_directory_url(std::string_view sett
     return "https://acme-v02.api.letsencrypt.org/directory";
   }
   if (lower == "letsencrypt-staging") {
-    return "https://acme-staging-v02.api.letsencrypt.org/directory";
+    return std::string(kStagingDirectoryUrl);
   }
   const auto scheme_end = text.find("://");
   if (scheme_end == std::string_view::npos || !is_visible_ascii(text)) {

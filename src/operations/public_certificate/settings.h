@@ -9,12 +9,20 @@
 
 namespace parley::operations {
 
+// The directory of Let's Encrypt's staging server, whose certificates browsers do not trust.
+inline constexpr std::string_view kStagingDirectoryUrl =
+    "https://acme-staging-v02.api.letsencrypt.org/directory";
+
 struct PublicCertificateSettings {
   std::string directory_url;    // The ACME server, as acme_directory_url() returns it.
   std::string domain;           // The certificate's name, as certificate_domain() returns it.
   std::string email;            // The contact address of the ACME account. May be empty.
   std::string trusted_cas_pem;  // The CAs of the ACME server's own certificate. If empty, the system's CAs.
+  std::string outgoing_proxy;   // Serves only to notice a corrected setting, which ends a backoff.
   bool answers_http = false;    // True if this node listens on the redirect port, which HTTP-01 needs.
+  // The file in which this node keeps a copy of the certificate and its key, so that it can present the
+  // certificate at its next start before the replicated state is open. If empty, the node keeps no copy.
+  std::string copy_file;
 };
 
 struct PublicCertificateStatus {
@@ -26,6 +34,12 @@ struct PublicCertificateStatus {
   // Says why the last try to obtain a certificate failed, or what prevents a try, and what the operator can
   // do about it. Empty if nothing is wrong.
   std::string last_error;
+  // Says why an account or a certificate from before a CA rotation could not be deactivated or revoked yet.
+  // Such a failure does not affect the current certificate.
+  std::string revocation_error;
+  bool is_from_staging = false;
+  // True if the certificate in use is not from the configured ACME server, and so has yet to be replaced.
+  bool is_from_other_server = false;
 };
 
 // These functions check and normalize what the operator wrote. An error is a message for the operator.

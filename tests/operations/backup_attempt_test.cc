@@ -1,0 +1,115 @@
+// Tests what a failed backup attempt leaves in a folder, and how backups recover from a full disk.
+#include "operations/backups/backup_attempt.h"
+
+#include <gmock/gmock.h>
+
+#include "backup_repository/store/folder_store.h"
+#include "tests/backup_repository/fake_s3.h"
+#include "tests/backup_repository/fake_source.h"
+#include "tests/support/test_folder.h"
+
+namespace parley::operations {
+namespace {
+
+class BackupAttemptTest : public ::testing::Test {
+ protected:
+  BackupAttemptTest() {
+    settings.repository.location = folder.path();
+    settings.keep = {.recent = 3, .daily = 0, .weekly = 0, .monthly = 0};
+  }
+
+  // Backs up a new state with `blobs` new blobs, and returns the error or "success".
+  std::string back_up(int blobs) {
+    ++attempts;
+    chat = {"state " + std::to_string(attempts), backup_repository::numbered_blobs(attempts * 100, blobs)};
+    const base::ClusterId cluster_id{.bytes = {1}};
+    const BackupSourceFactory open_source = [&](const std::stop_token&) -> backup::SourceResult {
+      if (!source_error.empty()) {
+        return std::unexpected(source_error);
+      }
+      return std::make_unique<backup_repository::FakeSource>(chat, cluster_id, attempts);
+    };
+    const auto now_unix_s = [this] { return 1'800'000'000 + attempts; };
+    const auto result =
+        run_backup_attempt({settings, unused_sender, open_source, now_unix_s, {.cluster_id = cluster_id}},
+                           access, stop.get_token());
+    return result ? "success" : result.error();
+  }
+
+  [[nodiscard]] int count_objects(const std::string& prefix) const {
+    int count = 0;
+    const auto add = [&count](const backup_repository::ListedObject&) {
+      ++count;
+      return backup_repository::Result<void>();
+    };
+    EXPECT_TRUE(access.store->list(prefix, add, {}));
+    return count;
+  }
+
+  // The simulated disk is full once it holds `max_objects` data objects.
+  std::filesystem::space_info measure() {
+    constexpr std::uint64_t kDiskBytes = std::uint64_t{1} << 40U;
+    const int objects = count_objects("data/");
+    if (objects >= stop_at_objects) {
+      stop.request_stop();
+    }
+    return {.capacity = kDiskBytes, .free = 0, .available = objects < max_objects ? kDiskBytes : 0};
+  }
+
+  const test::TestFolder folder;
+  BackupSettings settings;
+  backup_repository::FakeS3 unused_sender;
+  const backup_repository::RepositoryAccess access{std::make_shared<backup_repository::FolderStore>(
+      folder.path(), [this](const std::filesystem::path&) { return measure(); })};
+  backup_repository::FakeChat chat;
+  std::stop_source stop;
+  std::string source_error;
+  int attempts = 0;
+  int max_objects = 1'000;
+  int stop_at_objects = 1'000;
+};
+
+TEST_F(BackupAttemptTest, FirstBackupThatDoesNotFitLeavesNothingBehind) {
+  max_objects = 5;
+  EXPECT_THAT(back_up(20), ::testing::HasSubstr("lower backup-keep"));
+  EXPECT_EQ(count_objects("data/") + count_objects("backups/") + count_objects("locks/"), 0);
+}
+
+TEST_F(BackupAttemptTest, LoweringBackupKeepFreesAFullDisk) {
+  for (int backup = 0; backup < 3; ++backup) {
+    ASSERT_EQ(back_up(1), "success");
+  }
+  const backup_repository::FakeChat newest = chat;
+  max_objects = 10;
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr("lower backup-keep"));
+  EXPECT_EQ(count_objects("backups/"), 3);
+  EXPECT_EQ(count_objects("data/"), 9);  // Each backup has a state, a blob and an index.
+  settings.keep.recent = 1;
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));
+  EXPECT_TRUE(backup_repository::restore_fake_chat(access) == newest);
+  EXPECT_EQ(back_up(1), "success");
+}
+
+TEST_F(BackupAttemptTest, LoweringBackupKeepAlsoFreesSpaceForTheCopyOfTheState) {
+  ASSERT_EQ(back_up(1), "success");
+  ASSERT_EQ(back_up(1), "success");
+  settings.keep.recent = 1;
+  source_error = "this node cannot apply committed entries";
+  EXPECT_EQ(back_up(1), source_error);
+  EXPECT_EQ(count_objects("data/"), 6);
+  source_error = "not enough disk space: 900 MiB are free, 2000 MiB are needed";
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr(source_error));
+  EXPECT_EQ(count_objects("data/"), 3);
+}
+
+TEST_F(BackupAttemptTest, InterruptedBackupKeepsItsObjectsForTheNextAttempt) {
+  stop_at_objects = 5;
+  EXPECT_THAT(back_up(20), ::testing::HasSubstr("interrupted"));
+  stop = {};
+  source_error = "this node cannot apply committed entries";
+  EXPECT_EQ(back_up(20), source_error);
+  EXPECT_GE(count_objects("data/"), 5);
+}
+
+}  // namespace
+}  // namespace parley::operations
