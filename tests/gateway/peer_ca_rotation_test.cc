@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <ctime>
 #include <functional>
+#include <thread>
 
 #include "tests/gateway/peer_fixture.h"
 #include "tests/support/test_folder.h"
@@ -34,12 +35,9 @@ struct RotatingPeer {
         gateway::PeerTransportOptions{
             .encryption = {.keyring = keyring}, .handshake_timeout = 30s, .keepalive_timeout = 60s});
   }
-  void perform_step(std::size_t step, const std::function<void()>& while_waiting = [] {}) const {
+  void perform_step(std::size_t step) const {
     EXPECT_TRUE(keyring->change_cas(steps.at(step), std::time(nullptr)));
-    EXPECT_TRUE(wait_until([&] {
-      while_waiting();
-      return peer->transport->renew_connections();
-    }));
+    EXPECT_TRUE(wait_until([this] { return peer->transport->renew_connections(); }));
   }
 
   TestFolder folder;
@@ -64,16 +62,19 @@ class PeerTransportRotation : public ::testing::Test {
 
 TEST_F(PeerTransportRotation, ReplacesConnectionsWithoutLosingOrReorderingMessages) {
   std::uint64_t sent = 0;
-  const auto send_small_message = [&] { sent += a_.peer->send(2, sent) ? 1 : 0; };
-  for (std::size_t step = 0; step < 3; ++step) {
-    for (const RotatingPeer* rotating : {&b_, &a_}) {
+  std::jthread sender([&](const std::stop_token& stop) {
+    while (!stop.stop_requested() && !HasFailure()) {
+      sent += a_.peer->send(2, sent, 200'000) ? 1 : 0;
       // The backlog fits into the link's queue, but exceeds what the kernel buffers.
-      for (int message = 0; message < 40; ++message) {
-        sent += a_.peer->send(2, sent, 200'000) ? 1 : 0;
-      }
-      rotating->perform_step(step, send_small_message);
+      EXPECT_TRUE(wait_until([&] { return sent < b_.peer->recorder.received_from(1) + 100; }, 60s, 1ms));
     }
+  });
+  ASSERT_TRUE(wait_until([&] { return b_.peer->recorder.received_from(1) > 0; }));
+  for (std::size_t step = 0; step < 3; ++step) {
+    b_.perform_step(step);
+    a_.perform_step(step);
   }
+  sender = {};
   ASSERT_TRUE(wait_until([&] { return b_.peer->recorder.received_from(1) == sent; }));
   const std::scoped_lock lock(a_.peer->recorder.mutex, b_.peer->recorder.mutex);
   EXPECT_TRUE(std::ranges::is_sorted(b_.peer->recorder.received[1]));

@@ -147,8 +147,14 @@ void FrameWire::flush() {
   written_bytes_ = 0;
   if (close_after_flush_ && socket_ && !socket_->shutdown_send()) {
     end({});
-  } else if (std::exchange(was_full_, false) && owner_ != nullptr) {
-    owner_->on_writable();
+  } else if (std::exchange(was_full_, false)) {
+    // The owner reacts by sending more, which schedules another flush() in the same loop iteration. With a
+    // direct call, a long backlog and a fast receiver would keep the loop from serving any other socket.
+    loop_.post([self = shared_from_this()] {
+      if (self->owner_ != nullptr) {
+        self->owner_->on_writable();
+      }
+    });
   }
 }
 
