@@ -5,11 +5,14 @@ function(parley_lint_test name script)
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} --self-check ${PROJECT_SOURCE_DIR})
 endfunction()
 
-parley_lint_test(tidy_test source_rules.py)
-parley_lint_test(docs_test doc_references.py)
-parley_lint_test(scenarios_test scenarios.py)
-parley_lint_test(folder_sizes_test folder_sizes.py)
-parley_lint_test(retired_terms_test retired_terms.py)
+# These checks run none of Parley's programs, so a sanitized build has no reason to repeat them.
+if(PARLEY_SANITIZER STREQUAL "")
+  parley_lint_test(tidy_test source_rules.py)
+  parley_lint_test(docs_test doc_references.py)
+  parley_lint_test(scenarios_test scenarios.py)
+  parley_lint_test(folder_sizes_test folder_sizes.py)
+  parley_lint_test(retired_terms_test retired_terms.py)
+endif()
 
 # These tests fail if a generated page in docs/reference is out of date.
 function(parley_reference_test name)
