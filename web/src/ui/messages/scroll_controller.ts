@@ -39,6 +39,7 @@ export class ScrollController {
   private isFollowing_ = true;
   private ownScrollTop_ = 0;
   private restoredSize_ = '';
+  private restoredHeight_ = 0;
 
   // Whether the list is at the newest message, and scrolls along with new ones.
   get isFollowing(): boolean {
@@ -82,8 +83,10 @@ export class ScrollController {
   measure(): void {
     const scroller = this.scroller_;
     if (!scroller?.querySelector('[data-key]') || scroller.clientHeight === 0) return;
-    this.isFollowing_ =
-      this.reachesNewest && isAtEnd(scroller.scrollTop, scroller.clientHeight, scroller.scrollHeight);
+    // A growing composer shrinks the list before the resize observer runs. Until then, use the previous
+    // height, or the list would seem to have been scrolled away from its end.
+    const height = Math.max(scroller.clientHeight, this.restoredHeight_);
+    this.isFollowing_ = this.reachesNewest && isAtEnd(scroller.scrollTop, height, scroller.scrollHeight);
     this.visible_ = visiblePositions(scroller);
     this.anchors_ = anchorsOf(this.visible_, scroller.clientHeight);
   }
@@ -91,7 +94,7 @@ export class ScrollController {
   restore(): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
-    this.restoredSize_ = sizeOf(scroller);
+    this.#recordSize(scroller);
     if (this.isFollowing_ && this.reachesNewest) {
       this.#scrollTo(scroller, scroller.scrollHeight);
       return;
@@ -107,8 +110,9 @@ export class ScrollController {
   toEnd(): void {
     this.isFollowing_ = true;
     this.anchors_ = [];
-    this.restoredSize_ = this.scroller_ ? sizeOf(this.scroller_) : '';
-    if (this.scroller_) this.#scrollTo(this.scroller_, this.scroller_.scrollHeight);
+    if (this.scroller_ === null) return;
+    this.#recordSize(this.scroller_);
+    this.#scrollTo(this.scroller_, this.scroller_.scrollHeight);
   }
 
   // Scrolls a message to `top` pixels below the top of the list. The default is a third of the height, so
@@ -122,6 +126,11 @@ export class ScrollController {
 
   element(key: string): HTMLElement | null {
     return this.scroller_?.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`) ?? null;
+  }
+
+  #recordSize(scroller: HTMLElement): void {
+    this.restoredSize_ = sizeOf(scroller);
+    this.restoredHeight_ = scroller.clientHeight;
   }
 
   #scrollTo(scroller: HTMLElement, top: number): void {
