@@ -10,7 +10,7 @@ import { exactNow } from '../state/clock';
 import { isUnsent, statusDescription, statusName } from '../text/labels';
 import { withLineBreaks } from '../text/line_breaks';
 import { endsRightToLeft } from '../text/text_direction';
-import { clockLabel, fullLabel } from '../text/time_format';
+import { clockLabel, fullLabel, shortClockLabel } from '../text/time_format';
 import { MessageBody } from './message_body';
 import { MessageFooter } from './message_footer';
 import { ThreadIcon } from './message_icons';
@@ -30,12 +30,12 @@ export interface MessageProps extends MessagePartProps {
   readonly isNewest: boolean;
 }
 
-function timeAndStatus({ at, status }: ShownMessage) {
+function timeAndStatus({ at, status }: ShownMessage, timeLabel = clockLabel) {
   return (
     <span class="meta">
       {at !== undefined && (
         <time dateTime={at.toISOString()} data-tip={fullLabel(at)}>
-          {clockLabel(at)}
+          {timeLabel(at)}
         </time>
       )}
       {status !== undefined && (
@@ -153,7 +153,7 @@ function MessageView(props: MessageProps) {
           )}
           {isRow ? files : timeAndStatus(message)}
         </div>
-        {isRow && !beginsGroup && timeAndStatus(message)}
+        {isRow && !beginsGroup && timeAndStatus(message, shortClockLabel)}
         {(wasHovered || active || isNewest || message.status === 'queued') && <Toolbar {...props} />}
       </div>
       <MessageFooter {...props} />

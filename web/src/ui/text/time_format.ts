@@ -31,6 +31,11 @@ export function clockLabel(at: Date): string {
   return format('clock', { timeStyle: 'short' }).format(at);
 }
 
+// The time without AM or PM, for the narrow column beside a grouped message.
+export function shortClockLabel(at: Date): string {
+  return clockLabel(at).replace(/\s*[ap]\.?m\.?$/iu, '');
+}
+
 export function clockSecondsLabel(at: Date): string {
   return format('seconds', { hour: '2-digit', minute: '2-digit', second: '2-digit' }).format(at);
 }
