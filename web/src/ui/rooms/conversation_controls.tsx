@@ -15,7 +15,7 @@ import { useView } from '../state/view_state';
 const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint: string]>> = {
   all: ['All messages', 'Notify me of every new message.'],
   mentions: ['Mentions', 'Notify me of mentions, replies to me, and threads that I follow.'],
-  nothing: ['Nothing', 'Silence this conversation. It still appears in Activity.'],
+  nothing: ['Nothing (mute completely)', 'Silence this conversation. It still appears in Activity.'],
 };
 
 function LevelChoice({ id, row }: { readonly id: bigint; readonly row: ConversationRow }) {
