@@ -30,7 +30,8 @@ class Bench {
  public:
   explicit Bench(std::size_t accounts) {
     options_.path = folder_.path() + "/state.db";
-    options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A real node uses this too.
+    // A real node also checksums the state's pages.
+    options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");
     machine_ = *std::move(opened);

@@ -42,8 +42,9 @@ function leaveOutProtobufJson(): Plugin {
   };
 }
 
-// Removes two more code paths that the libraries choose at run time and the web app never takes: protobuf's
-// fallback for engines without BigInt, which the app needs anyway, and Connect's support for GET requests.
+// Removes two code paths that the libraries choose at run time and the web app never takes: Connect's support
+// for GET requests, and protobuf's fallback for engines without BigInt. The app cannot run without BigInt
+// anyway.
 function leaveOutUnusedFallbacks(): Plugin {
   const conditions = [
     ['/@bufbuild/protobuf/dist/esm/proto-int64.js', 'if (ok) {', 'if (true) {'],
@@ -61,7 +62,8 @@ function leaveOutUnusedFallbacks(): Plugin {
   };
 }
 
-// TypeScript compiles an enum to a call that Rollup must keep. Marked as pure, the unused enums of protobuf's own types are dropped.
+// Removes the unused enums of protobuf's own types. TypeScript compiles an enum to a function call, which Rollup must
+// keep because it might have side effects. This plugin marks those calls as pure, so that Rollup can drop them.
 function dropUnusedProtobufEnums(): Plugin {
   const compiledEnum = /^export var (\w+);\n\(function \(\1\) \{\n([^]*?)^\}\)\(\1 \|\| \(\1 = \{\}\)\);$/gmu;
   return {
@@ -74,8 +76,8 @@ function dropUnusedProtobufEnums(): Plugin {
   };
 }
 
-// Embeds the API's descriptor as plain bytes instead of Base64, which hides its repeated words from gzip.
-// This saves 3 KB.
+// Embeds the API's descriptor as plain bytes instead of Base64. Base64 hides the descriptor's repeated words from gzip,
+// so this saves 3 KB.
 function spellOutDescriptor(): Plugin {
   return {
     name: 'spell-out-descriptor',
@@ -140,7 +142,7 @@ function collectLicenses(): Plugin {
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
-  base: './', // A proxy may serve the web app under a path.
+  base: './', // Use relative URLs, because a proxy may serve the web app under a path.
   plugins: [
     listFilesInServiceWorker(),
     leaveOutProtobufJson(),
@@ -158,7 +160,8 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     minify: 'terser',
-    // Vite's defaults run one pass and emit syntax for older browsers than `target` requires.
+    // These options make the bundle smaller than Vite's defaults, which compress in one pass and emit syntax
+    // for older browsers than `target` requires.
     terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,
     // One style sheet keeps the order of the rules fixed, and no part can appear without its styles.

@@ -40,7 +40,8 @@ struct Flags {
   int repeats = 1;
   std::size_t body_size_bytes = 200;
   int kills = 0;
-  bool freeze_leader = false;  // Freeze the leader, and kill it only after the measurement.
+  // If true, --kills freezes the leader with SIGSTOP, and kills it only after the outage has been measured.
+  bool freeze_leader = false;
   std::size_t deleted_messages = 0;
 };
 
@@ -84,7 +85,8 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
   const auto per_send_us = [acknowledged](std::chrono::milliseconds time) {
     return static_cast<double>(time.count()) * 1000.0 / acknowledged;
   };
-  // The size of a cluster given by --servers is unknown, because the list need not name every node.
+  // With --servers, print the number of listed servers and not of nodes, because the list need not name every
+  // node.
   const std::string target = cluster != nullptr ? fmt::format("{} nodes", flags.nodes)
                                                 : fmt::format("{} servers", flags.servers.size());
   fmt::print("{}, {:4} clients: {:7.0f} sends/s  p50 {:6.2f} ms  p99 {:6.2f} ms  longest gap {:5.0f} ms",

@@ -18,7 +18,8 @@ struct RunResult {
   std::size_t failed = 0;                           // The number of failed attempts.
   std::string last_error;
 
-  // `q` ranges from 0 to 1. Returns zero if no operation was acknowledged.
+  // Returns the quantile `q` of the latencies, where `q` ranges from 0 to 1. Returns zero if no operation was
+  // acknowledged.
   [[nodiscard]] double quantile_ms(double q);
 };
 

@@ -140,7 +140,8 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
 
 @contextlib.contextmanager
 def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
-    """RabbitMQ's nodes find each other through the name service epmd, whose CPU time is not counted."""
+    """Runs a RabbitMQ cluster. Its nodes find each other through the name service epmd, whose CPU time is not counted.
+    """
     names = [f"rabbit-{i + 1}@localhost" for i in range(count)]
     client = [free_port() for _ in names]
     (cookie := folder / ".erlang.cookie").write_text("loopback")
@@ -168,7 +169,8 @@ def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
                                 env=shared, cwd=folder, capture_output=True, text=True, check=False)
         if result.returncode != 0:
             raise ChildProcessError(f"RabbitMQ's nodes did not form a cluster: {result.stdout}{result.stderr}")
-        # The load generator creates the queue on the first node, which makes that node its leader.
+        # Cluster must list the leader first. That holds, because the load generator creates the queue on the first
+        # node, which thereby becomes the queue's leader.
         yield Cluster([f"127.0.0.1:{port}" for port in client], nodes.ids())
 
 

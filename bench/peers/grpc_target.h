@@ -49,7 +49,8 @@ class GrpcTarget : public Target {
 
   void start_operation(std::size_t client) final {
     Call& call = calls_[client];
-    call.reader.reset();  // The reader is stored in the call's memory, so destroy it before the old context.
+    // Destroy the old reader first, because it is stored in memory that the old context owns.
+    call.reader.reset();
     call.context = std::make_unique<grpc::ClientContext>();
     call.context->set_deadline(std::chrono::system_clock::now() + kCallTimeout);
     call.context->set_wait_for_ready(true);

@@ -50,8 +50,8 @@ struct Flags {
 
 using TargetFactory = std::function<TargetOrError(const TargetOptions&)>;
 
-// Does the set-up that all loads share, such as creating accounts. Returns a factory for the product's
-// targets.
+// Does the set-up that all loads share, such as creating accounts. Returns a factory for targets: the objects
+// through which the load's clients write to the chosen product.
 std::expected<TargetFactory, std::string> prepare(const Flags& flags) {
   if (flags.product == "etcd") {
     return make_etcd_target;

@@ -14,8 +14,9 @@ from typing import Any
 Loads = dict[str, Any]  # The object "loads" in the JSON that peers.py writes.
 
 PRODUCTS = {"parley": ("Parley", "#2563eb"), "etcd": ("etcd", "#c2410c"), "rabbitmq": ("RabbitMQ", "#15803d")}
-# The label, the colour and the threads of each component. Threads that have ended ran checkpoints. The last component
-# includes all remaining threads.
+# The components into which the chart divides the CPU time. Each has a label, a colour and the names of its threads. The
+# names "…/ended" stand for threads that exited during the measurement, which are the ones that checkpoint the state.
+# The last component includes all remaining threads.
 PARTS = [("leader: calls, consensus", "#1e3a8a", ["leader/gateway"]),
          ("followers: calls, consensus", "#60a5fa", ["followers/gateway"]),
          ("states", "#f59e0b", ["leader/apply", "followers/apply", "leader/ended", "followers/ended"]),

@@ -28,7 +28,7 @@ struct ConnectionDeleter {
 };
 using Connection = std::unique_ptr<amqp_connection_state_t_, ConnectionDeleter>;
 
-// Returns an error message if `reply` reports that `operation` failed.
+// Returns an error message if `reply` reports that the operation `what` failed.
 std::optional<std::string> reply_error(const amqp_rpc_reply_t& reply, const char* what) {
   switch (reply.reply_type) {
     case AMQP_RESPONSE_NORMAL:
@@ -168,8 +168,9 @@ class RabbitmqTarget final : public Target {
   }
 
   std::vector<Connection> connections_;
-  std::vector<pollfd> polled_;           // Indexed by connection.
-  std::vector<bool> in_flight_;          // Indexed by client.
+  // The sockets that are passed to poll(), one for each element of `connections_`.
+  std::vector<pollfd> polled_;
+  std::vector<bool> in_flight_;          // For each client, whether it has an operation in progress.
   std::deque<OperationResult> results_;  // Results that have not been returned to the caller yet.
   std::size_t body_size_bytes_;
 };

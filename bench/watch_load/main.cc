@@ -106,7 +106,7 @@ int send_and_await_delivery(const Flags& flags, LocalCluster& cluster, std::size
     return fail(fmt::format("{} sends failed: {}", stats.sends.errors, stats.last_error));
   }
   const Clock::time_point all_sent_at = Clock::now();
-  // Events that do not arrive within this time are reported as missing.
+  // Events that do not arrive within kTimeout are reported as missing.
   const bool all_delivered = watchers.wait_delivered(kTimeout);
   const Clock::time_point all_delivered_at = Clock::now();
   const bool all_served = all_delivered && watchers.wait_served(kTimeout);

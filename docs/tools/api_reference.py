@@ -137,7 +137,9 @@ class Reference:
             yield from self.method(service, method, (*path, ServiceDescriptorProto.METHOD_FIELD_NUMBER, index))
 
     def overview(self) -> Iterator[str]:
-        """Renders the comment at the top of the file. Each paragraph after the first begins with its title."""
+        """Renders the comment at the top of the .proto file. Its first paragraph is the introduction. Each later
+        paragraph becomes a section, whose heading is the paragraph's first sentence.
+        """
         introduction, *conventions = self.paragraphs((FileDescriptorProto.SYNTAX_FIELD_NUMBER,))
         yield wrap(introduction)
         rows = [

@@ -79,7 +79,7 @@ def on_page_markdown(markdown: str, page: Page, **_: Any) -> str:
         page.title = source.relative_to(ROOT).as_posix()
         return f"# `{page.title}`\n\n``````\n{source.read_text(encoding='utf-8')}``````\n"
     markdown = redirect_links(markdown, source)
-    # In a table, GitHub needs a backslash before a "|" in code, which MkDocs would show.
+    # In a table, GitHub needs a backslash before a "|" in code. Remove that backslash, because MkDocs would display it.
     markdown = re.sub(r"^\|.*", lambda row: re.sub("`[^`]*`", lambda code: code[0].replace("\\|", "|"), row[0]), markdown, flags=re.MULTILINE)
     # Unlike GitHub, MkDocs recognizes a list only after a blank line.
     return BLOCK_OR_LINE_BEFORE_LIST.sub(lambda match: match[0] + "\n" if match["line"] else match[0], markdown)

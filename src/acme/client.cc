@@ -9,8 +9,8 @@
 namespace parley::acme {
 namespace {
 
-// How often a request is sent if the server keeps rejecting its nonce. A server may reject any nonce, and its
-// error then carries a new one (RFC 8555, section 6.5).
+// The most times that one request is sent if the server keeps rejecting its nonce. A server may reject any
+// nonce, and its error then carries a new one (RFC 8555, section 6.5).
 constexpr int kMaxNonceAttempts = 20;
 constexpr std::size_t kMaxResponseBytes = 64UL * 1024;
 // Limits on the URLs and certificate chains that a server returns. The caller stores both in a cluster

@@ -10,8 +10,9 @@
 namespace parley::acme {
 namespace {
 
-// Returns the public key as a JSON Web Key. A key authorization contains the hash of this text, so the fields
-// must be in alphabetical order and without spaces (RFC 7638).
+// Returns the public key as a JSON Web Key. The answer to an ACME challenge (the "key authorization")
+// contains the hash of this text, and the server computes the same hash. The text must therefore have the
+// canonical form of RFC 7638: fields in alphabetical order, and no spaces.
 tls::Result<std::string> json_web_key(std::string_view key_pem) {
   const auto point = tls::public_point_of(key_pem);
   if (!point) {

@@ -17,7 +17,8 @@ namespace parley::acme {
 [[nodiscard]] tls::Result<std::string> sign_request(const Account& signer, const std::string& url,
                                                     const std::string& nonce, std::string_view payload);
 
-// Returns the answer to a challenge: its token and the hash of the account's public key (section 8.1).
+// Returns the answer to a challenge: the challenge's token and the hash of the account's public key (RFC
+// 8555, section 8.1).
 [[nodiscard]] tls::Result<std::string> key_authorization(const std::string& token,
                                                          std::string_view account_key_pem);
 

@@ -1,4 +1,4 @@
-// Reads the two kinds of time that an ACME server sends.
+// Parses the two kinds of time that an ACME server sends: Retry-After headers and RFC 3339 timestamps.
 #pragma once
 
 #include <cstdint>

@@ -30,7 +30,7 @@ struct Option {
   std::string value_name;
   std::string help;
   ValueParser parse;            // Called once for each value.
-  bool is_repeatable = false;   // The option may be given several times. A flag always may.
+  bool is_repeatable = false;   // Whether it may be given several times. A flag can always be repeated.
   bool may_follow_text = true;  // If false, the option counts as text when it follows a free-text argument.
   std::optional<std::string> short_name;  // For example "-o".
   // With `one`, the next word is the value, even if it looks like an option. `many` also takes the words

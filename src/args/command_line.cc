@@ -402,12 +402,15 @@ class CommandLineParser {
   std::size_t words_in_argument_ = 0;  // How many words that argument has received.
   bool seen_double_dash_ = false;
   bool has_unknown_command_ = false;
-  bool may_be_text_ = false;  // An unexpected word may have been meant as free text.
+  // True if an unexpected word stood where the command accepts free text. The error then suggests putting
+  // `--` before the text.
+  bool may_be_text_ = false;
   bool has_help_command_ = false;
   std::vector<CommandPath> suggestions_;  // The commands that an unknown command may stand for.
   ParsedCommandLine result_;
 
-  // Syntax::legacy reads all words before it acts on any option.
+  // With Syntax::legacy, the parser reads all words before it acts on any option. Until then, the values wait
+  // here.
   std::map<const Option*, std::vector<std::string>> deferred_values_;
   std::optional<std::string_view> deferred_version_;  // The value of the last --version.
   bool has_deferred_help_ = false;

@@ -28,7 +28,7 @@ enum class ErrorKind : std::uint8_t {
   invalid_value,
   repeated_option,
   missing_required,  // A command, an argument or a required option is absent.
-  missing_needed,    // See Option::needs.
+  missing_needed,    // An option was given without the other option that it requires (Option::needs).
   excluded_option,   // See Option::excludes.
 };
 
@@ -40,7 +40,8 @@ struct ParsedCommandLine {
   ErrorKind error_kind = ErrorKind::none;
   std::string error_option;  // The name of the option that the error is about, if any.
 
-  std::map<std::string, std::string> option_values;  // The last value of each given option that takes one.
+  // For each option that was given with a value, the last such value.
+  std::map<std::string, std::string> option_values;
   std::map<std::string, std::size_t> option_counts;  // How often each given option or flag appears.
   std::vector<std::string> unexpected_words;         // Unknown options and surplus arguments.
   bool has_double_dash = false;

@@ -34,8 +34,8 @@ std::optional<bool> parse_legacy_boolean(std::string_view value) {
 
 std::string_view option_name_of(std::string_view word) { return word.substr(0, word.find('=')); }
 
-// Words such as "-1" and "---" are never options. The standard syntax also leaves "-->" and "-_-" to free
-// text.
+// Words such as "-1" and "---" are never options. With Syntax::standard, words such as "-->" and "-_-" are
+// not options either, so they can be passed as ordinary text.
 bool looks_like_option(Syntax syntax, std::string_view word) {
   if (!word.starts_with('-')) {
     return false;

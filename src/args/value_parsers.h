@@ -27,7 +27,7 @@ namespace parley::args {
 [[nodiscard]] ValueParser path_into(std::string& into);
 // Accepts exactly one of `choices`.
 [[nodiscard]] ValueParser choice_into(std::string& into, std::vector<std::string> choices);
-// Appends each value.
+// Appends each value to `into`.
 [[nodiscard]] ValueParser words_into(std::vector<std::string>& into);
 // Accepts a comma-separated list, and passes each trimmed item to `parse_item`. An empty list counts as one
 // empty item.
@@ -44,7 +44,7 @@ namespace parley::args {
 // Accepts a whole number from `min` to `max`, and passes it to `store`.
 [[nodiscard]] ValueParser whole_number(std::uint64_t min, std::uint64_t max,
                                        std::function<void(std::uint64_t)> store);
-// Accepts a whole number from 1.
+// Accepts a whole number of at least 1.
 [[nodiscard]] ValueParser count_into(std::uint64_t& into);
 
 // Accepts a whole number from `min` to `max`.

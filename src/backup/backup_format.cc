@@ -72,8 +72,9 @@ std::string encode_header(const Contents& contents) {
   return header;
 }
 
-// Each of these two functions returns the total size of a part of the backup, given the bytes of it that have
-// arrived so far. The result can grow once the field that determines the size has arrived.
+// header_size() and blob_frame_size() take the bytes that have arrived so far of the backup's header or of a
+// blob's frame, and return how many bytes it needs in all. That number depends on a field near the start.
+// Until the field has arrived, they return the minimum size, so call them again when more bytes arrive.
 std::size_t header_size(std::string_view header) {
   const bool has_count =
       header.size() >= kHeaderBytes && base::read_le<std::uint32_t>(header, kHeaderMagic.size()) == kFormat;
@@ -124,7 +125,7 @@ struct Packer::State {
   Checksum checksum;
   std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> zstd{ZSTD_createCCtx(), ZSTD_freeCCtx};
   std::string buffer = std::string(kBufferBytes, '\0');
-  std::string header;  // Emptied by the first call of pack().
+  std::string header;  // The backup's encoded header, until the first call of pack() emits it.
   std::uint64_t remaining_bytes = 0;
   std::uint64_t remaining_blobs = 0;
 

@@ -19,7 +19,8 @@ class Source {
  public:
   virtual ~Source() = default;
 
-  // Describes the copy. `missing_blobs` is 0, because no blob has been read yet.
+  // Describes the copy of the state that is being backed up. `missing_blobs` is 0, because no blob has been
+  // read yet.
   [[nodiscard]] virtual const Contents& contents() const = 0;
   // Returns exactly `size_bytes` of the state file.
   [[nodiscard]] virtual std::expected<std::string, std::string> read_state(std::uint64_t offset_bytes,

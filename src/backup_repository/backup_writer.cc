@@ -60,7 +60,8 @@ class BackupWriter {
       return std::unexpected(done.error());
     }
     if (!is_allowance_used_up_) {
-      // The spot check has reached the last blob, so the next backup starts again at the first blob.
+      // The spot check did not run out of bytes that it may read, so it has reached the last blob. The next
+      // backup's spot check starts again at the first blob.
       spot_check_ = {.next_key = 0, .unused_bytes = std::min(spot_check_.unused_bytes, base::kChunkBytes)};
     }
     return WrittenBackup{name, manifest_.summary, repaired_objects_, spot_check_,
@@ -212,8 +213,8 @@ class BackupWriter {
     return write_unless_intact(id, contents, Compression::none);
   }
 
-  // Clears the request for a full check if this backup was one. Otherwise requests a full check by the next
-  // backup if this backup found damage, because one damaged object suggests that there are more.
+  // If this backup did a full check, clears the request for one. Otherwise, if this backup found damage,
+  // requests a full check by the next backup, because one damaged object suggests that there are more.
   Result<void> update_full_check_request() const {
     if (is_full_check_) {
       return repository_.clear_full_check_request();
@@ -221,8 +222,9 @@ class BackupWriter {
     return repaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();
   }
 
-  // Writes the manifest. If the lock still exists afterwards, no garbage collection has run during the
-  // backup, and every later one will see the manifest.
+  // Writes the manifest, and then checks that this backup's repository lock still exists. If it does, no
+  // garbage collection has run during the backup. Every later garbage collection will see the manifest, and
+  // keep the backup's objects.
   Result<void> publish(const std::string& name) {
     manifest_.summary.added_bytes = added_bytes_;
     if (auto confirmed = lock_.confirm(); !confirmed) {

@@ -28,7 +28,7 @@ struct SpotCheckProgress {
 };
 
 struct WriteOptions {
-  base::ClusterId origin;  // See BackupSummary::origin.
+  base::ClusterId origin;  // The id of the cluster that made the chat's first scheduled backup.
   base::NodeId node;
   std::function<std::int64_t()> now_unix_s;
   SpotCheckProgress spot_check;
@@ -43,7 +43,8 @@ struct WrittenBackup {
   bool has_found_abandoned_lock = false;
 };
 
-// A blob that neither the source nor the repository has counts as missing, and does not fail the backup.
+// Writes one backup of `source` to `repository`. If neither of them has a blob, the blob is recorded as
+// missing, and the backup still succeeds.
 [[nodiscard]] Result<WrittenBackup> write_backup(const Repository& repository, backup::Source& source,
                                                  const WriteOptions& options);
 

@@ -1,4 +1,5 @@
-// Runs a few transfers at once, because a single one would spend most of its time waiting for the store.
+// Runs a few transfers to or from a backup repository at once, because a single transfer spends most of its
+// time waiting for the disk or the S3 server.
 #pragma once
 
 #include <cstddef>

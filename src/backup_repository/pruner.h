@@ -25,7 +25,7 @@ struct Ownership {
 };
 
 struct PruneResult {
-  std::size_t kept = 0;  // Counts only the backups that the cluster may prune.
+  std::size_t kept = 0;  // How many backups were kept, of those that the cluster may prune (see Ownership).
   std::size_t deleted = 0;
   std::vector<std::string> damaged;  // The backups whose manifests are damaged. They are never deleted.
 };
@@ -40,9 +40,10 @@ struct PruneResult {
                                                 const Ownership& ownership,
                                                 const std::optional<std::string>& verified_name);
 
-// Returns the size of the deleted objects in bytes. Fails with ErrorKind::busy while another cluster writes a
-// backup. Also fails if a manifest or an index is lost, because it is then unknown which objects are in use.
-// Also deletes the objects of an interrupted backup, which the next backup would otherwise reuse.
+// Deletes the data objects that no manifest needs, and returns their total size in bytes. These include the
+// objects of an interrupted backup, which the next backup would otherwise reuse. Fails with ErrorKind::busy
+// while another cluster writes a backup. Also fails if a manifest or an index is lost, because it is then
+// unknown which objects are in use.
 [[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
                                                     std::size_t max_ids_in_memory = kMaxIdsInMemory);
 

@@ -6,7 +6,8 @@
 namespace parley::backup_repository {
 namespace {
 
-// Collects the ids of one range, until they no longer fit in memory.
+// Collects the ids of the data objects that backups refer to, as far as they fall into one range of ids. It
+// stops reading indexes once the collected ids no longer fit in memory.
 class ReferenceCollector {
  public:
   ReferenceCollector(const Repository& repository, const ReferenceQuery& query, const IdRange& range)

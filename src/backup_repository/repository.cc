@@ -15,7 +15,8 @@ namespace {
 constexpr const char* kDescriptorName = "parley-repository";
 constexpr const char* kFullCheckMarkerName = "full-check-requested";
 constexpr std::string_view kManifestFolder = "backups/";
-// The form of a backup's name, in which 0 stands for any hex digit. The time ends before the last hyphen.
+// The form of a backup's name, in which 0 stands for any hex digit. The part before the last hyphen is the
+// date and time of the backup.
 constexpr std::string_view kBackupNamePattern = "0000-00-00-000000-00000000";
 
 bool is_backup_name(std::string_view name) {
@@ -245,7 +246,8 @@ Result<void> Repository::put_and_verify(const std::string& name, std::string_vie
       return std::unexpected(stored.error());
     }
   }
-  std::ignore = request_full_check();  // Otherwise the next backup would trust the damaged object.
+  // Request a full check, because the next backup would otherwise trust the damaged object.
+  std::ignore = request_full_check();
   return fail(
       ErrorKind::damaged,
       fmt::format("{}/{} was damaged or missing when it was read back after writing; check the storage",

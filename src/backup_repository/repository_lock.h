@@ -42,9 +42,11 @@ class RepositoryLock {
   RepositoryLock(const RepositoryLock&) = delete;
   RepositoryLock& operator=(const RepositoryLock&) = delete;
 
-  // Fails if another process has deleted the lock.
+  // Checks that this lock is still held. Fails if another process has deleted the lock's object from the
+  // repository.
   [[nodiscard]] Result<void> confirm() const;
-  // Call this regularly, so that the lock does not seem abandoned. Most calls return at once.
+  // Renews the lock if a renewal is due, and otherwise returns at once. Call this regularly, so that other
+  // clusters do not treat the lock as abandoned.
   [[nodiscard]] Result<void> keep_alive();
   // True if acquire() deleted an abandoned lock, whose owner may have left unused objects behind.
   [[nodiscard]] bool has_found_abandoned_lock() const { return has_found_abandoned_lock_; }
@@ -52,7 +54,8 @@ class RepositoryLock {
  private:
   // Writes a lock object with the current time in its name, and makes it the one that this lock owns.
   [[nodiscard]] Result<void> write_lock_object();
-  // Deletes abandoned locks, and returns whether there were any.
+  // Deletes abandoned locks, and returns whether there were any. Fails with ErrorKind::busy if another
+  // cluster holds a conflicting lock.
   [[nodiscard]] Result<bool> inspect_other_locks() const;
   [[nodiscard]] Result<void> confirm_exists(const std::string& name) const;
 

@@ -98,7 +98,7 @@ SettingResult<S3Options> load_s3_options(const RepositorySettings& settings) {
 
 struct LoadedSettings {
   std::string secret;
-  std::optional<S3Options> s3;  // Not set for a folder.
+  std::optional<S3Options> s3;  // Empty if the repository is in a folder and not in S3.
 };
 
 SettingResult<LoadedSettings> load_settings(const RepositorySettings& settings) {

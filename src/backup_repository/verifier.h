@@ -30,7 +30,8 @@ struct VerifyOptions {
   std::size_t max_ids_in_memory = kMaxIdsInMemory;
 };
 
-// Damage is part of the result. An error means that the verification could not be completed.
+// Verifies the named backups. Any damage is reported in the Verification. An error means that the
+// verification could not be completed.
 [[nodiscard]] Result<Verification> verify_backups(const Repository& repository,
                                                   std::span<const std::string> backup_names,
                                                   const VerifyOptions& options = {});

@@ -30,7 +30,8 @@ inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
 // up to kMaxIdsPerRequest rows.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
-inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;  // Counted from the message's sent_at.
+// How long a message can be edited, counted from its sent_at.
+inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;
 inline constexpr std::size_t kMaxEdits = 20;
 inline constexpr std::size_t kMaxReactions = 400;  // Per message.
 inline constexpr std::size_t kMaxEmojis = 20;      // Distinct emojis among one message's reactions.

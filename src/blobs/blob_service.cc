@@ -87,8 +87,8 @@ ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId c
 
 void BlobService::on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey,
                             const ScrubReport& report) {
-  // A peer that lacks blobs may need this node's copies, so the catch-up waits while that peer makes
-  // progress.
+  // Extend the catch-up survey while a peer that lacks blobs makes progress, which shows as a changed report.
+  // That peer may be fetching the blobs from this node, so this node does not report ready yet.
   if (correlation_id == catch_up_survey_ && report.missing > 0 && survey.reports[from] != report) {
     survey.deadline = env_.now() + kPeerRoundTimeout;
   }
@@ -129,8 +129,8 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   if (const auto* const put_request = std::get_if<PutRequest>(&message.body)) {
     env_.send(from, {correlation_id, is_intact(put_request->blob) ? store_.put_if_space(put_request->blob)
                                                                   : PutResult::failed});
-    // The uploaded file that this blob belongs to may have been deleted in the meantime. A scrubber round
-    // then removes the blob again.
+    // Schedule a scrubber round, because the file that this blob belongs to may have been deleted while the
+    // blob was in transit. The round would then remove the blob again.
     scrubber_.schedule_round();
   } else if (const auto* const put_result = std::get_if<PutResult>(&message.body)) {
     replicator_.on_put_result(from, correlation_id, *put_result);

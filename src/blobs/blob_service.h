@@ -37,12 +37,13 @@ class BlobService {
   // CatchUp).
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
-  // Checks whether the blob folder was emptied, which no message would announce. Returns whether the disk has
-  // space for more blobs.
+  // Checks whether the blob folder has been emptied from outside, for example by the operator. Nothing else
+  // would notify the node of that. Returns whether the disk has space for more blobs.
   [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);
-  // Does pending work. Call it after every other method, and again at the time that it returns.
+  // Does pending work, and returns the time at which step() must be called next. Also call step() after every
+  // other method.
   [[nodiscard]] Time step();
 
  private:
@@ -78,11 +79,14 @@ class BlobService {
   Scrubber scrubber_{store_, fetcher_, env_};
   CatchUp catch_up_{scrubber_};
   std::map<CorrelationId, Survey> surveys_;
-  CorrelationId catch_up_survey_;            // The key in surveys_ of the catch-up's survey, if any.
-  std::deque<FreshRequest> fresh_requests_;  // The most recent ones, oldest first.
-  // The id of the last survey with `is_fresh` set that reached its deadline while a node's round was still
-  // running. A retry before `resumable_until_` reuses the id, and so waits for the same rounds instead of
-  // starting new ones. Otherwise no retry could succeed if a round takes longer than the deadline allows.
+  CorrelationId catch_up_survey_;  // The key in surveys_ of the catch-up's survey, if any.
+  // The most recent scrub requests that demanded a new scrubber round, oldest first. They are kept because a
+  // survey repeats its request while it waits, and a repeated request must not start another round.
+  std::deque<FreshRequest> fresh_requests_;
+  // The id of the last survey that demanded new scrubber rounds (`is_fresh`), but timed out while some node's
+  // round was still running. If the caller asks for such a survey again before `resumable_until_`, the new
+  // survey reuses this id, so the nodes continue their rounds instead of starting new ones. Without this, a
+  // survey could never succeed if a round takes longer than the survey's timeout.
   CorrelationId unfinished_survey_;
   Time resumable_until_;
 };

@@ -5,9 +5,9 @@
 namespace parley::blobs {
 namespace {
 
-// How often a catch-up repeats its scrubber round because blobs are still missing and a peer has connected or
-// disconnected. Without a limit, one lost blob and one peer that keeps restarting would keep this node out of
-// service.
+// The most times that a catch-up repeats its scrubber round because blobs are still missing and a peer has
+// connected or disconnected. Without a limit, one lost blob and one peer that keeps restarting would keep
+// this node out of service.
 constexpr unsigned kMaxRepeatedRounds = 2;
 
 }  // namespace

@@ -3,8 +3,9 @@
 //
 // 1. This node runs a scrubber round, in which it fetches each missing blob or learns that no connected node
 //    has it.
-// 2. This node asks its peers to run a round too. This node may hold the only copy of blobs that were
-//    unavailable while it was away, and an operator who sees all nodes ready may wipe it next.
+// 2. This node asks its peers to run a round too, so that they fetch any blobs of which it has the only copy.
+//    That must happen before it reports ready, because an operator who sees all nodes ready may wipe this
+//    node next.
 //
 // Blobs that no node has, or for which the disk has no space, do not prolong a catch-up. Used only on the
 // blob thread.
@@ -22,13 +23,15 @@ class CatchUp {
 
   // Starts a catch-up. If one is already running, it starts over.
   void begin();
-  // Returns true once in each catch-up, when the caller must ask the peers to run a round.
+  // Advances the catch-up. Returns true once in each catch-up, when the second phase begins. The caller must
+  // then ask the peers to run a scrubber round, so that they fetch any blobs that only this node has.
   [[nodiscard]] bool step();
   void on_peers_answered();
 
   [[nodiscard]] bool is_behind() const;
   // If this node is behind, keeps it behind until `round` has finished, and returns true. A peer that has
-  // requested `round` then need not wait for the round to end.
+  // requested `round` then need not wait for the round to end, because this node does not report ready before
+  // then.
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:

@@ -7,7 +7,8 @@
 namespace parley::blobs {
 namespace {
 
-constexpr std::size_t kMaxConcurrentFetches = 4;  // The responses share a connection with the log's messages.
+// The limit is low so that the responses do not delay the log's messages, which use the same connection.
+constexpr std::size_t kMaxConcurrentFetches = 4;
 
 base::Error fetch_error(bool have_all_answered) {
   if (have_all_answered) {

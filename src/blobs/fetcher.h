@@ -31,8 +31,8 @@ class Fetcher {
   // is never called before this method returns.
   void fetch(const base::BlobHash& hash, Purpose purpose, Time::duration peer_timeout, Time deadline,
              Done done);
-  // Sends each unresponsive node a request for a blob that does not exist. Any response marks the node as
-  // responsive again.
+  // Sends each node that is marked as unresponsive a request for a blob that does not exist, as a cheap test
+  // of whether it answers again. Any response clears the mark.
   void probe_unresponsive_nodes();
   void forget_unresponsive_nodes() { unresponsive_.clear(); }
   void on_fetch_response(base::NodeId from, CorrelationId correlation_id, const FetchResponse& response);
@@ -58,8 +58,9 @@ class Fetcher {
 
   Store& store_;
   Environment& env_;
-  std::map<CorrelationId, Fetch> fetches_;        // Oldest first.
-  std::map<base::NodeId, Time> last_timeout_at_;  // Nodes that timed out most recently are asked last.
+  std::map<CorrelationId, Fetch> fetches_;  // Oldest first.
+  // When each node last failed to answer in time. The nodes with the latest times are asked last.
+  std::map<base::NodeId, Time> last_timeout_at_;
   std::set<base::NodeId> unresponsive_;
 };
 

@@ -37,8 +37,9 @@ struct FetchResponse {
   bool operator==(const FetchResponse&) const = default;
 };
 
-// Asks for a scrubber round, and for its report. No new round starts if one was already started for this
-// position or a later one.
+// Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that identifies
+// the check, so that the request can be repeated: the node starts no new round if it has already started one
+// for this position or a later one.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
@@ -48,11 +49,14 @@ struct ScrubRequest {
 inline constexpr std::size_t kMaxNotFound = 256;  // The limit for ScrubReport::not_found.
 struct ScrubReport {
   bool is_finished = false;
-  std::uint64_t blobs = 0;     // Blobs checked so far that this node should have.
+  // The number of blobs that the round has checked so far, among those that the state references.
+  std::uint64_t blobs = 0;
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
-  // True if the sender will not report ready until the requested round has finished, so that a requester
-  // which is catching up need not wait for the round. Set only in response to a request with `is_fresh`.
+  // True if the sender of this report is catching up itself, and will not report ready until the requested
+  // round has finished. A requester that is catching up normally waits for the round, so that at least one
+  // node stays unready until the round ends. If this flag is set, the sender is such a node, so the requester
+  // need not wait. Set only in response to a request with `is_fresh`.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

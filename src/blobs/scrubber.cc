@@ -23,7 +23,9 @@ constexpr auto kMinPause = 1s;
 constexpr auto kPausePerBlob = 200us;
 constexpr auto kPausePerMissingBlob = 10ms;
 constexpr auto kMaxPause = 5min;
-constexpr auto kBucketVerificationInterval = 30min;  // Covers all 256 buckets in under six days.
+// The interval at which the scrubber verifies the contents of one more bucket, so that it covers all 256
+// buckets in under six days.
+constexpr auto kBucketVerificationInterval = 30min;
 
 base::BlobHash pop_hash(std::vector<base::BlobHash>& from) {
   const base::BlobHash hash = from.back();
@@ -38,7 +40,9 @@ void Scrubber::schedule_round() {
   if (next_verification_at_ == Time::max()) {
     next_verification_at_ = env_.now() + kBucketVerificationInterval;
     next_verified_bucket_ =
-        env_.next_correlation_id().value() % base::kBucketCount;  // A different bucket after each start.
+        // Begin with a different bucket after each start of the node, so that all buckets get verified even
+        // if the node restarts often.
+        env_.next_correlation_id().value() % base::kBucketCount;
   }
 }
 
@@ -124,7 +128,8 @@ void Scrubber::step() {
 void Scrubber::begin_round() {
   begun_ = begun_.next();
   if (have_links_changed_) {
-    fetcher_.forget_unresponsive_nodes();  // One of them may have restarted.
+    // A connection has changed, so a node that was unresponsive may have restarted.
+    fetcher_.forget_unresponsive_nodes();
   }
   fetcher_.probe_unresponsive_nodes();
   round_ = Round{

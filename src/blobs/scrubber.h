@@ -56,16 +56,19 @@ class Scrubber {
 
   // Receives the result of Environment::read_referenced_blobs(), which is nullopt if the read failed.
   void on_referenced_blobs(const std::optional<base::ReferencedBlobs>& referenced);
-  // Reads or removes at most a few blobs, so that other requests do not wait for a whole round.
+  // Does the next small part of the running round. It reads or removes at most a few blobs, so that other
+  // requests do not wait for a whole round.
   void step();
   [[nodiscard]] Time next_step_at() const;
 
  private:
   struct Round {
     RoundNumber number;
-    base::Position check_position;  // The highest position requested when the round began.
-    base::Position
-        verify_position;  // The same for requests to verify all blobs; none if there is no such request.
+    // The highest log position that any ScrubRequest had named when the round began. The round's report
+    // answers all requests up to this position.
+    base::Position check_position;
+    // Like `check_position`, but only among requests to verify all blobs. None if there is no such request.
+    base::Position verify_position;
     std::optional<unsigned> verified_bucket;  // The bucket whose periodic verification falls into this round.
     ScrubReport report;
     unsigned next_bucket = 0;
@@ -85,7 +88,8 @@ class Scrubber {
       return !is_reading_state && to_delete.empty() && to_verify.empty() && to_fetch.empty() && fetching == 0;
     }
   };
-  // The highest position for which one kind of round was requested and finished, and the latest report.
+  // The progress of one kind of ScrubRequest. Each request names a log position. This holds the highest
+  // position that was requested, the highest that a finished round has covered, and that round's report.
   struct RequestProgress {
     base::Position requested;
     base::Position finished;
@@ -101,13 +105,13 @@ class Scrubber {
   Fetcher& fetcher_;
   Environment& env_;
   std::optional<Round> round_;
-  RequestProgress checked_;   // For all rounds.
-  RequestProgress verified_;  // For rounds that verify the contents of all blobs.
+  RequestProgress checked_;   // The progress of all requests, whether or not they ask to verify the contents.
+  RequestProgress verified_;  // The progress of the requests to verify the contents of all blobs.
   RoundNumber begun_;
   RoundNumber finished_;
   RoundNumber requested_;
-  // The round that was requested when the blob folder was last found emptied. Blobs that are fetched up to
-  // and including this round count for is_refilling().
+  // The round that was requested when the blob folder was last found emptied. Up to and including this round,
+  // every fetched blob is taken to replace a lost one, and makes is_refilling() true.
   RoundNumber refill_round_;
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;

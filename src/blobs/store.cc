@@ -27,9 +27,9 @@ base::BlobHash hash_of(std::string_view data) {
 }
 
 // Returns how much free space blobs must leave on the disk. It is the sum of two amounts:
-//   - Up to 256 MiB keep the node above the level at which it starts saving space (see
-//     node/api/disk_space_level.h).
-//   - Up to 2 GiB are left for future chat messages.
+// - Up to 256 MiB, so that blobs do not push the disk to the space level `low` (see
+//   node/api/disk_space_level.h).
+// - Up to 2 GiB, which are left for future chat messages.
 std::uint64_t reserved_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(256U << 20U, disk.size_bytes / 2) +
          std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);
@@ -140,7 +140,8 @@ std::vector<base::BlobHash> Store::list(unsigned bucket) {
 
 void Store::collect(const base::BlobHash& hash) {
   if (recently_put_ && !recently_put_->contains(hash)) {
-    std::ignore = files_.remove(path_of(hash));  // After an error, the next round tries again.
+    // If the removal fails, the scrubber's next round tries again.
+    std::ignore = files_.remove(path_of(hash));
     damaged_.erase(hash);
   }
 }

@@ -24,7 +24,8 @@ void Replicator::put(const Blob& blob, Time deadline, PutDone done) {
   for (const base::NodeId other : env_.members().others) {
     send_pending(other);
   }
-  upload.results[env_.members().self] = store_.put_if_space(blob);  // Overlaps with the other nodes' writes.
+  // Store the local copy after sending, so that this node writes it while the other nodes write theirs.
+  upload.results[env_.members().self] = store_.put_if_space(blob);
 }
 
 void Replicator::on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result) {

@@ -34,10 +34,12 @@ class Replicator {
   };
   struct InFlight {
     std::size_t size_bytes = 0;
-    Time next_probe_at;  // When to send the next probe.
+    // When to send the next probe, a small request that reveals whether the blob or its response was lost.
+    Time next_probe_at;
   };
 
-  // Sends the node as many pending blobs as its window allows, starting with those that still lack a quorum.
+  // Sends pending blobs to the node `to` until the limit on data in flight to that node is reached. Blobs
+  // that still lack a quorum go first.
   void send_pending(base::NodeId to);
   // Returns the result of the upload, or nullopt if it is not decided yet.
   [[nodiscard]] std::optional<base::Result<void>> quorum_result(const Upload& upload);

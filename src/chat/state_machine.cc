@@ -24,7 +24,9 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kWriterCacheRows = 100'000;  // For each of the two generations of each cache.
+// The capacity of each row cache. A BoundedCache keeps a young and an old generation of up to this many rows
+// each.
+constexpr std::size_t kWriterCacheRows = 100'000;
 // A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // Once SQLite's WAL is this many times larger than the checkpoint threshold, a checkpoint waits for readers.
@@ -272,7 +274,7 @@ struct StateMachine::State {
     return true;
   }
 
-  // Whether the frames after `since_frame` take more than `size_bytes`.
+  // Returns whether the frames of SQLite's WAL after `since_frame` take more than `size_bytes`.
   [[nodiscard]] bool wal_exceeds(std::uint64_t size_bytes, int since_frame) const {
     return static_cast<std::uint64_t>(std::max(0, wal_frames - since_frame)) * page_size_bytes > size_bytes;
   }
@@ -282,7 +284,8 @@ struct StateMachine::State {
   FormatLimits limits;
   Store store;
   StateHasher hasher;
-  // Set after a failed sync, rollback or query_or_defer_error(). The file must then be reopened.
+  // An error after which the state file must be reopened. It is set when a sync or a rollback fails, and when
+  // a query in query_or_defer_error() fails.
   std::optional<StateError> fatal_error;
   bool in_transaction = false;
   std::uint64_t uncommitted = 0;
@@ -295,7 +298,8 @@ struct StateMachine::State {
   std::uint64_t page_size_bytes = 0;
   std::optional<StateCopy> copy;  // Reads from `db`, so it must be destroyed before `db`.
   struct BackgroundCheckpoint {
-    Position position;  // The applied position that the first `frames` frames of the WAL contain.
+    // The first `frames` frames of SQLite's WAL hold the effects of all entries up to this position.
+    Position position;
     int frames = 0;
     std::uint64_t wal_generation = 0;
     std::future<CheckpointResult> result;
@@ -409,7 +413,8 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
     }
     const bool made_progress = state.background_checkpoint && state.finish_background_checkpoint();
     if (state.uncommitted != 0 || !(made_progress || state.wal_exceeds(limit, state.checkpointed_frames))) {
-      // A checkpoint cannot run inside a transaction.
+      // A checkpoint cannot run inside a transaction. Outside one, it is due only if SQLite's WAL exceeds the
+      // limit, or if a background checkpoint has just made progress and its remainder must be copied.
       return false;
     }
     // A passive checkpoint does not wait for readers. However, it cannot copy frames that are newer than a
@@ -497,7 +502,8 @@ StateResult<void> StateMachine::mark_diverged() {
     state.in_transaction = false;
     state.uncommitted = 0;
     state.background_checkpoint.reset();
-    // Without a checkpoint, a power loss could undo the mark, and the file would appear valid again.
+    // Checkpoint, so that the record that this state has diverged is synced. Otherwise a power loss could
+    // undo that record, and the file would appear valid again.
     (void)state.checkpoint(SQLITE_CHECKPOINT_PASSIVE);
   });
 }

@@ -35,9 +35,9 @@ struct AppliedCommand {
 
 class StateMachine {
  public:
-  // Opens the state, and creates the file if it is missing. Earlier commits may not have reached the disk
-  // yet, so this function runs a checkpoint. Afterwards checkpointed() == applied(), unless an old read
-  // snapshot blocked the checkpoint.
+  // Opens the state, and creates the file if it is missing. Also runs a checkpoint, because the commits of an
+  // earlier process run may not have been synced yet. Afterwards checkpointed() == applied(), unless an old
+  // read snapshot blocked the checkpoint.
   [[nodiscard]] static StateResult<std::unique_ptr<StateMachine>> open(StateOptions options);
   // Like open(), but with other limits, so that tests can reach them. Production code must use open().
   [[nodiscard]] static StateResult<std::unique_ptr<StateMachine>> open_for_test(StateOptions options,
@@ -47,22 +47,23 @@ class StateMachine {
   StateMachine(const StateMachine&) = delete;
   StateMachine& operator=(const StateMachine&) = delete;
 
-  // Returns the position of the last applied entry, whether or not it is committed. Entries must be applied
-  // in order and without gaps.
+  // Returns the position of the last applied entry, even if commit() has not been called for it yet. Entries
+  // must be applied in order and without gaps.
   [[nodiscard]] Position applied() const;
   // Returns the last position that a completed, synced checkpoint has written to the state file. Log
   // compaction must not go beyond this position (rule 7).
   [[nodiscard]] Position checkpointed() const;
 
-  // Applies entry 1, which holds the cluster id and the 32 random bytes from which the token key is derived.
+  // Applies entry 1, which holds the cluster id and 32 random bytes. The key that authenticates session
+  // tokens is derived from those bytes.
   [[nodiscard]] StateResult<void> apply_bootstrap(Position position, const base::ClusterId& cluster_id,
                                                   std::string_view state_seed);
   // Applies an entry without a command, such as a no-op or a configuration. Only the applied position
   // changes.
   [[nodiscard]] StateResult<void> apply_no_op(Position position);
   // Gives the state a new cluster id and moves its applied position forward, for a restored or recovered
-  // cluster (rule 15). Also marks the cluster as a rehearsal with kRehearsalRecord, which raises an older
-  // state to format 6.
+  // cluster (rule 15). Also marks the cluster as a rehearsal by writing the cluster record kRehearsalRecord.
+  // Cluster records need state format 6, so an older state is raised to that format.
   [[nodiscard]] StateResult<void> reassign_to_cluster(const base::ClusterId& cluster_id, Position position);
   // Applies one command. A command that cannot be decoded produces a StateError with `is_newer_format`.
   //
@@ -101,7 +102,7 @@ class StateMachine {
   // Returns the size of the unused pages in the file. Deleting rows frees pages for reuse, but does not
   // shrink the file.
   [[nodiscard]] std::uint64_t reusable_bytes() const;
-  // Whether StateOptions::disk has found a page with a wrong checksum, in a read by any connection.
+  // Whether any connection has read a page with a wrong checksum from the state file.
   [[nodiscard]] bool is_damaged() const;
 
   // Returns the state hash as of applied(), in constant time. Returns nullopt if an older release wrote the

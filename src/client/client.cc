@@ -26,8 +26,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// A write that has only been refused so far is not retried with less time left than this. Such a short
-// attempt would time out, and turn a definite refusal into an unknown outcome.
+// The least time that must remain before a write is retried, if all its attempts so far were refused. A
+// shorter attempt would time out, and turn a definite refusal into an unknown outcome.
 constexpr milliseconds kMinAttemptTime{100};
 
 std::size_t first_server(const ClientOptions& options) {

@@ -31,15 +31,15 @@ struct ClientOptions {
   std::string token;                          // Empty if not logged in.
   std::chrono::milliseconds timeout{10'000};  // For a whole call, including all retries.
   // The timeout of a call's first attempt. It doubles with each retry. A node that loses its leader needs up
-  // to 2.6 s to report that there is none. The default is longer, so that a write gets this definite refusal
-  // instead of timing out with an unknown outcome.
+  // to 2.6 s to refuse a write for that reason. The default timeout is longer than 2.6 s, so that the write
+  // gets this definite refusal instead of timing out with an unknown outcome.
   std::chrono::milliseconds attempt_timeout{4'000};
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds keepalive_interval{2'000};
   std::chrono::milliseconds keepalive_timeout{1'500};
   SkipTimes skip_times;
   RequestIdGenerator::Clock unix_ms;        // If empty, the system clock is used.
-  std::optional<std::size_t> first_server;  // An index into `servers`. Random if unset.
+  std::optional<std::size_t> first_server;  // The index in `servers` to try first. Random if unset.
   std::optional<tls::Trust> tls;            // If unset, connections are not encrypted.
 };
 
@@ -53,10 +53,10 @@ struct RetryInfo {
 struct CallOptions {
   std::optional<std::chrono::milliseconds> timeout;  // Overrides ClientOptions::timeout.
   std::stop_token stop;                              // Cancels the call.
-  std::function<void(const RetryInfo&)> on_retry;    // Runs on the caller's thread.
-  // The call fails early once every server has refused connections, or been foreign
-  // (client/foreign_servers.h), for this long. If unset, the call keeps retrying until its timeout. A write
-  // whose outcome is unknown never fails early in this way.
+  std::function<void(const RetryInfo&)> on_retry;    // Runs on the calling thread before each retry.
+  // If set, the call fails before its timeout once no server has been reachable for this long. A server
+  // counts as unreachable if it refuses connections, or if its address is not a client port of this cluster
+  // (see client/foreign_servers.h). A write whose outcome is unknown keeps retrying regardless.
   std::optional<std::chrono::milliseconds> unreachable_timeout;
   bool previously_unknown = false;  // Set this if an earlier call with the same request id ended as Unknown.
 };

@@ -31,7 +31,7 @@ class Client::Impl {
   UntypedOutcome write(Message& request, Message& response, const CallOptions& call);
   std::optional<base::Error> read(const Message& request, Message& response, const CallOptions& call);
 
-  // Watch uses the following methods too.
+  // The following methods are public because the class Watch calls them too.
   [[nodiscard]] const ClientOptions& options() const { return options_; }
   [[nodiscard]] const Connection& connection(std::size_t server) const { return *connections_[server]; }
   [[nodiscard]] std::size_t pick_server(std::optional<std::size_t> avoid);
@@ -53,7 +53,8 @@ class Client::Impl {
   // or has no time left.
   [[nodiscard]] bool wait_for_retry(const FailoverState& failover, const CallOptions& call,
                                     const base::Error& error) const;
-  // If the cluster counts as unreachable, returns an error that lists the servers that were tried.
+  // Returns an error that lists the servers that were tried, if every server has refused connections or
+  // belonged to another cluster for FailoverState::Limits::unreachable_timeout. Otherwise returns nullopt.
   [[nodiscard]] std::optional<base::Error> unreachable_error(const FailoverState& failover) const;
 
   const ClientOptions options_;

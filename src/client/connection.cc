@@ -10,7 +10,7 @@
 namespace parley::client {
 namespace {
 
-// How long to wait for a channel that had already failed to connect again.
+// How long to wait for a reconnection if the channel's previous attempt to connect has failed.
 constexpr std::chrono::milliseconds kReconnectWait{100};
 
 grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
@@ -28,7 +28,7 @@ grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
   // Do not share connections between clients in one process, so that each client detects failures by itself.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetUserAgentPrefix("parley");  // Session lists show this as the device.
+  arguments.SetUserAgentPrefix("parley");  // Lists of sessions show this user agent as the session's device.
   return arguments;
 }
 
@@ -99,7 +99,6 @@ ConnectResult Connection::connect(std::chrono::steady_clock::time_point deadline
   return connect(*transport_to(base::grpc_target(*found, address_.port))->channel, deadline);
 }
 
-// static
 ConnectResult Connection::connect(grpc::Channel& channel, std::chrono::steady_clock::time_point deadline) {
   grpc_connectivity_state state = channel.GetState(true);
   // An earlier failure may be out of date, because the server may have come back during the channel's

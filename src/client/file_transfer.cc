@@ -28,7 +28,8 @@ base::Result<void> for_each_chunk(Client& client, const v1::File& file, const Ca
       request.set_file_id(file.id());
       request.set_offset_bytes(std::exchange(offset_bytes, offset_bytes + base::kChunkBytes));
       if (result = fill(request); result) {
-        // Uploads use read() too. Writing a chunk is idempotent, so there is no unknown outcome to track.
+        // Despite its name, Client::read() is used for uploads too. It simply retries a failed call, which is
+        // safe because writing a chunk is idempotent, so there is no unknown outcome to track.
         in_flight.push_back(std::async(std::launch::async, [&, request = std::move(request)] {
           return client.read<Response>(request, call);
         }));

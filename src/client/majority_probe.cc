@@ -20,8 +20,9 @@ constexpr milliseconds kGracePeriod{3'000};
 // data is younger than kGracePeriod, so watches do not circle between nodes that are all slow.
 constexpr milliseconds kFarBehindAge{6'000};
 constexpr milliseconds kProbeTimeout{1'500};
-// The first round probes all other servers without a pause. The pause between rounds then doubles, from the
-// first value up to the second. If no server is in contact with a majority, the watch stays where it is.
+// The pause between two rounds of probes, each of which tries all other servers. It starts at
+// kFirstProbePause, and doubles up to kMaxProbePause. If no server is in contact with a majority, the watch
+// stays where it is.
 constexpr milliseconds kFirstProbePause{500};
 constexpr milliseconds kMaxProbePause{4'000};
 
@@ -61,9 +62,9 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   is_probing_ = true;
   failed_probes_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
-  // Schedule the first probe for the time at which the node's data, if it keeps ageing, will be kGracePeriod
-  // old. The probe is sent even if later heartbeats show fresh data but the node is still not writable,
-  // because the node then has some other problem.
+  // The watched node may recover soon, so the first probe of another node waits until the watched node's data
+  // is kGracePeriod old, assuming that it gets no update. Later heartbeats do not postpone the probe: if they
+  // show fresh data but the node is still not writable, the node has some other problem.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
 }
 

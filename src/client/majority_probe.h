@@ -35,7 +35,7 @@ class MajorityProbe {
   [[nodiscard]] Time due() const { return due_; }
   // Requests the next server's status. The response arrives on the queue, with this object as its tag.
   void send_probe();
-  // Handles that response. Returns the probed server if the watch should move there.
+  // Handles the response to send_probe(). Returns the probed server if the watch should move there.
   [[nodiscard]] std::optional<std::size_t> on_response(Time now);
   void cancel();
 

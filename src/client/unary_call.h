@@ -10,8 +10,8 @@
 
 namespace parley::client {
 
-// The type of `request` selects the method. Aborts the process if `response` is not that method's response
-// type.
+// Calls the method whose request type is that of `request`. Aborts the process if `response` is not that
+// method's response type.
 [[nodiscard]] grpc::Status call_unary(const std::shared_ptr<grpc::Channel>& channel,
                                       grpc::ClientContext& context, const google::protobuf::Message& request,
                                       google::protobuf::Message& response);

@@ -52,7 +52,8 @@ class Stream {
 
   // wait_started() and read() return false if the stream has ended. finish() then returns the reason.
   [[nodiscard]] bool wait_started(milliseconds limit) { return wait_for_completion(limit); }
-  // `response` must outlive the stream, because the read is still pending after a timeout.
+  // Reads the next response. `response` must outlive the stream, because after a timeout gRPC's read is still
+  // pending and may write to it.
   [[nodiscard]] bool read(v1::WatchResponse& response, milliseconds limit) {
     reader_->Read(&response, this);
     if (!wait_for_completion(limit)) {
@@ -63,7 +64,7 @@ class Stream {
     }
     return true;
   }
-  // Returns the server to move to, if the stream ended because the probe found a better one.
+  // Returns the server to move to, if the stream ended because the MajorityProbe found a better server.
   [[nodiscard]] std::optional<std::size_t> better_server() const { return better_server_; }
   [[nodiscard]] AttemptError finish() {
     if (better_server_) {
@@ -78,7 +79,8 @@ class Stream {
     reader_->Finish(&status, this);
     void* tag = nullptr;
     bool ok = false;
-    while (queue_.Next(&tag, &ok) && tag != this) {  // The probe's response may arrive first.
+    // The MajorityProbe shares this queue, so its response may arrive first.
+    while (queue_.Next(&tag, &ok) && tag != this) {
     }
     if (status.ok()) {
       return {.error = base::refused(base::Code::unavailable, "STREAM_ENDED", "the node ended the stream")};
@@ -87,7 +89,8 @@ class Stream {
   }
 
  private:
-  // Waits for the stream's pending operation to complete, and drives the probe meanwhile.
+  // Waits for the stream's pending operation to complete. Meanwhile it runs the MajorityProbe, which looks
+  // for a better server.
   bool wait_for_completion(milliseconds limit) {
     const auto silent_at = steady_clock::now() + limit;
     while (true) {
@@ -289,7 +292,8 @@ class Watch::Impl {
   WatchHandler& handler_;
   WatchOptions start_;  // Where the next stream starts. Used only on the watch's thread.
   bool resync_pending_ = false;
-  std::optional<std::size_t> next_server_;  // The better server that the probe found, if any.
+  // The server to try next, if the MajorityProbe found a better one than the current server.
+  std::optional<std::size_t> next_server_;
   std::atomic<std::uint64_t> position_{0};
   std::mutex mutex_;
   Stream* stream_ = nullptr;  // Guarded by mutex_.

@@ -43,8 +43,10 @@ struct WatchOptions {
   std::string cluster_id;                       // The cluster that `after_position` belongs to.
   // The watch moves to another node if it receives nothing, not even a heartbeat, for this long.
   std::chrono::milliseconds silence_limit{6'000};
-  bool all_events = false;  // See WatchRequest.all_events.
-  bool typing = false;      // See WatchRequest.typing.
+  // If true, the watch also receives messages in rooms, and the further kinds of event that
+  // WatchRequest.all_events lists in api.proto.
+  bool all_events = false;
+  bool typing = false;  // If true, the watch also receives typing notices.
 };
 
 class Watch {

@@ -15,7 +15,7 @@ struct Done {
   T response;
 };
 
-// The write had no effect and never will. Either a log entry refused it, or no attempt reached the log.
+// The write had no effect and never will. Either the state machine refused it, or no attempt reached the log.
 struct Refused {
   base::Error error;
 };

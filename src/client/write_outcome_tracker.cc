@@ -30,12 +30,13 @@ bool is_retryable(const AttemptError& attempt) {
 // Returns true if the log rejected the id as forgotten only because this call generated it with a clock that
 // is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
 //
-// The id is new, so only this call can have used it. The node may still have forwarded the write twice, for
-// example after a change of leader. If the first copy had been executed, the second would have found its
-// stored result, because that lookup precedes every refusal and results are kept for 24 hours of cluster
-// time. The one exception is the moment at which the number of stored results reaches its limit, when the
-// result with the oldest id can be dropped at once. A node that forwarded a write twice therefore omits the
-// position from this error, and is_final() is false.
+// The id is new, so only this call can have used it. One risk remains: the node may have forwarded the write
+// twice, for example after a change of leader, and the first copy may have been executed. The second copy
+// would normally find the stored result, because that lookup precedes every refusal and results are kept for
+// 24 hours of cluster time. But if the number of stored results is at its limit, the result with the oldest
+// id can be dropped at once, and the second copy is then rejected as forgotten. To cover this case, a node
+// that forwarded a write twice omits the position from the error, so that is_final() is false and this
+// function returns false.
 bool WriteOutcomeTracker::was_too_old_when_generated(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
          *own_id_unix_ms_ < error.server_time_unix_ms - base::kStoredResultLifetime_ms;

@@ -57,7 +57,9 @@ class CoreOnEventLoop final : public node::CoreThread, public std::enable_shared
     if (next_due_at >= timer_due_at_) {
       return;
     }
-    // Clamped to now, so that a due time that has already passed is not recorded as a stall.
+    // on_timer() records how long after `timer_due_at_` the timer fired, as a stall of the event loop. A due
+    // time that has already passed is replaced by the current time, so that it does not inflate that
+    // measurement.
     timer_due_at_ = std::max(next_due_at, std::chrono::steady_clock::now());
     timer_.expires_at(next_due_at);
     timer_.async_wait(

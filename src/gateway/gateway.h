@@ -29,8 +29,9 @@ class EventLoop;
 class Metrics;
 
 struct GatewayOptions {
-  base::Address listen;                  // With port 0, the system chooses the port.
-  std::optional<base::Address> clients;  // An optional second address, advertised to API clients.
+  base::Address listen;  // With port 0, the system chooses the port.
+  // An optional second address on which the gateway listens. It is the one that is advertised to API clients.
+  std::optional<base::Address> clients;
   base::WebAddress advertise;  // The address that browsers use. An empty host means the same as `listen`.
   std::vector<base::IpNetwork> proxies;  // Proxies whose X-Forwarded-For header is trusted.
   // The plaintext port that redirects browsers to `advertise` and answers HTTP-01 challenges. Requires TLS.

@@ -29,8 +29,8 @@ constexpr std::array<std::string_view, 2> kReflectionPaths = {
 constexpr std::size_t kMaxStartupQueueRequests =
     1'000;  // Requests that may be queued until the node starts serving.
 constexpr std::size_t kMaxStartupQueueBytes = 64UL * 1024 * 1024;
-// The size with which a scrape of /metrics is submitted to the WorkerPool. Rendering the metrics counts the
-// open files, which takes milliseconds on a node with many connections.
+// The estimated cost of rendering /metrics, in the WorkerPool's "work bytes" (see worker_pool.h). It is high
+// because rendering counts the open files, which takes milliseconds on a node with many connections.
 constexpr std::size_t kMetricsWorkBytes = 128UL * 1024;
 
 // Returns the client's deadline, or the default deadline counted from now. The router fixes the deadline
@@ -40,8 +40,9 @@ node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) 
                          std::chrono::milliseconds(base::kDefaultDeadline_ms));
 }
 
-// Passes a stream's handle to its exchange, on the network thread. If the stream has ended by then, an
-// HTTP/1.1 connection may already be serving another stream, which must keep its own handle.
+// Passes a stream's handle to its exchange, on the network thread. Does nothing if the stream has ended by
+// then, because an HTTP/1.1 connection may already be serving another stream, whose handle must not be
+// replaced.
 void keep_handle(const std::weak_ptr<Exchange>& weak, service::Outbox& outbox,
                  std::unique_ptr<service::StreamHandle> handle) {
   if (const auto exchange = weak.lock(); exchange && !outbox.has_ended()) {
@@ -163,7 +164,9 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
     // These paths skip the Host check, because monitoring tools may know the node by any name.
     exchange->respond(serve_health_or_web_app(request));
   } else if (!targets_ || is_native_grpc(request)) {
-    // Skip the origin check. Browsers cannot send native gRPC, and before serve() this is a health check.
+    // Skip the origin check, which protects against requests from web pages. It is unnecessary in both cases:
+    // browsers cannot send native gRPC, and before serve() has set `targets_`, only health checks get this
+    // far.
     handle_rpc(exchange, std::move(request), {});
   } else {
     handle_browser_request(exchange, std::move(request));
@@ -462,7 +465,8 @@ void Router::send_metrics(const std::shared_ptr<Exchange>& exchange) {
       }
     });
   };
-  // The job declares more memory than it holds, so that a connection can queue only a few hundred scrapes.
+  // The worker pool limits the memory of each client's queued jobs. This job declares more memory than it
+  // holds, so that a connection can queue only a few hundred metrics requests.
   if (!workers_->try_submit(client, kMetricsWorkBytes, kMetricsWorkBytes, render)) {
     exchange->respond(error_response(service::overloaded()));
   }

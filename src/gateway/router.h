@@ -47,10 +47,11 @@ class Router final : public RequestHandler {
   // Starts serving. Before this call only health checks are answered, and all other requests are queued.
   void serve(const RouterTargets& targets);
   [[nodiscard]] GrpcHealth& health() { return *health_; }
-  // No worker uses the service once this has returned. Must not be called on the network thread.
+  // Stops the worker threads, so that none of them uses the service once this has returned. Must not be
+  // called on the network thread.
   void stop_workers() { workers_->stop(); }
 
-  // RequestHandler
+  // The following methods implement RequestHandler.
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
   [[nodiscard]] std::shared_ptr<MessageReceiver> open_message_stream(
       const std::shared_ptr<Exchange>& exchange, const Request& head) override;

@@ -24,7 +24,8 @@ struct Observer {
 // Returns the finding for a node that is not a member of any cluster yet. `trouble` is the reason that its
 // status gives.
 [[nodiscard]] Finding diagnose_non_member(const std::string& trouble);
-// Call only for a cluster that has at least one account.
+// Returns the finding on whether any account is an admin. Call it only for a cluster that has at least one
+// account.
 [[nodiscard]] Finding diagnose_admins(bool has_admin);
 
 }  // namespace parley::health

@@ -23,8 +23,9 @@ struct NodeAddresses {
   [[nodiscard]] bool hides_client_port() const;
 };
 
-// Returns nullopt if the node does not respond with its metrics before the deadline. `cluster_id` is the
-// local node's.
+// Fetches a node's metrics and builds a report from them. Returns nullopt if the node does not respond before
+// the deadline. `cluster_id` is the local node's cluster id, which is used to detect that the probed node
+// belongs to another cluster.
 [[nodiscard]] std::optional<NodeReport> probe_node(const NodeAddresses& addresses,
                                                    const std::string& cluster_id,
                                                    std::chrono::steady_clock::time_point deadline);

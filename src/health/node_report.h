@@ -30,7 +30,9 @@ struct NodeReport {
   std::optional<double> certificate_left_s;  // Time until expiry. Empty if the node has no certificate.
   bool is_certificate_refused = false;       // The node cannot use the certificate that is now in its files.
   std::string uncovered_host_name;           // The web app's host name, if the certificate does not cover it.
-  std::string certificate_problem;           // The label of the metric parley_certificate_problem.
+  // What is wrong with the certificate, such as "missing_issuer". It is taken from the label of the metric
+  // parley_certificate_problem.
+  std::string certificate_problem;
   bool uses_acme = false;
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
 };
@@ -39,9 +41,10 @@ struct NodeReport {
 struct NodeObservation {
   std::uint32_t id = 0;
   bool is_voter = true;
-  std::vector<std::string> closed_ports;  // For example "--peer 192.0.2.1:7701".
-  bool is_in_contact = false;             // The local node is in contact with this node.
-  std::optional<NodeReport> report;       // Empty if the node did not respond.
+  // The node's addresses at which it did not respond, each with its flag, such as "--peer 192.0.2.1:7701".
+  std::vector<std::string> closed_ports;
+  bool is_in_contact = false;        // The local node is in contact with this node.
+  std::optional<NodeReport> report;  // Empty if the node did not respond.
 };
 
 }  // namespace parley::health

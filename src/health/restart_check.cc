@@ -66,8 +66,9 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
       ++reliable;
     }
   }
-  // The other voters must form a majority without this node. With two voters that is impossible, so the other
-  // voter only has to be reliable, which keeps the pause brief.
+  // The other voters must form a majority without this node. With two voters that is impossible, and writes
+  // pause during the restart. The other voter then only has to be reliable, so that writes resume as soon as
+  // this node is back.
   const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
   if (reliable < needed) {
     obstacles.push_back(fmt::format("{}, so the other voters would have no majority without this node",
@@ -105,11 +106,11 @@ void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
   }
 }
 
-// Adds an obstacle if some files may exist only on this node. There is no obstacle if no peer is ready, or if
-// a ready peer meets one of these conditions:
-// - It is missing no chunks.
-// - It is missing no more chunks than this node, and its disk for files is not full. This allows for chunks
-//   that are lost on every node, which waiting would not bring back.
+// Adds an obstacle if some files may exist only on this node, because every ready peer is missing chunks. If
+// no peer is ready, this check adds nothing.
+//
+// A peer counts as having all chunks if it is missing no more of them than this node, and its disk for files
+// is not full. This allows for chunks that are lost on every node, which waiting would not bring back.
 void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
   const double own_missing = self.report ? self.report->missing_chunks : 0;
   bool has_ready_peer = false;

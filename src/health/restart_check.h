@@ -1,5 +1,6 @@
 // Decides whether a node may restart now without stopping the chat or making a file unavailable. The function
-// is pure. The node uses it for CheckRestart, and the CLI uses it for a node that runs an older release.
+// is pure. A node uses it to answer the CheckRestart call. The CLI uses it directly for a node whose older
+// release lacks that call.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +15,9 @@ namespace parley::health {
 struct RestartSituation {
   std::uint32_t self = 0;
   bool is_leader = false;
-  // The node's commit index from before the reports were requested. A peer that keeps up has therefore
-  // applied about as many entries, however fast the log grows.
+  // The commit index of `self`, read before the other nodes were asked for their reports. A peer's lag is
+  // measured against it. Because it is read first, entries that are committed while the reports are collected
+  // do not count as lag.
   std::uint64_t commit_index = 0;
   std::vector<NodeObservation> nodes;  // All members, including `self`. Empty if it has no cluster yet.
   bool is_changing_membership = false;
@@ -25,7 +27,8 @@ struct RestartSituation {
 };
 
 struct RestartVerdict {
-  std::vector<std::string> obstacles;  // The node may restart if there are none.
+  // The reasons why the node must not restart now. The node may restart if the list is empty.
+  std::vector<std::string> obstacles;
   // The node is one of at most two voters, so every restart interrupts the chat, and waiting does not help.
   bool interrupts_chat = false;
 };

@@ -44,7 +44,7 @@ struct RotationState {
 
 struct TaskStates {
   std::optional<PublicCertificateState> public_certificate;  // Empty if ACME is not used.
-  std::optional<BackupState> backups;                        // Empty if the state could not be read.
+  std::optional<BackupState> backups;  // Empty if the state of the backups could not be read.
   std::optional<RotationState> rotation;
   bool is_restore_unconfirmed = false;
 };
@@ -55,7 +55,8 @@ struct TaskStates {
 // Returns true for the subjects of the findings that diagnose_tasks() returns.
 [[nodiscard]] bool is_task_subject(std::string_view subject);
 
-// Returns true if the current phase has taken far longer than it takes among running nodes.
+// Returns true if the current phase of the CA rotation has lasted far longer than it does when all nodes are
+// running.
 [[nodiscard]] bool is_stuck(const RotationState& rotation, std::int64_t now_unix_s);
 
 }  // namespace parley::health

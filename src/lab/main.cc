@@ -26,7 +26,8 @@ args::Command lab_program() {
       .version = base::version()};
 }
 
-// Returns true if there are no arguments, or if they begin with an option of the page.
+// Returns true if the command line names no command but means the one that serves the lab's web page: it is
+// empty, or begins with an option of that command.
 bool implies_page_command(const std::vector<std::string>& words) {
   return words.empty() || words[0].starts_with("--port") || words[0] == "--no-browser";
 }

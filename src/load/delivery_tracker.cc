@@ -49,7 +49,8 @@ void DeliveryTracker::erase_if_complete(std::uint64_t position) {
   }
   if (message.expected_streams > 0) {
     from_send_to_last_.add(message.last_seen - message.started);
-    // The histogram counts this as zero if all streams had the message before it was acknowledged.
+    // This duration is negative if all streams had the message before it was acknowledged. The histogram then
+    // counts it as zero.
     from_ack_to_last_.add(message.last_seen - message.acknowledged);
   }
   in_flight_.erase(found);

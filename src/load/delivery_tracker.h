@@ -43,7 +43,8 @@ class DeliveryTracker {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // Records that the send at `position` was acknowledged, and that `streams` streams should receive it.
+  // Records that the send at `position` was acknowledged, and that `expected_streams` streams should receive
+  // it.
   void on_sent(std::uint64_t position, std::size_t expected_streams, Time started, Time acknowledged);
   // Records that one stream received the message at `position`.
   void on_event(std::uint64_t position, Time at);

@@ -21,7 +21,7 @@ struct LeaderInfo {
   std::chrono::steady_clock::time_point requested_at;
 };
 
-// Requests the status of any one node. Returns nullopt if the call fails.
+// Asks any one node for its status, to learn which node leads. Returns nullopt if the call fails.
 [[nodiscard]] std::optional<LeaderInfo> query_leader(client::Client& client,
                                                      const client::CallOptions& call = {});
 

@@ -52,7 +52,9 @@ struct Caller {
   bool is_read = false;
   bool is_in_flight = false;
   Clock::time_point started;
-  Clock::time_point latency_start;  // See RateSchedule::take().
+  // The time from which the operation's latency is measured. With a fixed request rate, this can be earlier
+  // than `started` (see RateSchedule::take()).
+  Clock::time_point latency_start;
   std::optional<OperationRetry> retry;
 
   // Reused from one operation to the next, to avoid allocations.
@@ -221,7 +223,7 @@ void LoadGenerator::Engine::step(Time until, LoadStats& stats) {
   }
 }
 
-// Starts the retries and new operations that are due. Returns when the next of them will be due.
+// Starts the retries and new operations that are due. Returns the time at which the next of them will be due.
 LoadGenerator::Time LoadGenerator::Engine::start_due(Time now, LoadStats& stats) {
   while (!retries_.empty() && retries_.top().first <= now) {
     Caller* const caller = retries_.top().second;
@@ -259,8 +261,9 @@ Caller* LoadGenerator::Engine::acquire_caller() {
 }
 
 void LoadGenerator::Engine::start_operation(Caller& caller, Time now, Time latency_start, LoadStats& stats) {
-  // At a fixed rate, a few clients may perform all operations. In that mode, choose the server and the
-  // account by the operation's number instead of the client's, so that the load is still spread evenly.
+  // With a fixed request rate, a few of the clients may be enough to perform all operations. In that mode,
+  // choose the server and the account by the operation's number instead of the client's, so that the load is
+  // still spread evenly.
   const std::size_t slot = schedule_ ? static_cast<std::size_t>(started_count_) : caller.number;
   const std::size_t accounts = options_.accounts.size();
   caller.preferred_server = slot % options_.servers.size();

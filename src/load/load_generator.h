@@ -22,7 +22,7 @@
 
 namespace parley::load {
 
-// Describes a send to LoadOptions::on_sent.
+// An acknowledged send, as it is passed to the callback LoadOptions::on_sent.
 struct AcknowledgedSend {
   std::size_t sender = 0;  // An index into LoadOptions::accounts, as is `recipient`.
   std::size_t recipient = 0;
@@ -44,7 +44,7 @@ struct LoadOptions {
   unsigned reads_percent = 0;
   bool stale_reads = false;
   std::chrono::milliseconds timeout{10'000};             // For one operation, including all retries.
-  std::function<void(const AcknowledgedSend&)> on_sent;  // Optional.
+  std::function<void(const AcknowledgedSend&)> on_sent;  // If set, called for each acknowledged send.
 };
 
 class LoadGenerator {

@@ -1,4 +1,4 @@
-// Reads how much CPU time the nodes have used from /metrics, which their client ports serve too. Thread-safe.
+// Reads the nodes' CPU usage from the /metrics endpoint on their client ports. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,8 @@ namespace parley::load {
 
 using CpuTimes = std::vector<std::chrono::microseconds>;  // Each node's CPU time since its process started.
 
-// Blocks until all nodes have responded. Returns nullopt if any node does not report within `timeout`.
+// Reads each node's CPU time, and blocks until all nodes have responded. Returns nullopt if any node does not
+// respond within `timeout`.
 [[nodiscard]] std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
                                                      std::chrono::milliseconds timeout);
 // Returns the total CPU time that the nodes used between two readings. Returns nullopt if a reading is

@@ -42,8 +42,9 @@ void ServerAffinity::on_response(std::size_t server) {
 
 void ServerAffinity::on_failure(std::size_t server, Time now) {
   Server& entry = servers_[server];
-  // Back off only for the first failure or a failed probe. Calls that were already in flight when the server
-  // failed add no information.
+  // Postpone the next probe only if the server was healthy until now, or if this failure is that of a probe.
+  // Any other failure belongs to a call that was already in flight when the server failed, and must not
+  // double the backoff again.
   if (entry.is_healthy || entry.is_being_probed) {
     entry.next_probe_at = now + entry.backoff;
     entry.backoff = std::min(entry.backoff * 2, skip_.max);

@@ -20,8 +20,9 @@ class ServerAffinity {
 
   explicit ServerAffinity(std::size_t servers, client::SkipTimes skip = {});
 
-  // Returns the server for a client that prefers the server `preferred`, modulo the number of servers.
-  // `avoid` is the server at which this operation has just failed.
+  // Returns the index of the server for a client's next call: the client's `preferred` server (modulo the
+  // number of servers) or, while that server is failing, the next one that works. `avoid` is the server at
+  // which this operation has just failed, and is chosen only if there is no other.
   [[nodiscard]] std::size_t choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now);
   void on_response(std::size_t server);
   void on_failure(std::size_t server, Time now);

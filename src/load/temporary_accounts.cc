@@ -72,7 +72,8 @@ bool TemporaryAccounts::remove(Entry& entry, const client::CallOptions& call) {
     const auto outcome = client_.create_account(request, retry_options);
     const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
     if (done == nullptr) {
-      return std::holds_alternative<client::Refused>(outcome);  // A refusal means that there is no account.
+      // A refusal means that the account was never created, so there is nothing to delete.
+      return std::holds_alternative<client::Refused>(outcome);
     }
     entry.account.token = done->response.token();
   }

@@ -34,16 +34,16 @@ class TemporaryAccounts {
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
 
   // Deletes all accounts, and returns those that may still exist. `call.timeout` applies to all deletions
-  // together. Changes the client's token.
+  // together. This replaces the client's token.
   [[nodiscard]] std::vector<LeftoverAccount> remove(client::CallOptions call);
 
  private:
   struct Entry {
-    Account account;  // The token is empty if the outcome of CreateAccount is unknown.
+    Account account;  // Its token is empty if the outcome of CreateAccount is unknown.
     std::string password;
-    std::string request_id;  // In that case, the id with which to retry CreateAccount.
+    std::string request_id;  // The id with which to retry CreateAccount if its outcome is unknown.
   };
-  // Returns false if the account may still exist.
+  // Deletes one account. Returns false if the account may still exist.
   [[nodiscard]] bool remove(Entry& entry, const client::CallOptions& call);
 
   client::Client& client_;

@@ -16,8 +16,9 @@ using std::chrono::steady_clock;
 
 constexpr std::size_t kEnvelopeHeader_bytes = 5;
 constexpr std::uint8_t kEndOfStream = 0x02;
-constexpr milliseconds kMaxReconnectPause{
-    300};  // A random pause keeps streams from all reconnecting at once.
+// The upper limit of the pause before a stream reconnects. The pause is random, so that the streams do not
+// all reconnect at once.
+constexpr milliseconds kMaxReconnectPause{300};
 
 // Wraps a message in a Connect envelope: one byte of flags, the length in four big-endian bytes, the message.
 std::string envelope(const std::string& message) {

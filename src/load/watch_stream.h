@@ -29,7 +29,8 @@ class StreamObserver {
   // Called for the first response on each connection. `since_lost` is the time since the previous node was
   // lost, or nullopt if no node has served this stream before.
   virtual void on_served(std::optional<std::chrono::nanoseconds> since_lost) = 0;
-  // Called when the stream receives a message for the first time.
+  // Called for each message that the stream receives, unless it is a duplicate or is meant for other
+  // accounts.
   virtual void on_event(std::uint64_t position) = 0;
   // Called when the stream receives a duplicate, or a message that is meant for other accounts.
   virtual void on_unexpected_event(StreamChecker::Verdict verdict) = 0;
@@ -80,7 +81,8 @@ class WatchStream {
   std::uint64_t generation_ = 0;  // Changes with each connection, so that stale callbacks can be ignored.
   bool stopped_ = false;
   bool served_ = false;
-  std::optional<std::chrono::steady_clock::time_point> lost_at_;  // When a serving node was last lost.
+  // When the stream last lost a connection on which it had received a response.
+  std::optional<std::chrono::steady_clock::time_point> lost_at_;
   std::string envelopes_;  // The part of the response body that does not form a complete envelope yet.
   std::optional<std::uint64_t> position_;
   std::string cluster_id_;

@@ -22,7 +22,8 @@ namespace parley::load {
 inline constexpr std::chrono::milliseconds kDefaultSilenceLimit{6'000};
 
 struct WatcherPoolOptions {
-  std::vector<base::Address> servers;  // Any port that serves HTTP will do.
+  // The addresses of the nodes. Each may name any port of its node that serves HTTP.
+  std::vector<base::Address> servers;
   std::optional<tls::Trust> tls;
   std::vector<Account> accounts;
   std::size_t streams = 0;  // Stream i watches accounts[i % accounts.size()].
@@ -32,13 +33,14 @@ struct WatcherPoolOptions {
 };
 
 struct WatcherStats {
-  std::size_t served = 0;  // The number of streams that a node is serving now.
+  std::size_t served = 0;  // The number of streams that are connected to a node and being served now.
   std::size_t lost = 0;    // How often a stream lost its connection or failed to connect.
   std::string last_loss_reason;
   std::uint64_t repeated = 0;
   std::uint64_t foreign = 0;
   std::uint64_t resyncs = 0;  // How often a node reported that a stream had missed events.
-  Histogram resume_times;     // From the loss of a node to the first response of the next node.
+  // How long each stream took from losing its node to the first response of the next node.
+  Histogram resume_times;
 };
 
 class WatcherPool {
@@ -59,8 +61,8 @@ class WatcherPool {
   [[nodiscard]] WatcherStats stats() const;
   [[nodiscard]] DeliveryTracker deliveries() const;
   void reset_latencies();
-  // These wait until all streams are being served, or until no event is missing. They return false on
-  // timeout.
+  // wait_served() waits until all streams are being served, and wait_delivered() until no event is missing.
+  // Both return false on timeout.
   [[nodiscard]] bool wait_served(std::chrono::milliseconds timeout) const;
   [[nodiscard]] bool wait_delivered(std::chrono::milliseconds timeout) const;
 

@@ -30,8 +30,9 @@ class ApplyThread {
   void dispatch(ApplyWork& work);
 
   ApplyQueue& queue_;
-  Applier& applier_;                                     // Used only by the thread while it runs.
-  ShutdownMode shutdown_mode_ = ShutdownMode::graceful;  // Must be written before `is_stopping_` is set.
+  Applier& applier_;  // Used only by the thread while it runs.
+  // stop() must write this before it sets `is_stopping_`, because the thread reads it after seeing that flag.
+  ShutdownMode shutdown_mode_ = ShutdownMode::graceful;
   std::atomic<bool> is_stopping_{false};
   std::jthread thread_;
 };

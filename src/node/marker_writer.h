@@ -21,7 +21,7 @@ class MarkerWriter {
   MarkerWriter(base::NodeId self, wal::FileSystem& files, std::string data_folder)
       : self_(self), files_(files), data_folder_(std::move(data_folder)) {}
 
-  // Returns at once. A failure of the update is logged.
+  // Starts the update on a separate thread, and returns at once. A failure of the update is logged.
   void start(Update update);
   // Waits until all updates have finished.
   void join() { thread_ = {}; }
@@ -30,7 +30,9 @@ class MarkerWriter {
   const base::NodeId self_;
   wal::FileSystem& files_;
   const std::string data_folder_;
-  std::jthread thread_;  // Runs the newest update. Each thread first joins the previous one.
+  // Runs the update from the latest call of start(). That thread first joins the previous one, so updates run
+  // in order.
+  std::jthread thread_;
 };
 
 }  // namespace parley::node

@@ -35,9 +35,9 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
       parts_.direct.on_message(from.member, std::move(*direct));
     }
   }
-  // Do not pass typing notices and direct messages on to the core loop. They would use up the permits that
-  // limit its queue of peer messages. The core loop would also count them as contact with the sender, which
-  // could make a former leader look active.
+  // Do not pass typing notices, or direct requests and their responses, on to the core loop. They would use
+  // up the permits that limit its queue of peer messages. The core loop would also count them as contact with
+  // the sender, which could make a former leader look active.
   const auto bypasses_core_loop = [](const PeerMessage& message) {
     return std::holds_alternative<TypingNotice>(message) || std::holds_alternative<DirectMessage>(message);
   };

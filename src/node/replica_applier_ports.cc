@@ -48,8 +48,8 @@ void ReplicaApplierPorts::on_state_hashed(const chat::RecomputedHash& state) {
 }
 
 std::expected<std::vector<raft::Entry>, std::string> ReplicaApplierPorts::read_log(base::Position first) {
-  // One read returns at most a few thousand entries, which take a fraction of a second to apply. A shutdown
-  // waits for at most one such read.
+  // This size gives at most a few thousand entries, which take a fraction of a second to apply. It is small
+  // because a shutdown must wait until the entries of the current read have been applied.
   constexpr std::size_t kRead_bytes = 256UL * 1024;
   auto entries = parts_.log.read(first, kRead_bytes);
   if (!entries) {

@@ -140,7 +140,8 @@ void ReplicaComponents::hand_over() {
 NodeStatus ReplicaComponents::status() const {
   NodeStatus status = board_.status();
   status.applied_index = progress_.applied.load(std::memory_order_acquire);
-  // The published status may lag behind the applier, and every applied entry is committed.
+  // The published commit index may be older than the applied index that was just read. Raise it to match,
+  // because every applied entry is committed.
   status.commit_index = std::max(status.commit_index, status.applied_index);
   status.log_writes = disk_.writes();
   status.log_write_us = disk_.write_us();
@@ -234,7 +235,7 @@ CoreLoopOptions ReplicaComponents::loop_options() const {
           .retention = options_.limits.log,
           .state_file = folder_.state_file,
           .durable_positions = folder_.recovered.peer_positions,
-          .first_forward_id = random_seed() >> 1U};  // The shift keeps the counter far from overflow.
+          .first_forward_id = random_seed() >> 1U};  // Halved, so that the ids cannot overflow.
 }
 
 raft::Core ReplicaComponents::make_core() {
@@ -246,8 +247,9 @@ raft::Core ReplicaComponents::make_core() {
   return {std::move(config), std::move(folder_.recovered.log), folder_.applied()};
 }
 
-// The transport starts after the core loop is constructed, so the first Hello must itself include the cluster
-// id found in the log.
+// Returns the Hello with which the transport starts. If the log already has entry 1, the Hello includes the
+// cluster id from that entry, because ReplicaCorePorts::on_bootstrapped() adds the id only for a node that
+// started without one.
 Hello ReplicaComponents::first_hello() const {
   return {.cluster_id = folder_.cluster_id(),
           .self = self_,
@@ -276,9 +278,9 @@ void ReplicaComponents::on_snapshot(SnapshotFiles::Outcome outcome) {
       outcome);
 }
 
-// Sends the reply to a forwarded call. A link that already has bulk traffic queued rejects a large response,
-// which is then replaced with an overload error. If there is no link, the reply is lost, and the origin
-// retries or reports an unknown outcome.
+// Sends the reply to a forwarded call. The transport rejects a large reply if too much data is already queued
+// for the origin, and a small overload error is then sent instead. If there is no link to the origin, the
+// reply is lost, and the origin retries or reports an unknown outcome.
 void ReplicaComponents::send_call_reply(const raft::Member& origin, CallReply reply) {
   const std::uint64_t forward_id = reply.forward_id;
   const auto* response = std::get_if<base::Payload>(&reply.answer);
@@ -304,8 +306,8 @@ void ReplicaComponents::fatal(const std::string& message) {
   options_.on_fatal(message);
 }
 
-// A node applies only entries that it has stored (rule 3), so an applied position needs no look-up in the
-// log.
+// Returns whether this node has stored the entry at `position`. A node applies only entries that it has
+// stored (rule 3), so an applied position needs no look-up in the log.
 bool ReplicaComponents::is_in_log(base::Position position) const {
   const base::Position applied(progress_.applied.load(std::memory_order_acquire));
   if (position <= std::max(applied, folder_.applied())) {

@@ -45,7 +45,7 @@ class ReplicaComponents {
 
   // Connects to the peers and starts the core loop. shut_down() must then be called before destruction.
   void start();
-  // Does nothing if it was called before.
+  // Stops all components. A second call does nothing.
   void shut_down(ShutdownMode mode);
 
   // Returns the core loop's last published status, with the current values of the other components.

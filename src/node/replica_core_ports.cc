@@ -57,7 +57,8 @@ void ReplicaCorePorts::on_bootstrapped(const raft::BootstrapRecord& record) {
   if (parts_.folder.must_join) {
     parts_.markers.start(clear_join_marker);
   }
-  // If the log had entry 1 at startup, the first Hello already included the cluster id.
+  // Add the cluster id to this node's Hello. This is not needed if the log had entry 1 at startup, because
+  // the first Hello then included the id.
   if (!parts_.folder.bootstrap) {
     Hello hello = first_hello_;
     hello.cluster_id = record.cluster_id;
@@ -65,8 +66,8 @@ void ReplicaCorePorts::on_bootstrapped(const raft::BootstrapRecord& record) {
   }
 }
 
-// The marker tells the next process run about the removal, without relying on peers that no longer know this
-// node.
+// Writes a marker file, so that the node's next start detects the removal. The peers cannot be relied on for
+// that, because they no longer know this node.
 void ReplicaCorePorts::on_removed() { parts_.markers.start(write_removed_marker); }
 
 void ReplicaCorePorts::request_wipe_and_rejoin() { parts_.markers.start(write_wipe_marker); }

@@ -22,11 +22,17 @@
 namespace parley::node {
 
 struct ReplicaLimits {
-  std::size_t max_writes = 16'384;         // Local writes in flight. More fail with RESOURCE_EXHAUSTED.
-  std::size_t max_reads = 16'384;          // Local reads in flight. More fail with RESOURCE_EXHAUSTED.
-  std::size_t max_peer_messages = 16'384;  // Messages queued for the core thread. More are dropped.
-  // These two limits apply to the calls that this node forwards because its state is unusable. On the leader,
-  // they apply separately to the calls that all other nodes together have forwarded.
+  // The most writes of this node's own clients that may be in flight. Further writes fail with
+  // RESOURCE_EXHAUSTED.
+  std::size_t max_writes = 16'384;
+  // The most reads of this node's own clients that may be in flight. Further reads fail with
+  // RESOURCE_EXHAUSTED.
+  std::size_t max_reads = 16'384;
+  // The most peer messages that may be queued for the core thread. Further messages are dropped.
+  std::size_t max_peer_messages = 16'384;
+  // The most forwarded calls in progress, and their total size. A node forwards calls to the leader while its
+  // own state is unusable. Each limit applies twice: to the calls that this node has forwarded, and, on the
+  // leader, to the calls that all other nodes together have forwarded to it.
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;
@@ -38,7 +44,8 @@ struct ReplicaLimits {
   std::uint64_t checkpoint_wal_size_bytes = 32UL * 1024 * 1024;
   ApplyLimits apply;
   WatchLimits watch;
-  // A follower that lags by more than the cached bytes gets its entries from the disk.
+  // The leader caches this many bytes of its newest entries. If a follower lags by more, the leader reads the
+  // entries for it from the disk.
   raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};
 };
 
@@ -67,7 +74,8 @@ struct ReplicaOptions {
   std::string http_address;
   std::uint32_t priority = 0;
   // A node with an empty log that is alone in its `--cluster` list waits this long before it bootstraps. It
-  // may have lost its disk after other nodes joined it, and those nodes would still be dialling it.
+  // may have lost its disk after other nodes joined it. The delay gives those nodes time to reconnect, so
+  // that it rejoins them instead of starting a new cluster.
   std::chrono::milliseconds solo_bootstrap_delay{0};
   BootstrapGuard bootstrap_guard;
   // The newest command that this node's Hello claims to support. Tests lower it to imitate an older release.
@@ -77,12 +85,14 @@ struct ReplicaOptions {
   ReplicaLimits limits;
   wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
                    .min_free_bytes = 16ULL * 1024 * 1024};
-  std::string sqlite_vfs;                   // If empty, SQLite's default VFS is used.
-  bool has_search = false;                  // The search index ignores `sqlite_vfs` and uses the real disk.
+  std::string sqlite_vfs;  // If empty, SQLite's default VFS is used.
+  // Whether the node keeps a search index. The index ignores `sqlite_vfs` and uses the real disk.
+  bool has_search = false;
   std::shared_ptr<CoreThread> core_thread;  // If null, the replica starts a dedicated thread.
   // Returns Unix time in milliseconds. If empty, the system clock is used. Tests set it to control the time.
   std::function<std::int64_t()> wall_clock;
-  // If empty, boot_now() is used. Tests set it to control the time. It may be called on any thread.
+  // Returns the time on a clock that keeps running while the machine is suspended. If empty, boot_now() is
+  // used. Tests set it to control the time. It may be called on any thread.
   std::function<BootTime()> boot_clock;
   // Called when the log on disk can no longer be written or read. If empty, the process exits, which is the
   // only safe reaction in production. A test that runs several nodes in one process stops just the affected

@@ -43,9 +43,9 @@ struct FlowConfig {
 
 struct Config {
   Member self;
-  // The node with the highest priority should lead, once it has caught up. The core ignores this value: pass
-  // it to the policies in a Candidacy. They transfer leadership, so a priority never lets a node with a
-  // shorter log win an election.
+  // The node with the highest priority should lead, once it has caught up. The core ignores this value. The
+  // caller copies it into a Candidacy (policy/candidacy.h) for the leadership policies. These policies act
+  // only through leadership transfers, so a priority never lets a node with a shorter log win an election.
   std::uint32_t priority = 0;
   TimingConfig timing;
   FlowConfig flow;

@@ -234,7 +234,8 @@ class Core {
   // Returns all work that has resulted from the calls since the last take_output().
   [[nodiscard]] Output take_output();
 
-  // Copies the configuration, so prefer the accessors below for frequent queries.
+  // Returns all of the core's status at once. This copies the configuration, so prefer the accessors below
+  // for frequent queries.
   [[nodiscard]] Status status() const;
   [[nodiscard]] Role role() const;
   [[nodiscard]] Term term() const;

@@ -22,9 +22,10 @@
 
 namespace parley::raft {
 
-// Returns true if `later` makes `earlier` redundant. Both messages must have the same receiver and term.
-// Either both acknowledge appends and `later` reaches at least as far, or both are heartbeat responses of
-// round 0, which carry only the term.
+// Returns true if `later` makes `earlier` redundant. That is the case if the two messages have the same
+// receiver and term, and one of these holds:
+// - Both acknowledge appends, and `later` reaches at least as far.
+// - Both are heartbeat responses of round 0, which carry only the term.
 [[nodiscard]] bool says_it_all(const Message& later, const Message& earlier);
 
 class Durability {
@@ -35,8 +36,9 @@ class Durability {
   // Records that the entries at `index` and later were overwritten, so the batches in flight no longer
   // confirm them.
   void truncate_from(Index index);
-  // Records that this batch and all earlier ones are stored. Returns the index up to which these batches have
-  // stored the current log, or nullopt if the batch was already reported.
+  // Records that batch `number` and all earlier batches are stored. Returns the index up to which the log is
+  // now stored, which excludes entries that were overwritten while these batches were in flight. Returns
+  // nullopt if the batch was already reported.
   [[nodiscard]] std::optional<Index> finish_batch(std::uint64_t number);
 
   // Holds `message` until all changes made so far are stored. If `needs_batch` is true, some changes are not

@@ -20,7 +20,8 @@ namespace parley::raft {
 
 class Log {
  public:
-  // All recovered entries count as stored. Ignores the hard state and the configurations in `recovered`.
+  // Builds the log from the result of recovery. All recovered entries count as stored. The hard state and the
+  // configurations in `recovered` are ignored.
   explicit Log(RecoveredLog recovered);
 
   [[nodiscard]] const CompactionPoint& compaction() const { return compaction_; }
@@ -45,8 +46,9 @@ class Log {
 
   // Returns nullptr if the entry is only on disk or does not exist.
   [[nodiscard]] const Entry* cached(Index index) const;
-  // Returns the cached entries from `first` to `last`, cut short by the limits. If `first` is cached, the
-  // result includes it even if it exceeds `max_size_bytes`. Otherwise the result is empty.
+  // Returns the cached entries from `first` to `last`, cut short by `max_entries` and `max_size_bytes`. The
+  // entry at `first` is included even if it alone exceeds `max_size_bytes`. Returns no entries if that entry
+  // is not cached.
   [[nodiscard]] std::vector<Entry> slice(Index first, Index last, std::size_t max_entries,
                                          std::size_t max_size_bytes) const;
 

@@ -13,7 +13,8 @@
 
 namespace parley::raft {
 
-inline constexpr std::size_t kMaxMembers = 64;  // In each list of a Configuration.
+// The maximum length of each list of members in a Configuration.
+inline constexpr std::size_t kMaxMembers = 64;
 inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 
 [[nodiscard]] bool is_joint(const Configuration& configuration);

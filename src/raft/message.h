@@ -1,5 +1,6 @@
-// The messages that Raft cores exchange, as plain structs. The caller's transport encodes them. It must also
-// tie each connection to the cluster id and to the (id, incarnation) pairs of both ends.
+// The messages that Raft cores exchange, as plain structs. The caller's transport encodes them. The structs
+// do not identify the cluster, so the transport must verify, for each connection, the cluster id and the
+// (node id, incarnation) pairs of both ends.
 #pragma once
 
 #include <cstdint>
@@ -56,8 +57,9 @@ struct AppendResponse {
 // Asserts the sender's leadership and carries the commit index. The receiver responds without waiting for its
 // disk. A quorum of responses to one `round` confirms leadership for reads (Raft thesis 6.4).
 struct HeartbeatRequest {
-  Index commit;             // Never above the index that the receiver has acknowledged.
-  std::uint64_t round = 0;  // Zero for a commit notice, which needs no response.
+  Index commit;  // Never above the index that the receiver has acknowledged.
+  // Zero for a commit notice: a heartbeat that only delivers the commit index, and needs no response.
+  std::uint64_t round = 0;
   bool operator==(const HeartbeatRequest&) const = default;
 };
 struct HeartbeatResponse {

@@ -54,21 +54,24 @@ struct Progress {
   Index match;              // The peer has stored the leader's log up to this index.
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
-  // The first heartbeat round that was sent after the unacknowledged append or offer, or zero if there is
-  // none. If the peer answers this round first, the append or offer may have been lost, and the leader
-  // retries.
+  // The number of the first heartbeat round that was sent after the unacknowledged append or snapshot offer,
+  // or zero if there is none. If the peer responds to this heartbeat before it acknowledges the append or
+  // offer, that earlier message may have been lost, and the leader retries.
   std::uint64_t awaited_round = 0;
   // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
   bool wants_empty_append = false;
   bool offered = false;  // In the snapshot state: an offer is in flight.
-  // In the snapshot state: the index of the first offer, which the peer may be fetching.
+  // In the snapshot state: the index of the first snapshot that was offered to the peer. The peer may still
+  // be fetching that snapshot, and will then need the log entries after this index.
   Index offered_point;
   InflightWindow window;
-  Index sent_commit;                   // The highest commit index that was sent to the peer.
-  std::uint64_t last_heard = 0;        // The tick of the peer's last response in this term.
-  std::uint64_t acked_round = 0;       // The newest heartbeat round that the peer responded to.
-  bool fetching = false;               // Entries for the peer are being read from disk.
-  std::uint64_t fetch_not_before = 0;  // A tick. Delays the retry of a fetch that returned nothing.
+  Index sent_commit;              // The highest commit index that was sent to the peer.
+  std::uint64_t last_heard = 0;   // The tick of the peer's last response in this term.
+  std::uint64_t acked_round = 0;  // The newest heartbeat round that the peer responded to.
+  bool fetching = false;          // Entries for the peer are being read from disk.
+  // The earliest tick at which entries for the peer may be read from disk again, after a read that returned
+  // nothing.
+  std::uint64_t fetch_not_before = 0;
 
   [[nodiscard]] bool may_send(const FlowConfig& flow) const;
   // Records that an append ending at index `last` was sent.
@@ -78,7 +81,8 @@ struct Progress {
   // Handles the rejection of an append with prev_index `rejected_prev`. `next_try` is the suggested first
   // index of the next probe. Returns false and leaves `next` unchanged if the rejection is stale.
   bool reject(Index rejected_prev, Index next_try);
-  // Call this just before sending the heartbeat with number `round`.
+  // Call this just before sending the heartbeat with number `round`. It records whether an append or snapshot
+  // offer is still unacknowledged, so that heartbeat_answered() can detect its loss.
   void heartbeat_leaves(std::uint64_t round);
   // Handles a heartbeat response, which may arrive after later heartbeats were sent. An append or offer that
   // was sent before that heartbeat and is still unacknowledged may be lost, so this schedules a retry.

@@ -22,7 +22,8 @@ struct VoteCount {
   std::size_t refused = 0;
 };
 
-// Returns the outcome among one set of voters. An empty set counts as won.
+// Returns the outcome among one set of voters. An empty set counts as won, so that the empty outgoing half of
+// a configuration that is not joint has no effect on the vote.
 [[nodiscard]] VoteResult majority_vote(const VoteCount& count);
 // Combines the outcomes of the two halves of a joint configuration.
 [[nodiscard]] VoteResult both(VoteResult incoming, VoteResult outgoing);

@@ -42,7 +42,8 @@ struct ReadBatch {
 class LeaderReads {
  public:
   void add_local(std::uint64_t read_id);
-  // Ignores a duplicate of a request that is still waiting for its round to start.
+  // Queues a read that a follower has requested. Ignores a duplicate of a request that is still waiting for
+  // its round to start.
   void add_remote(const RemoteRead& read);
 
   // Returns true if reads are waiting for a round and no earlier reads are awaiting confirmation.

@@ -56,8 +56,10 @@ struct Configuration {
 };
 
 enum class EntryKind : std::uint8_t {
-  founding = 1,       // Entry 1 of every log. Holds an encoded BootstrapRecord.
-  no_op = 2,          // Holds no data. Starts a leader's term, or probes the followers' disks.
+  founding = 1,  // Entry 1 of every log. Holds an encoded BootstrapRecord.
+  // Holds no data. A leader appends one at the start of its term. It also appends one when its own disk is
+  // slow, to measure how fast the followers' disks are.
+  no_op = 2,
   configuration = 3,  // Holds an encoded Configuration.
   command = 4,        // Holds bytes that only the state machine interprets.
 };
@@ -74,7 +76,7 @@ struct Entry {
 struct BootstrapRecord {
   Configuration configuration;
   base::ClusterId cluster_id;
-  std::string state_seed;  // 32 random bytes for the state machine.
+  std::string state_seed;  // 32 random bytes from which the state machine derives keys that all nodes share.
   bool operator==(const BootstrapRecord&) const = default;
 };
 
@@ -106,8 +108,8 @@ struct StorageBatch {
   std::uint64_t number = 0;
   std::optional<HardState> hard_state;
   // If set, the log must switch to this snapshot before it stores `entries` (docs/protocol.md, rule 8). The
-  // snapshot's file is already synced. Entries after the point are kept only if the log has an entry with the
-  // point's index and term.
+  // snapshot's file is already synced. If the log has an entry with the snapshot's last index and term, the
+  // entries after that one are kept. Otherwise the whole log is discarded.
   std::optional<CompactionPoint> installed;
   // If the log already has an entry at the first of these indexes, that entry and all later ones are
   // replaced.

@@ -63,8 +63,8 @@ base::Result<void> parse_request(std::string_view bytes, google::protobuf::Messa
     return std::unexpected(base::request_too_large(bytes.size()));
   }
   if (parsed_request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    // Discard unknown fields now. Freeing very many of them takes milliseconds, and the call may be destroyed
-    // on the network thread.
+    // Discard unknown fields now, instead of when the call is destroyed. Freeing very many of them takes
+    // milliseconds, and the call may be destroyed on the network thread, which must not stall.
     constexpr std::size_t kLargeRequestBytes = 4'096;
     if (bytes.size() > kLargeRequestBytes) {
       parsed_request.DiscardUnknownFields();

@@ -71,7 +71,8 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   // Records that a command has been proposed, so the write may take effect even if the call fails.
   void mark_proposed() { has_proposed_ = true; }
 
-  // Runs `task` on the call's executor, or immediately if the call has no executor.
+  // Runs `task` on the thread of the transport that received the call (CallContext::executor). If the
+  // transport gave no executor, runs `task` immediately.
   void post(std::move_only_function<void()> task);
 
  protected:
@@ -104,7 +105,8 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   std::size_t request_size_bytes_;
   std::optional<base::RequestId> request_id_;
   bool has_proposed_ = false;
-  alignas(std::max_align_t) std::array<char, 2048> first_block_;  // The arena requires this alignment.
+  // The first memory block of `arena_`, which requires this alignment.
+  alignas(std::max_align_t) std::array<char, 2048> first_block_;
   google::protobuf::Arena arena_;
 };
 
@@ -150,8 +152,8 @@ class Call : public CallBase {
     }
     // WriteFile has no request id, but is safe to repeat without one.
     has_request_id = has_request_id || std::is_same_v<Request, v1::WriteFileRequest>;
-    // Drop unknown fields, which this node has not validated, so that the forwarded request is not larger
-    // than the original.
+    // Drop unknown fields, because this node has not validated them. They could also fill the request up to
+    // the size limit, so that it would be too large to forward once a request id is added.
     request_->DiscardUnknownFields();
     return {request_->SerializeAsString(), has_request_id};
   }

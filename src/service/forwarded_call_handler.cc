@@ -17,8 +17,8 @@ void ForwardedCallHandler::on_call(node::ApiCall call, node::Deadline deadline, 
                       "The leader does not support " + call.method + " as a forwarded call.")));
     return;
   }
-  // An admin operation counts as the operator's, because the forwarding node accepts it only on its admin
-  // socket.
+  // A forwarded admin operation is treated as coming from the operator. That is safe because a node accepts
+  // admin operations only on its admin socket, which only the operator can use.
   dispatch_call(state_, *method, call.request.view(),
                 {.authorization = std::move(call.authorization),
                  .deadline = deadline,

@@ -18,7 +18,8 @@ struct MethodInfo {
   std::string_view service;  // For example "parley.v1.MessageService".
   std::string_view name;     // For example "SendMessage".
   MethodKind kind = MethodKind::unary;
-  // A write may have taken effect despite an error, unless the error says that it was refused.
+  // True if the method changes the state. Such a call may have taken effect despite an error, unless the
+  // error says that it was refused.
   bool is_write = false;
   // Only the node that was called can serve this method, so the call is never forwarded.
   bool is_node_local = false;
@@ -36,7 +37,7 @@ using MethodId = base::StrongId<struct MethodIdTag, std::uint32_t>;
 [[nodiscard]] std::span<const MethodInfo> methods();
 [[nodiscard]] const MethodInfo& info(MethodId method);
 
-// Returns nullopt if there is no such method.
+// Looks up a method by the name of its service and its own name. Returns nullopt if there is no such method.
 [[nodiscard]] std::optional<MethodId> find_method(std::string_view service, std::string_view name);
 
 }  // namespace parley::service

@@ -59,7 +59,8 @@ class OperationsApi {
   virtual void get_backup_status(node::Deadline deadline, Reply<v1::GetBackupStatusResponse> reply) = 0;
   virtual void confirm_restore(node::Deadline deadline, Reply<v1::ConfirmRestoreResponse> reply) = 0;
 
-  // Returns the newest sample, without reading the state. The sample is a few seconds old at most.
+  // Returns the metrics about backups, the public certificate and the CA. They are sampled every few seconds,
+  // so this call does not read the state.
   [[nodiscard]] virtual OperationsMetrics metrics() const = 0;
 };
 

@@ -20,14 +20,15 @@ namespace parley::service {
 
 class Outbox : public ReplyStream {
  public:
-  // `wake` is called, with no lock held, when there is a response or an end to handle. It is not called again
-  // until the transport calls acknowledge_wake().
+  // The outbox calls `wake`, with no lock held, when a response has been queued or the stream has ended. It
+  // does not call `wake` again until the transport calls acknowledge_wake().
   Outbox(std::size_t max_messages, std::size_t max_size_bytes, std::function<void()> wake)
       : max_messages_(max_messages), max_size_bytes_(max_size_bytes), wake_(std::move(wake)) {}
 
-  // With an encoder, send() turns each message into its bytes for the wire, on the thread that calls send().
-  // Several streams may share those bytes, so the encoder charges them to the budget, and each outbox charges
-  // only its own overhead. Must be called before the first send().
+  // use_encoder() sets a function with which send() turns each message into the bytes to write to the client,
+  // on the thread that calls send(). Several streams may share those bytes, so the encoder counts them
+  // against the response budget, and each outbox counts only its own overhead. use_encoder() must be called
+  // before the first send().
   using Encoded = std::shared_ptr<const std::string>;
   using Encoder = std::function<Encoded(std::string message, ResponseBudget* budget)>;
   void use_encoder(Encoder encoder) { encoder_ = std::move(encoder); }
@@ -65,8 +66,9 @@ class Outbox : public ReplyStream {
     return messages_.size();
   }
 
-  // Only the first status counts. If the transport ends the stream, the next send() fails and the service
-  // reports a slow client, which must not replace the real cause.
+  // Ends the stream. If this is called several times, only the first status counts. For example, after the
+  // transport has ended the stream, the next send() fails and the service calls finish() to report a slow
+  // client. That report must not replace the real cause.
   void finish(const base::Error& status) override {
     {
       const std::scoped_lock lock(mutex_);
@@ -94,8 +96,10 @@ class Outbox : public ReplyStream {
 
   // The result of next(). If neither `message` nor `end` is set, the transport waits for the next wake-up.
   struct Next {
-    std::optional<EncodedResponse> message;  // Keep its charge until the bytes have been written.
-    Encoded encoded;                         // With an encoder, this replaces the message's bytes.
+    // The response holds a share of the response budget, so keep it until its bytes have been written.
+    std::optional<EncodedResponse> message;
+    // If use_encoder() was called, this holds the bytes to write, and the bytes in `message` are empty.
+    Encoded encoded;
     bool has_more = false;
     bool is_ending = false;          // No further responses will be queued.
     std::optional<base::Error> end;  // The final status, set once the queue is empty.

@@ -159,8 +159,9 @@ PasswordPool::Job PasswordPool::take_job(Suspicion which) {
     return job.requester.suspicion + waiting[job.requester.network];
   };
   auto newest_first = std::views::reverse(jobs_);
-  // Among equally ranked requesters, the one with the newest job runs first. A real user then does not wait
-  // behind a burst of attackers who have no failed logins yet.
+  // Among equally ranked requesters, the one with the newest job runs first. Attackers with no failed logins
+  // yet rank the same as a real user, so in order of arrival that user would wait behind a whole burst of
+  // them.
   const auto chosen =
       which == Suspicion::least
           ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->requester,

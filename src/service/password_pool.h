@@ -1,6 +1,7 @@
-// PasswordPool computes argon2id hashes on a few dedicated threads. It runs the least suspicious job first,
-// so that a password-guessing attack mostly delays the attacker. The queue is bounded: when it overflows, the
-// most suspicious job is refused at once (P6).
+// PasswordPool computes argon2id hashes on a few dedicated threads. A job is the more suspicious, the more
+// recent failed logins and waiting jobs its client's network has. The pool runs the least suspicious job
+// first, so that a password-guessing attack mostly delays the attacker. The queue is bounded: when it
+// overflows, the most suspicious job is refused at once (P6).
 //
 // Thread-safe. Callbacks run on the pool's threads, except that a job refused at submission is reported on
 // the submitting thread. Internal to src/service.
@@ -25,8 +26,8 @@ namespace parley::service {
 // The client for which a job runs. It determines the job's priority.
 struct Requester {
   std::string network;
-  // Grows with the network's recent failed logins. The pool adds one for each waiting job from the same
-  // network.
+  // The pool runs the job with the lowest suspicion first. This value grows with the network's recent failed
+  // logins, and the pool adds one for each waiting job from the same network.
   std::size_t suspicion = 1;
   bool operator==(const Requester&) const = default;
 };

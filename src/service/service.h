@@ -35,9 +35,12 @@ class Executor {
 
 // What the transport knows about a call, apart from the request itself.
 struct CallContext {
-  std::string authorization;               // The Authorization header ("Bearer TOKEN"), or empty.
-  std::optional<node::Deadline> deadline;  // The client's deadline, before the limits are applied.
-  std::shared_ptr<Executor> executor;      // If null, the thread that has the result builds the response.
+  std::string authorization;  // The Authorization header ("Bearer TOKEN"), or empty.
+  std::optional<node::Deadline>
+      deadline;  // The deadline that the client asked for. The service may still shorten it.
+  // Builds the call's response on the transport's thread. If null, the response is built on the thread that
+  // produced the result.
+  std::shared_ptr<Executor> executor;
   // True if another node forwarded the call, for example because its own state is unusable. The call is not
   // forwarded again, and only the forwarding node counts it in its metrics.
   bool is_forwarded = false;
@@ -49,8 +52,9 @@ struct CallContext {
   std::string user_agent;
 };
 
-// Receives the serialized response or the error. It is called once, on any thread. The transport must keep
-// the response's charge until it has written the bytes.
+// Receives the serialized response or the error. It is called once, on any thread. The response counts
+// against the response budget for as long as it exists, so the transport must keep it until it has written
+// the bytes.
 using ReplyCallback = std::move_only_function<void(base::Result<EncodedResponse>)>;
 
 // The transport's end of a server stream. The service calls it from one thread at a time, and never after
@@ -58,7 +62,8 @@ using ReplyCallback = std::move_only_function<void(base::Result<EncodedResponse>
 class ReplyStream {
  public:
   virtual ~ReplyStream() = default;
-  // Called before any other method. An implementation that can queue much data must charge it to this budget.
+  // Passes the response budget to the stream, before any other method is called. An implementation that can
+  // queue much data must count the queued bytes against this budget.
   virtual void use_budget(std::shared_ptr<ResponseBudget> /*budget*/) {}
   // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
   // stream. The service then calls finish(), unless the response is one that may be lost.
@@ -88,10 +93,11 @@ using ResponseObserver =
     std::function<void(const MethodInfo& method, base::Code code, std::chrono::nanoseconds elapsed)>;
 
 struct ServiceOptions {
-  std::string version;  // Reported by GetStatus.
+  std::string version;  // The version that GetStatus reports.
   PasswordCost password_cost;
-  std::size_t password_threads = 1;          // Each busy thread uses password_cost.memory_size_bytes.
-  std::size_t max_waiting_passwords = 64;    // Exceeding this causes RESOURCE_EXHAUSTED.
+  std::size_t password_threads = 1;  // Each busy thread uses password_cost.memory_size_bytes.
+  // The most passwords that may wait to be hashed. Further calls fail with RESOURCE_EXHAUSTED.
+  std::size_t max_waiting_passwords = 64;
   std::size_t max_calls_in_flight = 20'000;  // Further unary calls fail with RESOURCE_EXHAUSTED.
   std::size_t max_request_bytes_in_flight = 128UL * 1024 * 1024;
   // Limits the responses and stream messages that clients have not read yet. Beyond this limit, reads fail
@@ -141,7 +147,8 @@ class Service {
 
   [[nodiscard]] OperationsMetrics operations_metrics() const;
 
-  // Returns the response budget, so that the transport can charge the responses that it generates itself.
+  // Returns the response budget, so that the gateway can also count the responses that it generates itself
+  // against that memory limit.
   [[nodiscard]] std::shared_ptr<ResponseBudget> response_budget() const;
 
   struct State;

@@ -29,7 +29,7 @@ class Stream;
 struct Service::State {
   State(node::ChatNode& chat_node, ServiceOptions service_options);
   // Called when a read snapshot has confirmed a caller's session. Caches the session's account, records the
-  // use of the session, and updates `format`.
+  // use of the session, and updates `format`, the newest state format that any read snapshot has shown.
   void on_session_found(const chat::SessionHash& session, const chat::SessionInfo& info) {
     session_cache.add(session, info.account);
     session_renewer->record_use(session, info);
@@ -64,7 +64,9 @@ struct Service::State {
   std::atomic<bool> stopping{false};
 
   std::mutex streams_mutex;
-  std::vector<std::weak_ptr<Stream>> streams;  // Expired entries are removed whenever the list has doubled.
+  // The server streams that have been opened. Entries of destroyed streams are removed when the list reaches
+  // `sweep_streams_at_size`.
+  std::vector<std::weak_ptr<Stream>> streams;
   std::size_t sweep_streams_at_size = 64;
   std::atomic<std::size_t> open_streams{0};
 };

@@ -47,8 +47,9 @@ class Stream {
   std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
   std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
-  // close() sets this before it waits for mutex_. The mutex is not fair, so a thread that replays many events
-  // could otherwise keep it from the network thread, and with that stall consensus, until the replay ends.
+  // Makes send() return without taking mutex_. close() sets this flag before it waits for the mutex. The
+  // mutex is not fair, so a thread that replays many events could otherwise keep the network thread waiting
+  // until the replay ends, which would stall consensus.
   std::atomic<bool> is_closed_ = false;
 };
 

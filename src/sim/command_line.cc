@@ -16,7 +16,7 @@
 namespace parley::sim {
 namespace {
 
-// The released exit codes for usage errors.
+// The exit codes for usage errors. Released versions used these numbers, so they must not change.
 constexpr int kExitNotANumber = 104;
 constexpr int kExitOutOfRange = 105;
 constexpr int kExitMissingOption = 107;

@@ -40,8 +40,11 @@ int DirectWriter::write(const base::FileDescriptor& file, std::uint64_t offset_b
   return 0;
 }
 
-// Puts the first `head_bytes` of the file's block at `at` at the start of the buffer. It also marks the
-// cached block as invalid, so that the cache is not used if this write fails.
+// Direct I/O writes whole blocks, so a write that starts inside a block must write the block's earlier bytes
+// again. This function puts those bytes, the first `head_bytes` of the block at offset `at`, at the start of
+// the buffer. If the previous write ended in the same block, the buffer still holds them. Otherwise they are
+// read from the file. In either case the buffer's copy of the block stops counting as cached, because the
+// coming write may fail.
 int DirectWriter::load_first_block(const base::FileDescriptor& file, std::uint64_t at,
                                    std::size_t head_bytes) {
   const bool is_cached = std::exchange(cached_block_offset_, std::nullopt) == at;

@@ -22,9 +22,9 @@ class DirectWriter {
   // Returns nullopt if the file system or the kernel does not support direct writes.
   [[nodiscard]] static std::optional<DirectWriter> open(const base::FileDescriptor& file);
 
-  // Returns an errno, or 0 on success. The rest of the last block is overwritten with zeros. If the first
-  // write fails with EINVAL, the file system does not support direct writes after all, and nothing was
-  // written.
+  // Writes `bytes` at `offset_bytes`, and fills the rest of the last block with zeros. Returns an errno, or 0
+  // on success. If the first write fails with EINVAL, the file system does not support direct writes after
+  // all, and nothing was written.
   [[nodiscard]] int write(const base::FileDescriptor& file, std::uint64_t offset_bytes,
                           std::string_view bytes);
   // Call this when the file is written in any other way, which makes the cached last block outdated.
@@ -46,8 +46,9 @@ class DirectWriter {
   base::FileDescriptor descriptor_;
   std::vector<Block> blocks_{kBlocks};  // The aligned buffer, which still holds the last write.
   std::size_t last_block_ = 0;          // The byte offset of that write's last block in the buffer.
-  std::optional<std::uint64_t>
-      cached_block_offset_;  // That block's offset in the file; nullopt if it is not valid.
+  // The offset in the file of the last block that was written, or nullopt if the buffer holds no valid copy
+  // of that block.
+  std::optional<std::uint64_t> cached_block_offset_;
 };
 
 }  // namespace parley::wal

@@ -33,7 +33,7 @@ class File {
   virtual ~File() = default;
   // Writes all of `bytes` at `offset_bytes`, continuing after short writes, or returns an error.
   [[nodiscard]] virtual DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) = 0;
-  // Returns fewer than `size_bytes` bytes only at the end of the file.
+  // Reads `size_bytes` bytes at `offset_bytes`. Returns fewer only at the end of the file.
   [[nodiscard]] virtual DiskResult<std::string> read_at(std::uint64_t offset_bytes,
                                                         std::size_t size_bytes) = 0;
   [[nodiscard]] virtual DiskResult<std::uint64_t> size_bytes() = 0;
@@ -73,8 +73,8 @@ class FileSystem {
   [[nodiscard]] virtual DiskResult<std::unique_ptr<File>> create(const std::string& path) = 0;
   // Opens an existing file for reading and writing.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<File>> open(const std::string& path) = 0;
-  // Replaces any existing file named `to`. Like create() and remove(), it is durable only after
-  // sync_folder().
+  // Renames `from` to `to`, and replaces any existing file named `to`. Like create() and remove(), it is
+  // durable only after sync_folder().
   [[nodiscard]] virtual DiskResult<void> rename(const std::string& from, const std::string& to) = 0;
   [[nodiscard]] virtual DiskResult<void> remove(const std::string& path) = 0;
   // Creates a folder with mode 0700. Succeeds if the folder already exists.

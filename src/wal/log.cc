@@ -26,8 +26,8 @@ namespace {
 //   - `compaction` may use all of it, because a compaction frees space.
 enum class BatchKind : std::uint8_t { entries, votes, compaction };
 
-// The limits on a segment's reserve. The minimum fits one compaction record of the largest cluster, and a few
-// votes.
+// The limits on the space that is reserved at the end of a segment (see BatchKind). The minimum fits one
+// compaction record of the largest cluster, and a few votes.
 constexpr std::uint64_t kMinReserveBytes = 1024;
 constexpr std::uint64_t kMaxReserveBytes = 64UL * 1024;
 
@@ -36,7 +36,8 @@ std::uint64_t reserve_bytes(BatchKind kind, std::uint64_t segment_bytes) {
   return kind == BatchKind::entries ? full_reserve : kind == BatchKind::votes ? full_reserve / 2 : 0;
 }
 
-// Returns a segment size that fits a first batch of `batch_bytes` and the reserve.
+// Returns a segment size that fits a first batch of `batch_bytes` and the segment's reserve, which is the
+// space at its end that only votes and compactions may use.
 std::uint64_t segment_size_for(std::uint64_t batch_bytes) {
   const std::uint64_t needed = kSegmentHeaderBytes + batch_bytes;
   return needed + std::clamp(needed / 32, kMinReserveBytes, kMaxReserveBytes);
@@ -112,14 +113,15 @@ struct Log::State {
 
   // The batch that is being built. All members from here down to `mutex` are used only on the disk thread.
   BatchBuilder batch;
-  std::vector<EntryLocation> entries;  // Their offsets are relative to the start of the batch.
+  // The locations of the batch's entries, with offsets relative to the start of the batch.
+  std::vector<EntryLocation> entries;
   std::optional<raft::HardState> hard_state;
   std::optional<Compaction> compaction;
   bool is_seal = false;
 
-  // Peer positions that will be stored with the next batch of entries or the next seal.
+  // The peers' durable positions, which will be stored with the next batch of entries or the next seal.
   std::optional<std::vector<PeerPosition>> pending_peer_positions;
-  // Whether the batch that is being built contains those peer positions.
+  // Whether the batch that is being built contains `pending_peer_positions`.
   bool batch_has_peer_positions = false;
   Segment current;                       // The segment being written; its number is 0 if there is none yet.
   std::uint64_t end_bytes = 0;           // Where the batches end in the current segment.
@@ -182,7 +184,8 @@ std::optional<raft::Term> Log::State::term_at(raft::Index at) const {
   return compaction && compaction->resets_log ? std::nullopt : index.term_at(at);
 }
 
-// Asserts the rules that recovery checks, so that an invalid entry never reaches the disk.
+// Adds an entry to the batch that is being built. First asserts the rules that recovery checks, so that an
+// invalid entry never reaches the disk.
 void Log::State::add_entry(const raft::Entry& entry) {
   base::ensure(entry.index <= last().next() && entry.index > compaction_point().index,
                "an entry must follow the last entry or overwrite an uncompacted one");
@@ -207,8 +210,8 @@ DiskResult<void> Log::State::store_batch(BatchKind kind) {
   if (error) return std::unexpected(*error);
   if (pending_peer_positions && *pending_peer_positions == index.peer_positions())
     pending_peer_positions.reset();
-  // Peer positions go only with entries and seals, so that they never use up the space that is reserved for
-  // votes and compactions.
+  // The peers' durable positions (rule 14) are added only to a batch with entries or a seal, so that they
+  // never use up the space that is reserved for votes and compactions.
   batch_has_peer_positions = pending_peer_positions && (is_seal || !entries.empty());
   if (batch_has_peer_positions) batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
   if (is_seal) batch.add(RecordType::seal, {});
@@ -221,7 +224,9 @@ DiskResult<void> Log::State::store_batch(BatchKind kind) {
 }
 
 DiskResult<void> Log::State::write_batch(BatchKind kind) {
-  // The current segment is still empty if the write of its first batch failed for lack of space.
+  // The first batch of a segment must begin with a segment start record. That applies if this batch moves to
+  // the next segment, and also if the current segment is still empty because the write of its first batch
+  // failed for lack of space.
   const bool is_segment_empty = end_bytes == kSegmentHeaderBytes;
   if (is_segment_empty || !batch_fits(kind)) {
     const std::size_t size_before = batch.size_bytes();
@@ -313,10 +318,12 @@ void Log::State::publish_batch() {
   ends_with_seal = is_seal;
 }
 
-// Deletes segments oldest first, and makes each deletion durable before starting the next. So after a crash
-// the remaining segments have no gap, and overwritten entries never outlast the entries that replaced them.
-// After a transient error, such as having no descriptor for opening the folder, a later call continues the
-// work.
+// Deletes the oldest segment if compaction has made it unnecessary. Returns true if a segment was deleted and
+// the deletion is synced.
+//
+// Each deletion is made durable before the next one starts. So after a crash the remaining segments have no
+// gap, and overwritten entries never outlast the entries that replaced them. After a transient error, such as
+// having no descriptor for opening the folder, a later call continues the work.
 DiskResult<bool> Log::State::delete_compacted_segment() {
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
   const std::uint64_t number = segments.begin()->first;

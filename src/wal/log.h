@@ -29,7 +29,8 @@ struct Options {
   // Determines the segment salts and the incarnation of a new log. The caller must get a new random seed from
   // the operating system for every open().
   std::uint64_t seed = 0;
-  // If false, as in the simulator, append() creates new segments itself instead of a background thread.
+  // Whether a background thread creates segments in advance. If false, as in the simulator, append() creates
+  // them itself.
   bool preallocates_in_thread = true;
   // A segment is only created if this much of the disk remains free afterwards, or a sixteenth of the disk if
   // that is less. The space is left for the state, which must be able to grow before the log can be
@@ -117,8 +118,8 @@ class Log {
   [[nodiscard]] DiskResult<std::vector<raft::Entry>> read(raft::Index first,
                                                           std::size_t max_size_bytes) const;
 
-  // Returns the highest index up to which the log can be compacted while keeping the newest segments that add
-  // up to at least `size_bytes`. Returns none if there is no such index.
+  // Returns the highest index up to which the log can be compacted without deleting its newest `size_bytes`,
+  // rounded up to whole segments. Returns none if there is no such index.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
   // The number of batches that were synced since open(). For tests and metrics.

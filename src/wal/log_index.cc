@@ -6,8 +6,9 @@
 namespace parley::wal {
 namespace {
 
-// A read starts at the beginning of an extent. Smaller extents waste less reading, and larger ones use less
-// memory.
+// The size at which an extent is full, so that the next entry starts a new one. Reading an entry means
+// reading its extent from the beginning. Smaller extents therefore waste less reading, whereas larger ones
+// need less memory for this index.
 constexpr std::uint64_t kExtentBytes = 64 * 1024;
 
 std::unexpected<std::string> invalid(const char* reason) { return std::unexpected(std::string(reason)); }
@@ -97,7 +98,8 @@ LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
       return invalid("the compaction point does not match any entry of the log");
     }
     while (!extents_.empty() && extents_.front().last <= point.index) extents_.pop_front();
-    // Drop the terms of the compacted entries. The first remaining run now starts right after the point.
+    // Drop the terms of the compacted entries. `terms_` has one element for each run of entries with the same
+    // term, and the first remaining run now starts right after the compaction point.
     const auto next = std::ranges::upper_bound(terms_, point.index.next(), {}, &raft::TermRun::first);
     if (next != terms_.begin()) {
       const auto kept = point.index < last_ ? std::prev(next) : next;
@@ -150,7 +152,8 @@ std::vector<Extent> LogIndex::locate(raft::Index first, std::size_t max_size_byt
   auto extent = std::ranges::lower_bound(extents_, first, {}, &Extent::last);
   std::uint64_t size_bytes = 0;
   for (; extent != extents_.end() && (located.empty() || size_bytes < max_size_bytes); ++extent) {
-    // The first extent does not count towards the limit, because most of it may lie before `first`.
+    // Do not count the first extent towards `max_size_bytes`. Most of its entries may precede `first`, and
+    // the caller does not need those.
     if (!located.empty()) size_bytes += extent->end_bytes - extent->offset_bytes;
     located.push_back(*extent);
   }

@@ -32,10 +32,13 @@ constexpr std::size_t kEntryKindOffset = 26;
 constexpr std::size_t kZeroOffset = 27;
 constexpr std::size_t kOrdinalOffset = 28;
 
-constexpr std::uint8_t kLastOfBatch = 1;  // The only flag of a record.
-constexpr std::uint8_t kResetsLog = 1;    // The only flag of a compaction.
-// A flag in the field that holds the length of the state file's name. It is set if a bootstrap record
-// follows. Older programs see an impossible length and reject the record.
+// Marks the last record of a batch. It is the only flag in a record's header.
+constexpr std::uint8_t kLastOfBatch = 1;
+// The only flag in the body of a compaction record: Compaction::resets_log.
+constexpr std::uint8_t kResetsLog = 1;
+// In an encoded compaction point, this bit is set in the length of the state file's name if a bootstrap
+// record follows. Older releases then see an impossible length, and reject the record instead of misreading
+// it.
 constexpr std::uint32_t kHasBootstrapRecord = 1U << 31U;
 constexpr std::size_t kMaxStateFileNameBytes = 255;
 constexpr std::size_t kMaxPeers = 1024;

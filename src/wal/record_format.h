@@ -100,8 +100,8 @@ struct SegmentStart {
 };
 
 struct Compaction {
-  // If true, as after a snapshot install, all earlier entries are dropped. Otherwise the entries after
-  // `point` remain.
+  // If true, as after a snapshot install, the log's existing entries are all dropped, and the log continues
+  // after `point`. Otherwise the entries after `point` remain.
   bool resets_log = false;
   raft::CompactionPoint point;
   bool operator==(const Compaction&) const = default;
@@ -134,7 +134,9 @@ class BatchBuilder {
 
   [[nodiscard]] bool empty() const { return bytes_.empty(); }
   [[nodiscard]] std::size_t size_bytes() const { return bytes_.size(); }
-  // Returns the bytes to write at `offset_bytes` of the segment with this salt. The batch must not be empty.
+  // Completes the records as batch `number`, and returns the bytes to write at `offset_bytes` of a segment.
+  // `salt` is the value from that segment's header, on which the checksums depend. The batch must not be
+  // empty.
   [[nodiscard]] std::string_view finish(std::uint64_t salt, std::uint64_t offset_bytes, std::uint64_t number);
 
  private:

@@ -19,7 +19,8 @@ constexpr std::string_view kSuffixes[] = {".log", ".tail", ".tmp"};  // Indexed 
 constexpr std::uint64_t kFirstSizeBytes = 1024 * 1024;
 constexpr std::size_t kFillBytes = 1024 * 1024;
 
-// The SplitMix64 mixing function. It derives the segment salts from the seed and a counter.
+// The SplitMix64 mixing function. It derives each segment's salt from the seed and a counter. The salt is a
+// random number that enters the checksums of that segment's records.
 std::uint64_t splitmix64(std::uint64_t value) {
   value += 0x9e37'79b9'7f4a'7c15;
   value = (value ^ (value >> 30)) * 0xbf58'476d'1ce4'e5b9;
@@ -165,7 +166,7 @@ DiskResult<Segment> SegmentAllocator::create_segment(std::uint64_t number, std::
   return segment ? rename_into_place(std::move(*segment)) : segment;
 }
 
-// Creates and fills a segment under its temporary name.
+// Creates a segment under its temporary name, writes its header, and fills the rest with zeros.
 DiskResult<Segment> SegmentAllocator::write_temporary(std::uint64_t number, std::uint64_t size_bytes) {
   SegmentHeader header{.number = number,
                        .incarnation = settings_.incarnation,

@@ -20,10 +20,12 @@ constexpr std::size_t kCopyBytes = 1024 * 1024;
 struct ScannedSegment {
   Segment segment;
   std::string name;
-  bool has_tail_suffix = false;                   // The file is named NUMBER.tail.
-  bool is_used = false;                           // It has at least one intact batch.
-  bool has_garbage = false;                       // There are non-zero bytes after end_bytes.
-  std::uint64_t end_bytes = kSegmentHeaderBytes;  // Where its intact batches end.
+  // The file is named NUMBER.tail, because an earlier recovery did not finish zeroing its torn tail.
+  bool has_tail_suffix = false;
+  bool is_used = false;      // It has at least one intact batch.
+  bool has_garbage = false;  // There are non-zero bytes after end_bytes.
+  // The offset in the segment at which its intact batches end.
+  std::uint64_t end_bytes = kSegmentHeaderBytes;
 };
 
 // Keeps the newest consecutive entries that fit into `max_bytes`, but at least one.
@@ -116,8 +118,10 @@ class LogRecovery {
   std::vector<raft::ConfigurationAt> configurations_;
   std::vector<ScannedSegment> segments_;  // Sorted by segment number.
   std::vector<std::string> temporaries_;
-  std::optional<std::uint64_t> next_batch_;  // The expected batch number; nullopt accepts any number.
-  std::size_t last_used_ = 0;                // An index into segments_; valid only if any_used_ is set.
+  // The number that the next batch must have. If this is nullopt, any number is accepted.
+  std::optional<std::uint64_t> next_batch_;
+  // The index in segments_ of the last segment that has an intact batch. Valid only if any_used_ is set.
+  std::size_t last_used_ = 0;
   bool any_used_ = false;
   std::uint64_t last_batch_offset_bytes_ = 0;
   bool ends_with_seal_ = false;
@@ -233,9 +237,11 @@ RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scann
   return {};
 }
 
-// Examines the bytes after the segment's last intact batch. If they are all zero, the log either ends here or
-// continues in the next segment. Other bytes may be a torn last batch. But a record of a later batch proves
-// that the invalid batch had been synced, so that it is damaged and not torn.
+// Examines the bytes after the segment's last intact batch:
+// - If they are all zero, the log either ends here or continues in the next segment.
+// - Otherwise they are an invalid batch, which may be a torn tail.
+// - If a record of a later batch follows, the invalid batch had already been synced. It is then damaged and
+//   not torn.
 RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::string_view bytes) {
   if (!next_batch_) {
     return damaged(scanned.name, scanned.end_bytes, "the first batch of the oldest segment is missing");
@@ -266,7 +272,8 @@ RecoveryStatus LogRecovery::check_end() {
     return {};
   }
   if (newest == segments_[last_used_].segment.header.number) {
-    // The last used segment must have a successor, because the log creates that before using a segment.
+    // The log creates the next segment before it writes to the current one. So the last used segment cannot
+    // be the newest, unless a segment has been lost.
     return damaged(segment_file_name(newest + 1), 0, "the segment is missing");
   }
   for (std::size_t i = last_used_ + 2; i < segments_.size(); ++i) {
@@ -380,7 +387,8 @@ RecoveryStatus LogRecovery::repair() {
   for (const std::string& name : temporaries_) {
     if (auto removed = files_.remove(path(name)); !removed) return disk_failed(removed.error());
   }
-  // A rename or removal by the previous process run may be visible without being durable yet.
+  // Sync the folder, because a rename or removal by the previous process run may be visible without being
+  // durable yet.
   if (auto synced = files_.sync_folder(folder_); !synced) return disk_failed(synced.error());
   for (ScannedSegment& scanned : segments_) {
     if (!scanned.has_tail_suffix && !scanned.has_garbage) continue;

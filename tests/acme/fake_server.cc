@@ -44,7 +44,8 @@ std::string issue_from_request(const std::string& der, std::int64_t now_unix_s, 
   auto* const extensions = X509_REQ_get_extensions(request.get());
   X509_add_ext(certificate.get(), sk_X509_EXTENSION_value(extensions, 0), -1);
   sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
-  const tls::Owned<X509_EXTENSION, X509_EXTENSION_free> key_id(  // The authority's key id is "key".
+  // The DER value below sets the Authority Key Identifier to the three bytes "key".
+  const tls::Owned<X509_EXTENSION, X509_EXTENSION_free> key_id(
       X509V3_EXT_conf_nid(nullptr, nullptr, NID_authority_key_identifier, "DER:30:05:80:03:6b:65:79"));
   X509_add_ext(certificate.get(), key_id.get(), -1);
   const tls::Key issuer(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
@@ -190,7 +191,8 @@ outbound::Response FakeServer::respond_to_order(const Signed& request, Order& or
                      {"finalize", url("finalize")},
                      {"certificate", url("certificate")}};
   if (request.resource == "order" && order.status == "processing") {
-    order.status = "valid";  // The client has to poll once more.
+    // This response still says "processing", so the client has to poll once more to see the new status.
+    order.status = "valid";
   }
   return json_response(body);
 }

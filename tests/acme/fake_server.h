@@ -39,8 +39,10 @@ class FakeServer final : public outbound::Sender {
   [[nodiscard]] static outbound::Response problem(unsigned status, const std::string& type);
   [[nodiscard]] static outbound::Result unreachable();
 
-  // Both hooks receive the first part of the URL's path, such as "finalize". A result replaces the response.
-  // If `before` returns one, the server does not see the request.
+  // Hooks with which a test injects faults. They run before and after the server handles a request, and
+  // receive the first part of the URL's path, such as "finalize". If a hook returns a result, the client gets
+  // that result instead of the server's response. If `before` returns one, the server does not handle the
+  // request at all.
   std::function<std::optional<outbound::Result>(const std::string& resource)> before;
   std::function<std::optional<outbound::Result>(const std::string& resource)> after;
   // Returns true if the domain gives the expected answer to a challenge.
@@ -51,9 +53,11 @@ class FakeServer final : public outbound::Sender {
 
   std::map<std::string, Account> accounts;  // By URL.
   std::vector<Order> orders;
-  std::vector<std::string> requests;  // The resources of all requests, including those that a hook replaced.
-  std::vector<std::int64_t> issued;   // The time at which each certificate was issued.
-  std::vector<std::string> revoked;   // The revoked certificates in DER.
+  // The first part of each request's path, such as "finalize". It includes the requests that the `before`
+  // hook answered.
+  std::vector<std::string> requests;
+  std::vector<std::int64_t> issued;  // The time at which each certificate was issued.
+  std::vector<std::string> revoked;  // The revoked certificates in DER.
 
  private:
   struct Signed;

@@ -1,4 +1,5 @@
-// Tests Syntax::legacy with command lines of parleyd. The expected results are those of the released program.
+// Tests that parleyd still parses command lines as its released versions did, which the argument parser's
+// Syntax::legacy mode provides. The expected results are those of the released program.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -17,7 +17,8 @@ Contents contents_of(const std::string& state) {
           .hash = 9};
 }
 
-// Returns random bytes mixed with long runs of one byte. A run decompresses to far more than one buffer.
+// Returns random bytes mixed with long runs of one repeated byte. The runs test the case in which a few
+// compressed bytes expand to far more than the decompressor's output buffer holds.
 std::string random_state(std::size_t size_bytes, std::mt19937& random) {
   std::string state;
   while (state.size() < size_bytes) {

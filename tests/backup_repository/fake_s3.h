@@ -44,8 +44,8 @@ class FakeS3 final : public outbound::Sender {
   std::size_t page_size = 1'000;
   std::atomic<std::uint64_t> requests = 0;
   std::uint64_t transferred_bytes = 0;
-  // Runs before each request, on its thread, and may send requests itself. A result replaces the normal
-  // handling.
+  // A hook that runs before each request, on that request's thread, and may send requests itself. If the hook
+  // returns a result, the caller receives that result and the fake server does not handle the request.
   std::function<std::optional<outbound::Result>(const outbound::Request&)> intercept;
 
  private:

@@ -377,7 +377,8 @@ TEST_F(RepositoryTest, SpotCheckFindsARottenBlobWithinOneRoundAndTriggersAFullCh
   const Repository repository = open();
   FakeSource source(chat, kOurCluster, 1);
   const std::string first = write_from(repository, source)->name;
-  // The spot check proceeds in order of id, so it reaches this blob last.
+  // Damage the blob with the highest id. The spot check proceeds in order of id, so it reaches that blob
+  // last.
   const auto id_of = [&](const std::string& blob) {
     return repository.codec().id_of(ObjectKind::blob, blob);
   };
@@ -409,7 +410,8 @@ TEST_F(RepositoryTest, BackupFailsIfTheStoreDamagesWhatItIsGiven) {
 TEST_F(RepositoryTest, IncompleteBackupDoesNotDisplaceTheLastCompleteOne) {
   const std::string complete = write(monday)->name;
   FakeSource source(tuesday, kOurCluster, 2);
-  source.lost_blobs = {"blob 2", "blob 5"};  // The repository has the first of them already.
+  // "blob 2" is in the repository already, so only "blob 5" will be missing.
+  source.lost_blobs = {"blob 2", "blob 5"};
   const auto incomplete = write_from(open(), source);
   EXPECT_EQ(incomplete->summary.contents.missing_blobs, 1U);
   ASSERT_EQ(outcome_of(prune_all_but(incomplete->name, open())), "success");
@@ -436,7 +438,8 @@ TEST_F(RepositoryTest, PredecessorsBackupsArePrunedOnlyIfItHasStopped) {
     return prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, now_unix_s - ago_s}, ours)->deleted;
   };
   EXPECT_EQ(deleted_if_replaced_ago(90), 0U);
-  EXPECT_EQ(deleted_if_replaced_ago(0), 1U);  // Its newest backup stays for 30 days.
+  // Only one of the predecessor's two backups is deleted, because its newest backup stays for 30 days.
+  EXPECT_EQ(deleted_if_replaced_ago(0), 1U);
   now_unix_s += 31 * 86'400;
   ASSERT_EQ(outcome_of(write(monday)), "success");
   EXPECT_EQ(deleted_if_replaced_ago((31 * 86'400) + 60), 1U);
@@ -468,7 +471,8 @@ TEST_F(RepositoryTest, CollectorThatLostItsLockDeletesNothingMore) {
   ASSERT_EQ(outcome_of(write(tuesday)), "success");
   s3.objects.erase(manifest_object_name(first));
   std::string revived;
-  // The new backup relies on objects that the collector has already classified as garbage.
+  // Just before the collector lists the data objects, write a new backup. That backup reuses objects which no
+  // manifest referred to when the collector read the manifests.
   before_request("GET", "prefix=data", [&] { revived = write(monday).value().name; });
   EXPECT_THAT(outcome_of(collect_garbage(open(), owner())), HasSubstr("lost its lock"));
   expect_restores(revived, monday);

@@ -238,8 +238,9 @@ TEST_F(BlobServiceTest, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
   EXPECT_TRUE(start_until_ready(3));
 }
 
-// Node 2 has the only copies. If it became ready before its peers noticed the blobs that they can now fetch,
-// an operator would see three ready nodes and might wipe node 2.
+// Node 2 has the only copies of the blobs. While it is down, nodes 1 and 3 become ready without them. When
+// node 2 returns, it must not report ready until those nodes have noticed that they can now fetch the blobs.
+// Otherwise an operator would see three ready nodes, and might wipe node 2.
 TEST_F(BlobServiceTest, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   node(3).crash();
   const std::vector<Blob> blobs = upload_many(100);

@@ -106,8 +106,8 @@ bool SimulatedNode::send(base::NodeId to, Message message) {
   return true;
 }
 
-// Reads the state immediately, but delivers the result after a delay. The result is thus as old as a
-// linearizable read allows.
+// Reads the state immediately, but delivers the result after a delay. This is the worst case for a
+// linearizable read: the result misses every change that was made after the read began.
 void SimulatedNode::read_referenced_blobs(unsigned first_bucket) {
   std::optional<base::ReferencedBlobs> referenced;
   if (!is_cut_off && !cluster_.rng.chance(cluster_.fault_percent)) {

@@ -72,7 +72,8 @@ TEST(Accounts, LogOutEndsOnlyTheCallersSession) {
   ASSERT_EQ(harness.events.size(), 1U);
   ASSERT_NE(as_sessions_ended(harness.events[0]), nullptr);
   EXPECT_THAT(as_sessions_ended(harness.events[0])->sessions, ElementsAre(ada.session));
-  // J4: the token is refused by the very next command, at whichever node that command arrives.
+  // Scenario J4 of tests/scenarios.md: the token is refused by the very next command, at whichever node that
+  // command arrives.
   EXPECT_EQ(harness.try_send(ada, "ada").verdict, Verdict::session_ended);
 }
 
@@ -102,8 +103,8 @@ TEST(Accounts, J4_RejectsCommandsThatVerifiedTheOldPassword) {
                                         .new_password_hash = hash});
   };
   EXPECT_EQ(change(ada, "first").verdict, Verdict::done);
-  // Only the first of two racing changes succeeds. The second fails because its session has ended. From the
-  // surviving session it fails too, because it verified the old password.
+  // Only the first of two racing password changes succeeds. The second fails because the first has ended its
+  // session. Sent from the surviving session, it fails too, because it was verified against the old password.
   EXPECT_EQ(change(second_login, "second").verdict, Verdict::session_ended);
   EXPECT_EQ(change(ada, "second").verdict, Verdict::password_rejected);
   EXPECT_EQ(to_error(change(ada, "third")), wrong_name_or_password())

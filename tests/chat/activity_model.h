@@ -52,7 +52,7 @@ struct ModelItem {
   auto operator<=>(const ModelItem&) const = default;
 };
 
-// Everything that an account loses when it leaves a conversation.
+// An account's state in one conversation. The account loses all of it when it leaves the conversation.
 struct ModelMember {
   MessageId joined_at;
   MessageId read_up_to;

@@ -45,7 +45,7 @@ TEST_F(Activity, HereMentionsTheOnlineMembersUnlessAnAccountHasThatName) {
 
 TEST_F(Activity, AMessageHasOneItemWithTheLowestKind) {
   const MessageId question = post(cat_);
-  mention(bob_, {.all = true});  // Bob is not an owner.
+  mention(bob_, {.all = true});  // Bob is not an owner, so his @all mentions nobody.
   const MessageId id = post(ann_, {.reply_to = question, .mentions = Mentions{{"bob"}, true}});
   EXPECT_EQ(details(ann_, id).mentioned, Accounts{AccountId()});
   EXPECT_EQ(items(bob_), (Items{{ActivityKind::mention, id, kUnread}}));

@@ -100,7 +100,9 @@ TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
   EXPECT_TRUE(can_read_all());
 }
 
-// An older release updates neither the checksums nor the position that the state hash refers to.
+// An older release writes to the state without updating the page checksums. That must not be mistaken for
+// damage. The two can be told apart, because the older release does not update the position that the state
+// hash refers to either.
 TEST_F(ChecksumVfsTest, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   machine_.reset();
@@ -136,12 +138,15 @@ TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {
   EXPECT_TRUE(can_read_all());
 }
 
-// The state has several blocks of checksums, and the next process run rewrites only some of them. The
-// outdated checksums in the other blocks must not be trusted after a further restart.
+// Another program changes the state, so the next process run discards all stored checksums. That run writes
+// new checksums to only some blocks of the checksum file. The outdated checksums in the other blocks must not
+// be trusted after a further restart.
 TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   grow_database();
   machine_.reset();
-  {  // Like the sqlite3 shell, this connection checkpoints and deletes SQLite's WAL when it closes.
+  // This block plays the other program. Like the sqlite3 shell, its connection checkpoints and deletes
+  // SQLite's WAL when it closes.
+  {
     SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
     tool.exec("UPDATE filler SET bytes = randomblob(3000)");
   }
@@ -164,8 +169,8 @@ TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
 }
 
 // After a failed sync, the kernel may drop the pages that a checkpoint wrote. An open reader keeps SQLite's
-// WAL index alive, and that index still counts the pages as checkpointed. The test simulates the loss by
-// restoring the file's earlier contents.
+// WAL index alive, and that index still counts the pages as checkpointed. Reopening the state must write the
+// pages again nevertheless. The test simulates the loss by restoring the file's earlier contents.
 TEST_F(ChecksumVfsTest, RewritesPagesThatAFailedSyncLost) {
   const auto read_file = [this] {
     std::ifstream file(options_.path, std::ios::binary);

@@ -174,7 +174,8 @@ TEST_F(Messages, PageTokensAreBoundToAccountQueryAndCluster) {
   EXPECT_EQ(harness.read().messages(bob.id, {.page = {.page_token = "garbage"}}).error(), bad_page_token());
   EXPECT_EQ(harness.read().messages(bob.id, {.page = {.page_token = std::string(4'000, 'A')}}).error(),
             bad_page_token());
-  // J15: another cluster refuses the page token, even if it has the same seed and the same log.
+  // Scenario J15 of tests/scenarios.md: another cluster refuses the page token, even if it has the same seed
+  // and the same log.
   StateOptions options{.path = harness.path() + ".other"};
   const auto other = StateMachine::open(options);
   ASSERT_TRUE((*other)->apply_bootstrap(Position(1), base::ClusterId{{9}}, std::string(32, 's')).has_value());
@@ -216,8 +217,8 @@ TEST_F(Messages, ListsConversationsNewestFirst) {
   EXPECT_EQ(first->items[0].last_message.body, "three");
   EXPECT_EQ(first->items[1].peer_name, "eve");
   EXPECT_EQ(first->items[1].unread_count, 1U);
-  // A new message arrives in a conversation that has not been listed yet. The conversation keeps its place in
-  // the order, but shows the new message.
+  // Between the two pages, a new message arrives in a conversation that has not been listed yet. The
+  // conversation keeps its place in the order, but shows the new message.
   (void)harness.send(bob, ada, "four");
   const auto second =
       harness.read().conversations(ada.id, {.page_size = 2, .page_token = first->next_page_token});

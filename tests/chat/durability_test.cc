@@ -25,8 +25,8 @@ using testing::User;
 
 constexpr const char* kVfs = "parley-fault";
 
-// J3: makes a COMMIT fail with the SQLite error `code`, and replays the log. No id may be assigned twice, and
-// the rows must equal those of a state that had no failure.
+// Scenario J3 of tests/scenarios.md: makes a COMMIT fail with the SQLite error `code`, and replays the log.
+// No id may be assigned twice, and the rows must equal those of a state that had no failure.
 void fail_commit_and_recover(int code, bool reopen) {
   FaultVfs vfs(kVfs);
   ChatHarness harness({}, kVfs);
@@ -354,7 +354,8 @@ TEST(Durability, DamagedPagesCauseAnErrorInsteadOfACommandResult) {
     (void)harness.create_account("user" + std::to_string(i));
   }
   ASSERT_TRUE(harness.machine().commit().has_value());
-  harness.crash_and_reopen();  // Opening checkpoints all pages into the database file.
+  // Reopening the state runs a checkpoint, which moves all pages into the database file.
+  harness.crash_and_reopen();
   {
     std::fstream file(harness.path(), std::ios::in | std::ios::out | std::ios::binary);
     for (int page = 1; page < 30; ++page) {

@@ -10,14 +10,14 @@ namespace {
 
 using testing::User;
 
-// An @all in the room of four is deferred, and a Sweep creates at most two items. The state starts in
-// format 5.
+// A fixture with limits so low that an @all in its room of four members is deferred, and that one Sweep
+// creates at most two activity items. The state starts in format 5.
 class FormatSixActivity : public testing::TeamFixture {
  protected:
   FormatSixActivity() : TeamFixture({.max_rows_per_command = 6, .max_members_notified_at_once = 3}) {}
 
   void raise_format() { harness_.apply(RaiseFormat{StateFormat::sixth}); }
-  // Returns the late-activity events for the account among `events`.
+  // Returns those of `events` that notify the account of activity items that a Sweep changed after a delay.
   static std::vector<Event> late_events(const std::vector<SharedEvent>& events, const User& user) {
     std::vector<Event> found;
     for (const SharedEvent& event : events) {

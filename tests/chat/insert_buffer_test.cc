@@ -12,7 +12,8 @@ namespace parley::chat {
 namespace {
 
 // Applies one command, chosen by the random number `draw`. Most commands are sends, with request ids that are
-// slightly out of order. Some are retries of recent entries, and a few need to read the buffered rows.
+// slightly out of order. Some are retries of recent entries. A few must read rows that may still be in the
+// InsertBuffer.
 CommandResult apply_random_command(testing::ChatHarness& harness, const testing::User& ada,
                                    const testing::User& bob, std::uint64_t draw) {
   const std::uint64_t last = harness.position().value();
@@ -59,8 +60,8 @@ TEST_P(InsertBufferTest, BufferingChangesNoResultHashOrRow) {
   EXPECT_EQ(lazy.dump_state(), eager.dump_state());
 }
 
-// The parameter is the limit on stored results: less than the buffer holds, more than it holds, or never
-// reached.
+// The parameter is the limit on stored results. The three values are a limit below the insert buffer's
+// capacity, one above that capacity, and one that the test never reaches.
 INSTANTIATE_TEST_SUITE_P(Kept, InsertBufferTest, ::testing::Values(40, 400, 1'000'000));
 
 }  // namespace

@@ -8,7 +8,8 @@
 namespace parley::chat {
 namespace {
 
-// The budget suffices for two messages that reach all three other members.
+// A fixture whose item budget is 6 per second. That suffices for two messages that each create an activity
+// item for all three other members of the room.
 class ItemBudget : public testing::TeamFixture {
  protected:
   ItemBudget()

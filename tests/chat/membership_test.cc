@@ -131,7 +131,7 @@ TEST_F(Membership, LimitsTheUnreadRoomsThatOneMemberCanAddAUserTo) {
 
 TEST_F(Membership, OtherMembersCannotUseUpAUsersRoomLimit) {
   for (std::size_t i = 0; i < kMaxRoomsWhenAdded; ++i) {
-    create_team(ann_, {bob_});  // Format 3 does not limit these additions.
+    create_team(ann_, {bob_});  // State format 3 does not limit how many rooms others can add Bob to.
   }
   harness_.apply(RaiseFormat{});
   EXPECT_EQ(change(cy_, create_room(cy_), MemberChange::add, bob_), Verdict::too_many_additions);

@@ -9,7 +9,8 @@ namespace parley::chat::testing {
 namespace {
 
 constexpr std::uint64_t kUsers = 6;
-// The log starts with direct messages only, so that the state is upgraded while it has data.
+// Before this position, the workload uses only accounts and direct messages. The first team command then
+// upgrades the format of a state that already has data.
 constexpr Position kFirstTeamPosition{20};
 
 }  // namespace

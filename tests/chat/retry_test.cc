@@ -12,8 +12,8 @@ namespace {
 using testing::ChatHarness;
 using testing::User;
 
-// Applies the command at position `entry` again. Expects the result `first`, no new events and no changed
-// rows.
+// Retries the command of the log entry `entry` by applying it again. Expects the original result `first`, no
+// new events and no changed rows.
 void expect_retry(ChatHarness& harness, std::size_t entry, const CommandResult& first) {
   const std::string before = harness.dump_state({"state"});
   const std::size_t events = harness.events.size();
@@ -110,7 +110,9 @@ TEST_F(Retry, J5_FindsStoredResultAfterThePasswordBecameInvalid) {
                         .new_password_hash = "n"};
   const auto changed = harness.apply(change);
   change.request.content_digest = content_digest(change);
-  change.checked_version = {};  // The old password no longer verifies.
+  // A node sets `checked_version` only after it has verified the password. The retry carries the old
+  // password, which is now wrong, so the field stays empty.
+  change.checked_version = {};
   EXPECT_EQ(harness.read().stored_result(change)->value().position, changed.position);
   DeleteAccount erase{.request = harness.new_request_key(),
                       .principal = ada.principal(),
@@ -139,8 +141,8 @@ TEST_F(Retry, SecondCreateAccountAttemptOpensNoSessionAndKeepsThePassword) {
   EXPECT_EQ(again.position, first.position);
   EXPECT_FALSE(harness.read().session(create.session)->has_value());
   EXPECT_EQ(harness.read().credentials("new")->value().password_hash, "first");
-  // If the password does not match, the client gets this error, which reveals nothing about the first
-  // attempt.
+  // If the service finds that the retry's password differs from the account's, the client gets this error. It
+  // reveals nothing about the first attempt.
   const auto error = to_error(again);
   EXPECT_EQ(error.code, base::Code::invalid_argument);
   EXPECT_TRUE(error.position.is_none());
@@ -236,8 +238,9 @@ TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
   EXPECT_EQ(harness.try_send(ada, "bob").verdict, Verdict::done)
       << "clients with correct clocks are unaffected";
   EXPECT_TRUE(harness.read().session(ada.session)->has_value());
-  // After an idle day, all stored results are forgotten, including the one whose id is a year ahead. Ids with
-  // the correct time are now below the highest forgotten id.
+  // After an idle day, all stored results are forgotten, including that of the first send, whose request id
+  // contains a time a year ahead. A new request id with the correct time is older than that forgotten id, so
+  // it counts as forgotten too.
   harness.timestamp().cluster_time_ms += base::kStoredResultLifetime_ms;
   (void)harness.apply(Tick{});
   (void)harness.sweep_all();

@@ -53,7 +53,9 @@ class RoomModelCheck {
     for (const testing::User& user : users_) {
       std::ranges::for_each(rooms_, [&](const ModelRoom& room) { compare(user, room); });
       compare_search_and_files(user);
-      std::vector<Position> wanted;  // A replay covers only the user's current memberships.
+      // The positions of the events that a replay must return. A replay covers only the rooms that the user
+      // is still in.
+      std::vector<Position> wanted;
       for (const ModelRoom& room : rooms_) {
         if (room.members.contains(user.id)) {
           std::ranges::copy(room.members.at(user.id).event_positions, std::back_inserter(wanted));

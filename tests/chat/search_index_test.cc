@@ -249,7 +249,8 @@ TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal)
   harness_.delete_account(loner);
   post("8unindexedword");
   update_index(SearchIndex::Scope::changes_only);
-  index_.emplace(file_, kSmallShardBytes);  // Pending purges must survive a restart.
+  // Reopen the index, because pending purges must survive a restart.
+  index_.emplace(file_, kSmallShardBytes);
   update_index(SearchIndex::Scope::changes_only);
   purge();
   const std::string bytes = index_file_bytes();
@@ -342,7 +343,8 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   EXPECT_FALSE(index_file_bytes().contains("layoffs"));
 }
 
-// A trailing dash adds no word, but it is not ASCII, so it makes search_words() apply the general rules.
+// search_words() has a shortcut for ASCII text. Appending a non-ASCII dash adds no word, but makes it apply
+// the general Unicode rules instead, so the two results must be equal.
 TEST(SearchWords, AsciiTextGivesTheSameWordsAsTheGeneralRules) {
   std::minstd_rand random(1);
   for (int round = 0; round < 5'000; ++round) {

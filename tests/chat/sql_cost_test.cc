@@ -34,7 +34,8 @@ class StatementExplainer {
 
   // Returns how many instructions in the statement's bytecode write to a B-tree.
   int writes(const std::string& sql) {
-    // OPFLAG_ISNOOP: the instruction only calls the preupdate hook of a WITHOUT ROWID table.
+    // An instruction with the flag OPFLAG_ISNOOP writes nothing, so it is not counted. It only calls the
+    // preupdate hook of a WITHOUT ROWID table.
     constexpr int kIsNoop = 0x40;
     const auto opcodes = column("EXPLAIN " + sql, 1);
     const auto flags = column("EXPLAIN " + sql, 6);
@@ -382,7 +383,7 @@ void exercise_activity(ChatHarness& harness, const User& owner, const User& othe
   harness.apply_as<ChangeMessage>(owner, harness.send_to_room(owner, room, "@all").message.id,
                                   MessageChange::retract);
   harness.apply_as<MarkUnread>(other, reply);
-  for (int i = 0; i < 3; ++i) {  // Exceeds the limit of items.
+  for (int i = 0; i < 3; ++i) {  // Gives `other` more activity items than `max_activity_items` allows.
     harness.send_to_room(owner, room, mention);
   }
   reply_in_thread(harness, other, room, thread);
@@ -514,7 +515,8 @@ constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMI
 // The statements are extracted from the source code, so that a new statement cannot be overlooked. The test
 // checks that its workload executes each statement, and then inspects each query plan.
 TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
-  // InsertBuffer builds its statements at run time, and they search for no rows.
+  // Ignore InsertBuffer's statements. They are built at run time, so they cannot be found in the source, and
+  // they search for no rows, so they need no index.
   const auto is_buffered_insert = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
   std::set<std::string> in_source = statements_in_source();
   std::erase_if(in_source, is_buffered_insert);
@@ -540,9 +542,10 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
     }
   }
   std::erase_if(run, is_buffered_insert);
+  // Ignore the statements of the search index and of the schema, which statements_in_source() leaves out too.
   std::erase_if(run, [](const std::string& sql) {
     return sql.contains("shard") || sql.contains(" progress") || sql.contains(" deleted_account") ||
-           sql.contains("sqlite_master") || sql.ends_with(';');  // The search index and the schema.
+           sql.contains("sqlite_master") || sql.ends_with(';');
   });
   EXPECT_THAT(run, ::testing::ContainerEq(in_source));
   StatementExplainer explainer(harness.path());
@@ -559,7 +562,8 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   }
 }
 
-// Checks SQLite's run-time counter of scanned rows, independently of the query plans.
+// Checks that no query scans a table. Unlike the test above, which reads the query plans, this test uses
+// SQLite's run-time counter of scanned rows.
 TEST(SqlCost, NoQueryScansATable) {
   StatementTracer tracer;
   ChatHarness harness;
@@ -629,7 +633,7 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   for (const Query& query : kQueries) {
     EXPECT_EQ(noisy.at(query.name), small.at(query.name)) << query.name;
   }
-  // One B-tree seek takes well under 20 instructions.
+  // Costs are counted in SQLite bytecode instructions. One B-tree seek takes well under 20 of them.
   const Cost wide = measure_query_costs(24, 1);
   constexpr std::int64_t kPerSeek = 20;
   constexpr std::int64_t kMorePeers = 20;

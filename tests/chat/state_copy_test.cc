@@ -212,8 +212,8 @@ TEST(StateCopy, CompletesWhileReadersAreActive) {
   EXPECT_TRUE(testing::dump(large.copy_path()) == harness.dump_state());
 }
 
-// Makes writes to the copy fail with a full disk. The first failure happens either in a step of the copy, or
-// in a commit that updates pages which have already been copied.
+// Makes writes to the copy fail as if the disk were full. If `during_commit`, the first failure happens in a
+// commit that updates pages which have already been copied. Otherwise it happens in a step of the copy.
 void fail_copy_with_full_disk(bool during_commit) {
   FaultVfs vfs(kVfs);
   vfs.fail_only_paths_ending_in(".copy");

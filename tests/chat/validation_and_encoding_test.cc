@@ -273,10 +273,11 @@ TEST(Codec, RoundTripsEveryCommand) {
   }
 }
 
-// Two swapped fields would still pass the round-trip test, but would change the meaning of existing logs.
+// Compares the encoded bytes with fixed checksums. The round-trip test is not enough: swapping two fields
+// would pass it, but would change the meaning of existing logs.
 TEST(Codec, EncodingsAndDigestsNeverChange) {
-  // The encodings and digests of the sample commands, joined by state format. Formats 1 and 2 share the entry
-  // StateFormat::teams.
+  // The concatenated encodings and digests of the sample commands, for each state format. Formats 1 and 2
+  // share the key StateFormat::teams.
   std::map<StateFormat, std::string> bytes;
   for (const Command& command : sample_commands()) {
     bytes[std::max(required_format(command), StateFormat::teams)] +=

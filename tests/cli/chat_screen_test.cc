@@ -112,7 +112,8 @@ class FakeConversation {
     const std::scoped_lock lock(mutex_);
     return request_ids_;
   }
-  // Unblocks the retries that follow a lost reply. The test calls this once the screen shows the notice.
+  // Unblocks the retries that follow a lost reply. The test calls this once the screen has reported the
+  // failed attempt, so that a retry cannot finish first.
   void allow_retries() { are_retries_allowed_ = true; }
 
  private:
@@ -240,7 +241,9 @@ TEST_F(ChatScreen, ResizingDoesNotDuplicateInputLine) {
   ASSERT_TRUE(terminal.wait_for(" end")) << terminal.screen();
   for (const int columns : {40, 30, 90}) {
     terminal.resize(columns, 24);
-    terminal.type("!");  // The line is redrawn before the next key is handled.
+    // The CLI redraws its input line after a resize before it handles the next key. So once this "!" is on
+    // the screen, the redraw is complete.
+    terminal.type("!");
     ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) {
       return screen.contains('!') && count_occurrences(screen, "begin") == 1;
     })) << terminal.screen();
@@ -478,7 +481,8 @@ TEST_F(ChatScreen, J22_LostReplyIsShownAsUnknownAndRetriedUntilSent) {
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
 }
 
-// The first notice says "not sent yet". That stops being true when a later attempt loses its reply.
+// The first attempt is refused, so the screen says "not sent yet". The second attempt loses its reply, so the
+// screen must then say that the outcome is unknown.
 TEST_F(ChatScreen, J22_ReportsOutcomeThatBecomesUnknownOnLaterAttempt) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));

@@ -134,8 +134,8 @@ TEST(DemoDashboard, LabelsLearnersAndJoiningNodes) {
   EXPECT_THAT(format_summary_line(dashboard), HasSubstr("4:running(joining) 5:running(learner)"));
 }
 
-// The lines above the new row and the key help at the bottom keep their positions. The chart moves down and
-// keeps its height.
+// Each added node gets a row in the dashboard's table. The lines above that row and the key help at the
+// bottom keep their positions. The chart moves down and keeps its height.
 TEST(DemoDashboard, AddingNodeKeepsRestOfLayoutStable) {
   const auto before = lay_out(example_dashboard(), {.columns = 80, .rows = 24});
   Dashboard dashboard = example_dashboard();

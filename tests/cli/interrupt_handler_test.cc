@@ -38,7 +38,8 @@ TEST(InterruptHandlerDeathTest, SecondSignalDoesNotTerminateDuringCleanup) {
           testing::wait_until([&] { return handler.stop_token().stop_requested(); });
       ::kill(::getpid(), SIGHUP);
       return is_stop_requested ? handler.first_signal() : nullptr;
-    }();  // The handler's destructor consumes pending signals.
+      // The handler is destroyed here. It consumes a pending SIGHUP, which would otherwise end the process.
+    }();
     std::_Exit(first && first->load() == SIGINT ? 7 : 1);
   };
   EXPECT_EXIT(send_two_signals(), ::testing::ExitedWithCode(7), "");

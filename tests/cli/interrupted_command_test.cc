@@ -76,14 +76,16 @@ TEST_F(CliInterruption, SigtermDuringWriteReportsUnknownOutcomeInJson) {
                                 HasSubstr(R"("requestId":")" + request_id_ + "\"")));
 }
 
-// On Ctrl-C, a shell leaves a loop only if the running command was terminated by the signal.
+// After Ctrl-C, the CLI must end by SIGINT and not with an exit code. A shell leaves a loop only if the
+// running command was terminated by the signal.
 TEST_F(CliInterruption, InterruptedReadTerminatesByTheSignal) {
   const auto result = interrupt({"inbox", "--timeout", "100"}, SIGINT);
   EXPECT_EQ(result.signal, SIGINT) << result.exit_code << result.err;
   EXPECT_THAT(result.err, HasSubstr("interrupted"));
 }
 
-// nohup starts its command with a signal ignored, and a shell does the same for background jobs.
+// nohup starts its command with SIGHUP ignored, and a shell ignores SIGINT for background jobs. The CLI must
+// not install a handler for such a signal.
 TEST_F(CliInterruption, IgnoredSignalStaysIgnored) {
   ann_.cli().set_wrapper({"/bin/sh", "-c", R"(trap '' HUP; exec "$@")", "sh"});
   const auto result = interrupt({"inbox", "--timeout", "2"}, SIGHUP);

@@ -220,7 +220,8 @@ TEST(CliJson, ServerErrorIsOneObject) {
     const LoggedInUser ann(script);
     const bool is_log_in = name == "login";
     const auto result = ann.run(in_json(name, command), is_log_in ? "wrong horse\n" : command.input);
-    // The scripted server has no handlers for the commands without `has_result`.
+    // The commands with `has_result` get the refusal that is scripted above. The scripted server has no
+    // handlers for the other commands, so those fail with UNIMPLEMENTED.
     const char* const code = command.has_result ? "NOT_FOUND" : "UNIMPLEMENTED";
     expect_error_in_json(result, 1, is_log_in ? "UNAUTHENTICATED" : code);
   }

@@ -24,7 +24,8 @@ TEST_F(LineLayoutTest, WrapsWhereTheTerminalWraps) {
   expect_layout("1234567", 0, false);
   expect_layout("12345678", 0, true);
   expect_layout("123456789", 1, false);
-  expect_layout("1234567\u4e16", 1, false);  // A double-width character does not fit in one column.
+  // The double-width character does not fit into the one column that is left, so the line wraps.
+  expect_layout("1234567\u4e16", 1, false);
   expect_layout("e\u0301e\u0301e\u0301e\u0301e\u0301e\u0301e\u0301", 0, false);
   expect_layout("\U0001f469\u200d\U0001f680\U0001f469\u200d\U0001f680\U0001f469\u200d\U0001f680 ", 0, false);
   expect_layout("1\n2", 1, false);

@@ -158,7 +158,7 @@ TEST_F(Open, AcceptsUrlWithPathOrHttps) {
   const FakeHttpServer ready(kReady);
   const std::string under_a_path = ready.url() + "chat/";
   EXPECT_EQ(cli_.run({"open", "--print", "--http", under_a_path}).out, under_a_path + "\n");
-  // An HTTPS address gets no request. It only has to accept the connection.
+  // The CLI sends no request to an HTTPS address. It only checks that the address accepts a connection.
   const std::string over_tls = "https://" + ready.address() + "/";
   EXPECT_EQ(cli_.run({"open", "--print", "--http", "https://127.0.0.1:1," + over_tls}).out, over_tls + "\n");
 }
@@ -184,7 +184,7 @@ TEST_F(Open, ReportsMissingDisplay) {
   EXPECT_EQ(opened(), "");
 }
 
-// The address of the web app is given to a command that needs the client port.
+// The user passes the address of the web app to a command that needs the address of the client port.
 TEST(ConnectionDiagnosis, ExplainsWebPortGivenAsClientPort) {
   const FakeHttpServer web_app(kReady);
   const auto result =

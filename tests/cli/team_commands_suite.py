@@ -214,7 +214,10 @@ class TeamCommands(unittest.TestCase):
         self.assertEqual(json.loads(ann.errors)["warning"]["reason"], "MENTION_MISSED")
 
     def watch_notifications(self, user):
-        """Starts `watch --notify`. Returns a function that returns the texts that notified since its last call."""
+        """Starts `watch --notify`.
+
+        Returns a function that lists the texts that have caused a notification since that function was last called.
+        """
         ours, theirs = pty.openpty()
         process = subprocess.Popen([*user.command, "watch", "--notify"], stdout=theirs, stderr=theirs, env=user.environment)
         os.close(theirs)

@@ -121,7 +121,8 @@ TEST(CliText, StripsBomAndLineEndingFromPassword) {
   EXPECT_THAT(recorder.take(), ElementsAre(longest));
 }
 
-// An account may have been registered when the CLI still took a trailing "\r" as part of the password.
+// Older versions of the CLI took a trailing "\r" as part of the password, so an account's password may end in
+// one. If the password is rejected without the "\r", the CLI therefore retries with it.
 TEST(CliText, RetriesWrongPasswordWithItsCarriageReturn) {
   Script script;
   std::vector<std::string> tried;
@@ -181,8 +182,9 @@ TEST(CliText, SignalAtPasswordPromptRestoresEcho) {
   EXPECT_TRUE(terminal.wait_for("shown again")) << terminal.screen();
 }
 
-// While the CLI is in the background, the terminal is in the shell's own mode, which is unsuitable for the
-// prompt.
+// While the CLI runs in the background, the shell has set the terminal up for its own line editing, which is
+// unsuitable for the password prompt. The CLI must therefore wait until it is in the foreground before it
+// prompts.
 TEST_F(PasswordOnATerminal, IsPromptedForOnlyInForeground) {
   log_in(" &");
   ASSERT_TRUE(terminal_.wait_until([&](const std::string& screen) {

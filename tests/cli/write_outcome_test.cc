@@ -157,7 +157,8 @@ TEST(CliOutcome, J22_RetryRefusedInTheLogIsReportedAsRefused) {
   }
 }
 
-// A refusal for overload does not settle the first attempt, so it must never be reported as the outcome.
+// The reply to the first attempt is lost, and all retries are refused for overload. Those refusals do not
+// show whether the first attempt took effect, so the CLI must report an unknown outcome and not a refusal.
 TEST(CliOutcome, J22_OverloadUntilTimeoutIsReportedAsUnknown) {
   const std::vector<Write> writes = all_writes();
   for (const Write& write : {writes.front(), writes[3], writes.back()}) {
@@ -246,7 +247,8 @@ TEST(CliOutcome, ProgressLineIsErasedWhenCommandEnds) {
     return grpc::Status::OK;
   };
   LoggedInUser ann(script);
-  // Print an empty line first, because the top line scrolls away when tmux appends its "Pane is dead" notice.
+  // Print an empty line first. The top line scrolls away when tmux appends its "Pane is dead" notice, and it
+  // must not be a line that the test checks.
   const Tmux terminal(fmt::format("echo; XDG_CONFIG_HOME={} {} send bob hello; echo left with $?",
                                   ann.cli().config_home().string(), program("parley").string()),
                       100, 24);

@@ -277,8 +277,9 @@ TEST(Client, RegeneratesRejectedRequestIdFromServerTime) {
   EXPECT_THAT(times, ::testing::ElementsAre(1'000, kServerTime_ms, kServerTime_ms));
 }
 
-// The server cannot tell whether an id this old was executed and then forgotten. The client can: it has just
-// generated the id and never sent it before. That does not hold for the caller's own id at the end of the
+// A client whose clock is days behind creates request ids so old that the server cannot tell whether they
+// were executed and then forgotten. The client has just generated the id and never sent it before, so it can
+// safely retry with a new one. It must not do so with an id that the caller supplied, as at the end of the
 // test.
 TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
   constexpr std::int64_t kServerTime_ms = 1'800'000'000'000;

@@ -201,7 +201,7 @@ TEST(ForeignServers, PeerPortNeverTurnsUnknownIntoRefused) {
 }
 
 // The client's gRPC library reports an unparsable response as UNIMPLEMENTED, the same code that a peer port
-// returns. But here the node has executed the write.
+// returns. But here the node has executed the write, so the outcome must be unknown and not refused.
 TEST(ForeignServers, UnparsableResponseIsNotMistakenForPeerPort) {
   Script script;
   script.send_message = [](grpc::ServerContext&, const v1::SendMessageRequest&,
@@ -255,7 +255,8 @@ TEST(ForeignServers, PrefersNodeErrorToPeerPortErrorIfAllAreForeign) {
   EXPECT_EQ(other.reads(), 2);
 }
 
-// The dead node may belong to the client's cluster and come back, so the error must not be TOKEN_MALFORMED.
+// The only node that responds belongs to another cluster, and rejects the token with TOKEN_MALFORMED. The
+// client must not report that error, because the dead node may belong to its own cluster and come back.
 TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
   FixedStatusNode other(foreign_token_status());
   const ScriptedServer first(other.script());

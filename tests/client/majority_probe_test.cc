@@ -18,12 +18,14 @@ namespace {
 using std::chrono::milliseconds;
 using Time = MajorityProbe::Time;
 
-// A probe for a watch at the first of `servers` servers. No request is ever sent.
+// Holds a MajorityProbe, which looks for a better server for a watch. The watch is connected to the first of
+// `servers` servers. The probe never sends a request in these tests.
 class ProbeHarness {
  public:
   explicit ProbeHarness(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
 
-  // Passes a heartbeat with these values to the probe, and returns when the next probe is due.
+  // Passes a heartbeat with these values to the MajorityProbe, and returns the time at which its next request
+  // is due.
   [[nodiscard]] Time due_after_heartbeat(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
     v1::Heartbeat heartbeat;
     heartbeat.set_writable(writable);

@@ -151,7 +151,7 @@ class FakeStatusMethod {
     };
   }
   void set_writable() { is_writable_ = true; }
-  // Sets the age that is reported while the node is writable.
+  // Sets how stale the node claims its state to be (`as_of.age_ms`) while it is writable.
   void set_age_ms(std::uint32_t age_ms) { age_ms_ = age_ms; }
   // Sets a function to call before each response.
   void on_request(std::function<void()> action) { action_ = std::move(action); }
@@ -296,8 +296,8 @@ TEST(Watch, SwitchesNodeOnRequest) {
   recorder.wait_for("event 2");
 }
 
-// Returns a long silence limit, because the scripted node sends no heartbeats while the other nodes are
-// probed.
+// Returns options with which the watch does not leave a node just because its stream is silent. The scripted
+// node sends no heartbeats while the watch probes the other nodes.
 WatchOptions long_silence_limit() { return {.silence_limit = seconds(60)}; }
 
 TEST(Watch, LeavesCutOffNodeForWritableNode) {
@@ -316,8 +316,8 @@ TEST(Watch, LeavesCutOffNodeForWritableNode) {
   }});
   FakeStatusMethod cut_off_too(false);
   FakeStatusMethod other_cluster(true, "c2");
-  // The watch must probe and reject the two unsuitable nodes above. It probes the servers from a random
-  // start, so the healthy node becomes writable only after both have been probed.
+  // The test must show that the watch probes and rejects the two unsuitable nodes above. The order of the
+  // probes is random, so this node reports itself writable only once both have been probed.
   FakeStatusMethod healthy(false);
   healthy.on_request([&] {
     if (cut_off_too.request_count() > 0 && other_cluster.request_count() > 0) {

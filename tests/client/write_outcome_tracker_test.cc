@@ -68,7 +68,8 @@ TEST(WriteOutcomeTracker, RetriesUnsentOrRefusedAttemptWithoutBecomingUnknown) {
   EXPECT_FALSE(write.is_unknown());
 }
 
-// A foreign server did not execute the write, and its error reveals nothing about earlier attempts.
+// A server is "foreign" if its address leads to another cluster, or to a port without the API. Such a server
+// did not execute the write, and its error reveals nothing about earlier attempts.
 TEST(WriteOutcomeTracker, ForeignServerCausesRetryAndKeepsOutcome) {
   AttemptError foreign = refused(Code::unauthenticated);
   foreign.is_foreign = true;
@@ -78,7 +79,8 @@ TEST(WriteOutcomeTracker, ForeignServerCausesRetryAndKeepsOutcome) {
   EXPECT_EQ(write.on_error(lost_reply()), RetryDecision::retry);
   EXPECT_EQ(write.on_error(foreign), RetryDecision::retry);
   EXPECT_TRUE(write.is_unknown());
-  foreign.is_foreign = false;  // FailoverState clears the flag once all servers are foreign.
+  // Once every server has turned out to be foreign, FailoverState clears this flag, so that the retries end.
+  foreign.is_foreign = false;
   WriteOutcomeTracker last(false, kIdTime_ms);
   EXPECT_EQ(last.on_error(foreign), RetryDecision::stop);
   EXPECT_FALSE(last.is_unknown());

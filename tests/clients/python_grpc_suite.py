@@ -115,12 +115,13 @@ class PythonGrpc(unittest.TestCase):
         wait_until(lambda: self.metric("parley_open_streams") == 0, "no stream is open")
 
     def test_frequent_pings_do_not_close_the_connection(self) -> None:
-        """gRPC's own servers disconnect a client that pings often. The keepalive timeout is long enough for a busy
-        machine.
+        """gRPC's own servers disconnect a client that pings often, but a node must not. The client waits a minute for
+        the answer to each ping, so that a busy machine does not fail the test.
         """
         pings = (("grpc.keepalive_time_ms", 10), ("grpc.http2.max_pings_without_data", 0))
         events = User(self.channel(*pings, ("grpc.keepalive_timeout_ms", 60_000))).watch()
-        self.assertTrue(all(next(events).HasField("heartbeat") for _ in range(2)))  # Heartbeats are 2 s apart.
+        # Two heartbeats take at least 2 s, in which the client sends many pings.
+        self.assertTrue(all(next(events).HasField("heartbeat") for _ in range(2)))
 
     def test_large_responses_arrive_complete(self) -> None:
         alice = User(self.channel())

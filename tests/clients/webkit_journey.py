@@ -4,7 +4,8 @@
 Usage: xvfb-run -a webkit_journey.py BUILD
 
 BUILD is the folder with parleyd. A screenshot of the chat is saved as BUILD/webkit.png.
-WebKit runs automated sessions as private windows, in which IndexedDB stores no Blobs.
+WebKit runs automated sessions as private windows, in which IndexedDB stores no Blobs. Sharing a file therefore tests
+the fallback in which the web app keeps the message in memory.
 """
 import os
 import sys
@@ -31,7 +32,7 @@ class Journey:
         self.browser = browser
         self.cluster = cluster
         self.wait = WebDriverWait(browser, WAIT_TIMEOUT_S, 0.1, [StaleElementReferenceException])
-        self.first_node = wait_until(cluster.leader, "a leader")  # serves the web app, and is killed later
+        self.first_node = wait_until(cluster.leader, "a leader")  # This node serves the web app, and is killed later.
         self.survivor = self.first_node % 3 + 1
         self.bob = cluster.call("AccountService/CreateAccount", name="bob", password=PASSWORD)["token"]
 
@@ -144,7 +145,7 @@ def main():
     build = Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, Cluster(build, folder, 3) as cluster:
         cluster.start()
-        # No GPU, no accessibility bus, and a network monitor that reports "online" on any machine.
+        # Run WebKit without a GPU or an accessibility bus, and make it report the network as online on any machine.
         os.environ.update(HOME=folder, WEBKIT_DISABLE_COMPOSITING_MODE="1", NO_AT_BRIDGE="1", GIO_USE_NETWORK_MONITOR="base")
         RemoteConnection.set_timeout(WAIT_TIMEOUT_S)
         with webdriver.WebKitGTK(port=free_port(), service_log_path=build / "webkit.log") as browser:

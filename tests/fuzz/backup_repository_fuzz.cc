@@ -20,8 +20,8 @@ namespace {
 
 namespace repository = backup_repository;
 
-// Appends the checksum of an unencrypted object with an empty name. Without it, no input would reach the
-// decoders behind the checksum.
+// Appends the checksum that the bytes would have as an unencrypted object with an empty name. Without a valid
+// checksum, every fuzzed input would be rejected before it reaches the decoders.
 std::string with_valid_checksum(std::string_view bytes) {
   std::string checksum(16, '\0');
   crypto_generichash(reinterpret_cast<unsigned char*>(checksum.data()), checksum.size(),

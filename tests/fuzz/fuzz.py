@@ -69,8 +69,8 @@ def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
     (folder / "corpus").mkdir(parents=True, exist_ok=True)
     for number, content in enumerate(inputs):
         (folder / f"corpus/first-{number}").write_bytes(content)
-    # Both limits are in wall-clock time, of which a busy machine gives the fuzzer only a part. The result therefore
-    # also reports the CPU time.
+    # -max_total_time and -timeout count wall-clock time, of which a busy machine gives the fuzzer only a part. The
+    # result therefore also reports the CPU time.
     # -len_control makes libFuzzer try short inputs first. A custom mutator would otherwise turn that off.
     command = [BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", f"-timeout={max(20, seconds // 10)}",
                "-len_control=100", "corpus"]

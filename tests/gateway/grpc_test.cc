@@ -78,7 +78,8 @@ class GrpcApi : public ::testing::Test {
     return status;
   }
 
-  // Sends messages until the unread watch of `user` overflows gRPC's window and the server's queue, and ends.
+  // Sends messages to `user`, whose watch nobody reads, until the events overflow gRPC's flow-control window
+  // and the server's queue, and the server ends the watch.
   void overflow_watch(const User& user) {
     const std::string body(base::kMaxBodyBytes, 'x');
     EXPECT_TRUE(wait_until(
@@ -359,8 +360,8 @@ TEST_F(GrpcApi, WatchDeliversEventsAndEndsWhenClientCancels) {
   EXPECT_TRUE(wait_until([&] { return api_.node.watchers() == 0; }));
 }
 
-// Replayed events must be flushed immediately. The deadline expires before the server's keepalive ping, which
-// would flush them too.
+// The server must flush replayed events immediately. If it failed to, its next keepalive ping would flush
+// them and hide the failure, so the test's deadline expires before that ping.
 TEST_F(GrpcApi, ResumedWatchReplaysMissedMessagesImmediately) {
   const User alice = api_.create_account("alice");
   v1::WatchRequest from;
@@ -476,7 +477,8 @@ TEST_F(GrpcApi, StopEndsStreamsAndFailsPendingCalls) {
   while (stream->Read(&response)) {
   }
   EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
-  api_.node.hold_requests(false);  // The late responses must be dropped safely.
+  // The node now responds to the held request. The server has stopped, and must drop that response safely.
+  api_.node.hold_requests(false);
 }
 
 TEST_F(GrpcApi, DuringStartupCallsWaitAndHealthReportsNotServing) {
@@ -544,7 +546,8 @@ TEST_F(StalledWatcher, IsCancelledAfterGracePeriod) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-// Provides a client that requests 1 MiB pages of messages and does not open its window to receive them.
+// Provides a client that requests 1 MiB pages of messages but does not read them. Its HTTP/2 flow-control
+// window fills up, so the responses stay in the server's memory.
 class UnreadResponses : public GrpcApi {
  protected:
   explicit UnreadResponses(const gateway::GatewayLimits& limits = {.cut_off_grace = 60s})
@@ -554,7 +557,7 @@ class UnreadResponses : public GrpcApi {
       (void)api_.send(alice_, "alice", body);
     }
     grpc::ChannelArguments arguments;
-    arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stops gRPC from enlarging the window.
+    arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Keeps the HTTP/2 flow-control window small.
     stub_ = v1::MessageService::NewStub(
         grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
   }
@@ -565,7 +568,8 @@ class UnreadResponses : public GrpcApi {
     return options;
   }
 
-  // A call of which only the response headers are read until finish() is called.
+  // A call whose response body the client leaves unread until finish() is called. Before that, it reads only
+  // the headers.
   struct UnreadCall {
     grpc::ClientContext context;
     grpc::CompletionQueue queue;
@@ -670,7 +674,9 @@ TEST_F(ResponseTimeout, DropsUnreadRestOfEndedStream) {
   authorize(context, bob);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  for (int i = 0; i < 16; ++i) {  // Overflows the window, but not the server's queue.
+  // Send more than the HTTP/2 flow-control window holds, but less than the server's queue for the watch
+  // holds.
+  for (int i = 0; i < 16; ++i) {
     (void)api_.send(bob, "bob", std::string(base::kMaxBodyBytes, 'x'));
   }
   ASSERT_TRUE(wait_until([&] { return unread_bytes() > 0; }));
@@ -759,14 +765,14 @@ class ReflectionWriteTimeout : public GrpcApi {
 
 TEST_F(ReflectionWriteTimeout, EndsStreamThatClientDoesNotRead) {
   grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stops gRPC from enlarging the window.
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stop gRPC from enlarging the HTTP/2 flow-control window.
   // Retry if the machine pauses for so long that even the first response times out.
   std::optional<GrpcBidiStream> stalled;
   ASSERT_TRUE(wait_until([&] {
     stalled.emplace(grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
     return stalled->round_trip(reflection_request(7, "*")).has_value();
   })) << "it has the one place";
-  for (int i = 0; i < 200; ++i) {  // The responses far exceed the window.
+  for (int i = 0; i < 200; ++i) {  // The responses far exceed the HTTP/2 flow-control window.
     (void)stalled->write(reflection_request(4, "parley.v1.MessageService"));
   }
   EXPECT_TRUE(wait_until([&] { return GrpcBidiStream(channel_).finish().ok(); }));

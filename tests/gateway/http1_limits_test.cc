@@ -275,8 +275,8 @@ TEST_F(ConnectionLimit, ExcessConnectionGets503) {
   EXPECT_TRUE(wait_until([this] { return round_trip("GET", "/healthz").status == 200; }));
 }
 
-// A rejected connection that the client keeps open also uses a file descriptor, so their number is limited
-// too.
+// A rejected connection that the client keeps open also uses a file descriptor, so the gateway limits the
+// number of rejected connections too.
 class RejectedConnectionLimit : public Limits {
  protected:
   RejectedConnectionLimit() : Limits(limits()) {}

@@ -76,7 +76,8 @@ class RecordingHandler : public node::PeerHandler {
   int link_up_count = 0;
 };
 
-// A started transport on a loopback port, with its recorder.
+// A PeerTransport that listens on a loopback port, together with the RecordingHandler that receives its
+// callbacks.
 struct Peer {
   explicit Peer(raft::Member identity, std::uint16_t port = 0, gateway::PeerTransportOptions options = {},
                 std::uint64_t process_number = 0)
@@ -91,7 +92,8 @@ struct Peer {
     return {.self = self, .peer_address = address(), .process_run_id = process};
   }
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(transport->port()); }
-  // Makes node `id` the only peer to dial. Id 0 accepts whichever node answers at `addresses`.
+  // Makes node `id` the only peer to dial. If `id` is 0, the transport accepts whichever node answers at
+  // `addresses`.
   void dial(std::uint32_t id, std::vector<std::string> addresses) const {
     transport->set_peers({{base::NodeId(id), std::move(addresses)}});
   }

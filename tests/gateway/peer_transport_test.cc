@@ -232,8 +232,8 @@ int dial_loopback(std::uint16_t port) {
   return fd;
 }
 
-// A listening socket that never accepts connections, like that of a stopped process. Relay accepts them
-// itself through fd().
+// A listening socket on which nothing calls accept(), like that of a stopped process. The class Relay reuses
+// it as an ordinary listening socket, by calling accept() on fd().
 class FrozenPort {
  public:
   FrozenPort() : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -338,7 +338,8 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   const Peer c(member(3));
   const auto port = b->transport->port();
   const std::string other_address = "localhost:" + std::to_string(port);
-  // Any of the links to node 2 may connect first, but only the link that is listed by id remains.
+  // Three of these entries lead to node 2. Any of their links may connect first, but only the link of the
+  // entry that has node 2's id remains.
   a.transport->set_peers({{.id = {}, .addresses = {b->address()}},
                           {.id = {}, .addresses = {other_address}},
                           {.id = {}, .addresses = {c.address()}},
@@ -371,7 +372,8 @@ TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
     const Peer first(member(2), 0, {}, first_process);
     Peer second(member(2), 0, {}, second_process);
     Relay relay(first.transport->port());
-    Peer a(member(1), 0, {.handshake_timeout = 60s});  // Rules out a loss by handshake timeout.
+    // The long timeout ensures that a reported link loss is not caused by the handshake timing out.
+    Peer a(member(1), 0, {.handshake_timeout = 60s});
     a.dial(2, {relay.address()});
     ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
     relay.break_and_redirect(second.transport->port());

@@ -118,7 +118,8 @@ TEST_F(UnreadResponses, EventWhoseJsonExceedsBudgetEndsItsStream) {
   EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection stays usable";
 }
 
-// The 421 response repeats the request's Host header, so a client can make it large without calling the API.
+// A request with an unknown Host header gets a 421 response that repeats the header. A client can therefore
+// cause large responses without calling the API, so they too must count against the response budget.
 TEST_F(UnreadResponses, BudgetAlsoAppliesToNonApiResponses) {
   const Headers headers = {{"Host", std::string(9'000, 'x')}};
   EXPECT_EQ(round_trip("GET", "/", headers).status, 421);
@@ -167,7 +168,8 @@ class UnreadEvents : public GatewayFixture {
   }
 };
 
-// One account opens streams that it does not read, and sends itself messages that grow sixfold as JSON.
+// One account opens watches that it does not read, and sends itself messages. They consist of control
+// characters, each of which takes six bytes in JSON, so the unread events are very large.
 TEST_F(UnreadEvents, AreLimitedAndDoNotBlockWrites) {
   constexpr std::size_t kStreams = 48;
   const User alice = api_.create_account("alice");
@@ -201,7 +203,9 @@ class ResponseTimeout : public UnreadResponses {
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.response_timeout = 3s;
-    limits.write_timeout = 10min;  // Must not fire. Every byte that the client reads restarts it.
+    // Long enough never to expire, so that only `response_timeout` is tested. Unlike that timeout, it
+    // restarts whenever the client reads a byte.
+    limits.write_timeout = 10min;
     return limits;
   }
 };

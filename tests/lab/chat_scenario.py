@@ -62,7 +62,8 @@ class ChatScenario(LabTest):
         self.assertEqual(self.listing("bob"), conversation)
         self.assertEqual(self.listing("anna"), [])
 
-        self.refused("no_such_message", "mark-read", question, user="alice")  # Only the recipient may.
+        # Only the recipient may mark a message as read.
+        self.refused("no_such_message", "mark-read", question, user="alice")
         self.refused("no_such_message", "mark-read", "999", user="bob")
         self.step("mark-read", question, user="bob")
         self.assertEqual([is_read for *_, is_read in self.listing("alice")], [True, False])

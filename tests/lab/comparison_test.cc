@@ -18,7 +18,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// What the schedules of one kind contain.
+// Summarizes the faults that occur in the generated schedules of one FaultKind.
 struct Ingredients {
   std::size_t most_servers_down = 0;
   bool has_cut = false;

@@ -38,7 +38,8 @@ std::vector<bool> outcomes_under(std::string_view protocol, const Schedule& sche
       outcomes.push_back(completion->succeeded);
     }
   }
-  outcomes.resize(outcomes.size() - kSimulatedServers);  // Drops the final reads.
+  // Drop the reads that the simulator adds at the end of a run.
+  outcomes.resize(outcomes.size() - kSimulatedServers);
   return outcomes;
 }
 

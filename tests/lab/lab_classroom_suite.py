@@ -11,7 +11,7 @@ from lab_cluster import LAB, PATIENT, wait_until
 import tutorial_suite  # lab_cluster has added its folder to the path.
 from tutorial_suite import Step
 
-# The log line with which a server of either design ends its start.
+# Matches the log line that a bully or write-to-all server prints once it has started and caught up.
 HAS_CAUGHT_UP = "becomes the leader|follows server|keeps its own data|replaces its data"
 
 
@@ -37,7 +37,7 @@ class Classroom(tutorial_suite.FailoverDemo):
         log = re.search(r"serve .*>(\S+) &", step.command, re.DOTALL)
         if log:
             shell.run(f"rm -f {log[1]}")
-        if step.command.startswith("grep"):  # A server logs an event a moment after its cause.
+        if step.command.startswith("grep"):  # Retry, because a server logs an event with a short delay.
             wait_until(lambda: tutorial_suite.is_as_documented(step, shell.run(f"{step.command} || true")), step.output)
         else:
             super().run_step(shell, step)
@@ -70,7 +70,9 @@ class Classroom(tutorial_suite.FailoverDemo):
 
     def test_a_partition_makes_two_leaders_until_it_heals(self):
         machines = self.connect_machines()
-        for machine in machines.values():  # A partition shows only as a timeout, so these servers keep the default.
+        # These servers bypass the wrapper from open_shell(), which lengthens the call timeout. A server detects a
+        # partition only when a call times out, so this test needs the short default timeout.
+        for machine in machines.values():
             machine.run(f"'{LAB}' serve --protocol bully --id $N --listen 0.0.0.0 "
                         "--servers 192.0.2.1:7601,192.0.2.2:7601,192.0.2.3:7601 >server.log &")
 

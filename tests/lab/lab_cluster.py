@@ -15,7 +15,8 @@ __all__ = ["LAB", "ROOT", "TIMEOUT_S", "LabCluster", "LabTest", "OpenClient", "f
 
 LAB = BUILD / "parley-lab"
 TIMEOUT_S = 30
-# On a busy machine, the default timeout would make live servers look dead. A call to a killed server still fails at once.
+# Flags for a long call timeout. On a busy machine, the default timeout would make live servers look dead. A call to a
+# killed server still fails at once.
 PATIENT = ("--call-timeout-ms", "20000")
 
 
@@ -102,8 +103,8 @@ class LabCluster:
             self.wait_until_settled(server)
 
     def wait_until_settled(self, server: int) -> None:
-        """Waits until the server has caught up with the other live servers. In both designs, it answers no request
-        before then.
+        """Waits until the server has caught up with the other live servers. In the protocols bully and write-to-all,
+        a server answers no request before then.
         """
         wait_until(lambda: self.ask("accounts", via=(server,))["outcome"] == "done", f"server {server} answers")
 
@@ -133,7 +134,9 @@ class LabCluster:
         return result
 
     def wait_for_texts(self, user: str, expected: list[str], *servers: int) -> None:
-        """Waits until each server by itself lists these messages. A forwarded write can arrive after its acknowledgement."""
+        """Waits until each of the servers lists exactly these messages when it is queried directly. The wait is needed
+        because a write can reach the other servers after it was acknowledged.
+        """
         for server in servers:
             wait_until(lambda: self.texts(user, via=(server,)) == expected, f"server {server} lists {expected}")
 

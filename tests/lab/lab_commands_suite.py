@@ -118,7 +118,8 @@ class Experiments(LabTest):
 
 class DevScript(LabTest):
     def test_runs_the_program_in_the_callers_folder(self):
-        # In this clone the program is already built, so Ninja finds nothing to do.
+        # Set up a minimal checkout with the `dev` script, the program and an empty Ninja target, so that the script has
+        # nothing to build.
         clone = self.folder / "clone"
         shutil.copytree(ROOT / "scripts", clone / "scripts")
         shutil.copy(ROOT / "dev", clone)

@@ -10,7 +10,7 @@ from lab_cluster import LabTest, wait_until
 
 
 class FailureCases:
-    """The cases that both designs run."""
+    """The test cases that run against both simple designs, bully and write-to-all."""
 
     def setUp(self):
         super().setUp()
@@ -33,8 +33,10 @@ class FailureCases:
             self.assertEqual([message["is_read"] for message in messages], [True] * 3)
 
     def test_each_server_in_turn_is_alone(self):
-        """Only server 1 runs, then only server 3, then only server 2. Each handles a request that depends on the
-        previous server's write, and starts early enough to copy that write.
+        """The only running server is first 1, then 3, then 2.
+
+        Each server handles a request that depends on the previous server's write. It starts before the previous server
+        is killed, so that it can copy that write.
         """
         self.servers.kill(2, 3)
         self.done(self.servers.ask("create-account", "carol", "carol-secret"))
@@ -55,7 +57,9 @@ class FailureCases:
         self.assertEqual(self.servers.ask("send", "bob", "Hello", user="alice")["outcome"], "unknown")
 
     def test_survivors_that_never_meet_lose_a_message(self):
-        """Neither design can pass this case: server 2 answers without the acknowledged write of server 1."""
+        """Server 1 acknowledges a write while it runs alone, and is killed. Server 2 then runs alone, and serves
+        requests without having that write. Bully and write-to-all cannot avoid this loss.
+        """
         wait_until(lambda: self.servers.ask("accounts", via=(2,))["accounts"] == ["alice", "bob"], "server 2 has the accounts")
         self.servers.kill(2, 3)
         first = self.send("first")
@@ -72,8 +76,9 @@ class FailureCases:
 
 class Bully(FailureCases, LabTest):
     protocol = "bully"
-    # Server 1 keeps "first", but the leader never gets it. Both messages have the same commit id, so the leader does
-    # not notice that a message is missing and never asks for it.
+    # These are the messages that server 1 holds at the end of test_survivors_that_never_meet_lose_a_message. Server 1
+    # keeps "first", but the leader never gets it. The servers have given the same commit id to "first" and "second", so
+    # the leader does not notice that a message is missing and never asks for it.
     texts_left_on_server_1 = ["first", "second"]
 
     def test_the_highest_live_id_leads(self):
@@ -85,7 +90,7 @@ class Bully(FailureCases, LabTest):
 
 class WriteToAll(FailureCases, LabTest):
     protocol = "write-to-all"
-    # The state transfer has overwritten the only copy of the first message.
+    # When server 1 restarts, it loads the state of server 2, which overwrites the only copy of the first message.
     texts_left_on_server_1 = ["second"]
 
 

@@ -175,7 +175,8 @@ class BadConnections(LabTest):
                     wait_until(lambda: client.run("login alice alice-secret")["outcome"] == "done", "a login")
                 cluster.freeze(1)
                 wait_until(lambda: client.run("send bob Hello")["outcome"] == "done", "a send")
-                # A new client connects to the frozen server, but receives no greeting.
+                # A new client can connect to the frozen server, but receives no greeting from it. The client must still
+                # complete a read through another server.
                 with OpenClient([*cluster.client_command(timeout=()), "--json"]) as new_client:
                     wait_until(lambda: new_client.run("accounts")["outcome"] == "done", "a read")
                 wait_until(lambda: "Hello" in cluster.texts("bob", via=(3,)), "server 3 has the message")
@@ -260,7 +261,8 @@ class Client(LabTest):
         self.assertIn("must be UTF-8", self.command(*client, "send", "alice", os.fsdecode(b"caf\xe9"), code=1))
 
     def test_keeps_its_turn_and_sends_heartbeats_between_commands(self):
-        # Each server knows only itself, so a response shows which server has sent it.
+        # The servers are not connected to each other, and each has a different account. A list of accounts therefore
+        # shows which server has sent it.
         cluster = self.new_cluster()
         for server in (1, 2, 3):
             cluster.launch(server, "--servers", cluster.server_list(server))

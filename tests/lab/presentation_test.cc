@@ -41,7 +41,8 @@ Event message_at(int time_ms, Node from, Node to, std::string type) {
 
 Schedule one_step(Action action) { return {.steps = {{.action = std::move(action)}}}; }
 
-// Alice writes on the small side of a partition, and that side's server later copies the other side's data.
+// Returns a schedule in which a simple protocol loses Alice's message. She sends it on the small side of a
+// partition, and that side's server later replaces its data with a copy from the other side.
 Schedule overwritten_message(const std::string& text) {
   return {.seed = 1,
           .steps = {{CutStep{{User::alice, kOne}}},

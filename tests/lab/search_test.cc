@@ -64,7 +64,9 @@ TEST(LabSearch, RandomSearchAloneFindsAShortCounterexample) {
   EXPECT_TRUE(judge_run(protocol, found[0].trace.schedule).breaks(Promise::replicas_equal));
 }
 
-// Enumerating up to two steps proves that the examples of up to three steps are the shortest.
+// Checks that the built-in counterexamples of up to three steps are as short as possible. The test runs every
+// schedule of up to two steps, and expects that none breaks a promise in fewer steps than the built-in
+// example for that promise.
 TEST(LabSearch, NoExampleIsLongerThanWhatTheEnumerationFinds) {
   const std::vector<Example> examples = all_examples();
   for (const Protocol& protocol : all_protocols()) {

@@ -17,7 +17,8 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// The client sends each message's text to server 1 as the type of a call, and the type selects a behaviour.
+// A replica for testing the simulator. The test's client sends each message's text to server 1 as the type of
+// a call, and that type selects what this replica does.
 class ProbeReplica final : public Replica {
  public:
   explicit ProbeReplica(const ReplicaContext& context)

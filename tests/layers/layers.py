@@ -149,7 +149,8 @@ class Tree:
 
 
 def self_check():
-    """Each planted include must be found, and the clean tree must have no problem."""
+    """Tests this checker: it must accept a small correct tree, and report each forbidden include that is added to it.
+    """
     clean = {
         "base/ids.h": "#pragma once\n#include <cstdint>\n",
         "raft/core.h": '#include "base/ids.h"\n',
@@ -178,7 +179,8 @@ def self_check():
         ("node/log/bad.cc", '#include "node/node.h"'),  # a cycle between the folders of one layer
         ("node/bad.cc", '#include "raft/old.h"'),
         ("attic/bad.cc", "#include <vector>"),
-        ("chat/state.h", "#include <SQLiteCpp/Database.h>"),  # gateway includes it through node
+        # This include is forbidden because gateway would then depend on SQLite, through node/node.h and chat/state.h.
+        ("chat/state.h", "#include <SQLiteCpp/Database.h>"),
     ]
     failures = []
     for file, line in [(None, None), *planted]:

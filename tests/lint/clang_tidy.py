@@ -22,7 +22,7 @@ BATCH_SIZE = 12
 def concatenate(files: list[Path]) -> str:
     """Returns the text of the files, without repeated includes.
 
-    A file of #include lines would not do, because some checks examine only the main file.
+    The text is copied instead of #included, because some of clang-tidy's checks ignore included files.
     """
     text = ""
     included: set[str] = set()

@@ -70,7 +70,9 @@ def check_tree(root: str) -> tuple[int, list[str]]:
 
 
 def self_check() -> Iterator[str]:
-    """The clean files must have no problem, and each violation must cause exactly one."""
+    """Tests the check itself on sample files. The files in `clean` must cause no problem report, and each sample
+    violation must cause exactly one.
+    """
     clean = {
         "docs/a.md": "ZooKeeper is shipped with a bookkeeper. Shipped files are owned by root.",
         "docs/glossary.md": "Keeper",

@@ -73,7 +73,9 @@ def check_tree(tree: str) -> tuple[int, list[str]]:
 
 
 def self_check() -> Iterator[str]:
-    """A complete page must have no problem, and each violation must cause exactly one."""
+    """Tests the checks on a made-up scenarios.md. The complete page must pass, and each deliberate violation must cause
+    exactly one problem.
+    """
     def page(**changed: str) -> str:
         rows = {letter: f"| 1 to {count} | all | `Suite.Ca*` |\n" for letter, count in SCENARIO_COUNTS.items()}
         rows |= {letter: " ".join(f"`script_{i}`" for i in range(SCENARIO_COUNTS[letter])) + "\n" for letter in SCRIPT_SECTIONS}

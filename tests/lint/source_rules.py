@@ -110,7 +110,7 @@ def check(name: str, text: str) -> Iterator[str]:
 
 
 def self_check() -> Iterator[str]:
-    """The clean files must have no problem, and each violation must cause exactly one."""
+    """Tests check() on the samples below: each of `clean` must yield no problem, and each of `violations` one."""
     body = "  step();\n" * (MAX_FUNCTION_LINES + 1)
     short = "  step();\n" * (MAX_FUNCTION_LINES - 2)
     clean = {

@@ -42,7 +42,7 @@ TEST(GapTracker, IdleTimeIsNotAGap) {
   gaps.on_acknowledged(moment(1'007), false);
   EXPECT_EQ(gaps.current_gap(moment(1'900)).length(), milliseconds(0));
   gaps.on_due(moment(2'000));
-  gaps.on_due(moment(3'000));  // The previous operation is still pending, or has failed.
+  gaps.on_due(moment(3'000));  // The gap that began at 2,000 ms stays open.
   gaps.on_acknowledged(moment(3'010), false);
   EXPECT_EQ(gaps.longest(moment(4'000)), milliseconds(1'010));
   EXPECT_THAT(gaps.take_long_gaps(), ElementsAre(Gap{moment(2'000), moment(3'010)}));

@@ -189,7 +189,8 @@ void expect_all_cancelled(LoadOptions options) {
   EXPECT_TRUE(load.drain_until(steady_clock::now(), stats)) << "no call is in flight";
 }
 
-// If cancelled operations were not recorded, the statistics would omit exactly the slowest ones.
+// Cancelled calls must be recorded, because the statistics would otherwise omit exactly the slowest
+// operations.
 TEST(LoadGenerator, CancelledCallsCountAsErrorsWithLatency) {
   std::promise<void> opened;
   const std::shared_future<void> gate = opened.get_future().share();

@@ -1,4 +1,6 @@
-"""The base class of the tests in which a cluster obtains its public certificate from pebble."""
+"""The base class of the tests in which a cluster obtains its public certificate from pebble, Let's Encrypt's ACME
+server for tests.
+"""
 import contextlib
 import http.client
 import itertools
@@ -18,7 +20,9 @@ DOMAIN = "chat.example.org"
 
 
 class ClusterBehindDns(Cluster):
-    """Each node also has a loopback address of its own. There all nodes use the same two ports, like 443 and 80."""
+    """A cluster whose nodes each also listen on a loopback address of their own, as if they were separate machines. On
+    those addresses all nodes use the same two ports, which stand for 443 and 80.
+    """
 
     def __init__(self, folder: Path, count: int, https_port: int, redirect_port: int) -> None:
         super().__init__(BUILD, folder, count)
@@ -66,13 +70,16 @@ class AcmeTest(ProgramTest):
         self.https_port, self.redirect_port = free_port(), free_port()
         self.dns_queries = itertools.count()
         dns = self.enterContext(Dns(lambda: self.dns_records()))
-        # A blocked port is played by one on which nothing listens.
+        # To simulate a blocked HTTPS port, give pebble a port on which nothing listens.
         self.pebble = self.enterContext(Pebble(self.folder / "pebble", dns, free_port() if is_https_blocked else self.https_port,
                                                self.redirect_port, lifetime_s))
         self.proxy = self.enterContext(AcmeProxy(self.pebble))
 
     def dns_records(self) -> list[str]:
-        """Pebble validates three times at once, each at the first address. Rotating the records makes it ask every node."""
+        """Returns the addresses of the running nodes, in an order that rotates with each query. Pebble makes three
+        validation attempts at once, and each uses the first address that it gets, so the rotation makes it ask every
+        node.
+        """
         running = sorted(self.nodes.running)
         first = next(self.dns_queries) % max(len(running), 1)
         return [self.nodes.address(node) for node in running[first:] + running[:first]]
@@ -92,7 +99,9 @@ class AcmeTest(ProgramTest):
             yield
 
     def kill_leader_at(self, moment: str, request: str) -> threading.Event:
-        """Makes the proxy kill the leader once, "before" or "after" pebble handles such a request. Returns an event for that."""
+        """Makes the proxy kill the leader once, "before" or "after" pebble handles a request of the kind `request`.
+        Returns an event that is set once the leader has been killed.
+        """
         killed = threading.Event()
 
         def intercept(*event: str) -> bool:

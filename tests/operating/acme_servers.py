@@ -126,8 +126,9 @@ class Pebble:
 class AcmeProxy(ServerThread):
     """Forwards requests to pebble, and lets a test observe or interrupt them.
 
-    `intercept` is called with a name from REQUESTS: with "before" when the request arrives, and with "after" when pebble has
-    accepted it. If it returns true, the proxy closes the connection without a response.
+    `intercept(moment, request)` is called with the request's name from REQUESTS. `moment` is "before" when the request
+    arrives, and "after" when pebble has accepted it. If `intercept` returns true, the proxy closes the connection
+    without a response.
     """
 
     def __init__(self, pebble: Pebble) -> None:
@@ -160,7 +161,8 @@ class AcmeProxy(ServerThread):
 
         class Server(http.server.ThreadingHTTPServer):
             def handle_error(self, *arguments: Any) -> None:
-                if not isinstance(sys.exception(), OSError):  # Killed nodes and a stopped pebble break connections.
+                # Ignore broken connections, which are expected when a test kills a node or stops pebble.
+                if not isinstance(sys.exception(), OSError):
                     super().handle_error(*arguments)
 
         port = free_port()

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Tests automatic certificates against pebble. `./dev soak acme` adds renewals and more faults."""
+"""Tests automatic certificates against pebble, an ACME server for tests. `./dev soak acme` adds renewals and more
+faults.
+"""
 import contextlib
 import http.client
 import shutil
@@ -32,7 +34,7 @@ class Acme(AcmeTest):
         self.wait_for_certificate(1)
         survivor, other = self.nodes.running
 
-        # The cluster's CA still serves clients that dial an IP address or another name.
+        # Clients that dial an IP address or another name still get a certificate from the cluster's own CA.
         self.assertEqual(self.nodes.request(survivor, "GET", "/healthz")[0], 200)
         with socket.create_connection((self.nodes.address(survivor), self.https_port)) as plain:
             self.nodes.tls.wrap_socket(plain, server_hostname="localhost").close()

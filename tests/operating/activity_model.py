@@ -64,7 +64,9 @@ class ActivityModel:
             for each in mentioned:
                 self.follow_unless_unfollowed(each, thread, self.last_reply(thread))
             self.replies[thread].append(message)
-            if self.thread_read_positions[user].get(thread) is None:  # Unlike FollowThread, a reply creates no item for its author.
+            # Replying makes the author a follower of the thread. Unlike FollowThread, it creates no activity item for
+            # the author.
+            if self.thread_read_positions[user].get(thread) is None:
                 self.thread_read_positions[user][thread] = position
             for each in self.members[room]:
                 if each != user and self.thread_read_positions[each].get(thread) is not None:

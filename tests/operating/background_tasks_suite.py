@@ -36,7 +36,7 @@ class BackgroundTasks(ProgramTest):
         cluster.stop()
         self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", "--recover-alone")
         cluster.start_node(1)
-        cluster.start_node(3)  # This node joins, and gets the mark with the state.
+        cluster.start_node(3)  # This node joins, and receives the cluster record that marks the cluster as a rehearsal.
         self.assertEqual([is_rehearsal(cluster, token, node) for node in (1, 3)], [True, True])
         self.parley("cluster", "confirm-restore", "--data", "n3")
         cluster.stop_node(3)

@@ -22,7 +22,7 @@ class Backup(ProgramTest):
         old, new = self.cluster(3), self.cluster(1, "new")
         old.start()
         ann, ben = register(old), register(old, "ben")
-        for _ in range(20):  # More data than a stream may buffer.
+        for _ in range(20):  # Send enough data that the backup exceeds what a response stream may buffer.
             send(old, ann, [os.urandom(8_000).hex() for _ in range(60)], "ben")
         follower = wait_until(old.leader, "a leader") % 3 + 1
         with sending_in_background(lambda body: send(old, ann, [body])) as acknowledged:

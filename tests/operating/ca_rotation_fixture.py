@@ -74,7 +74,10 @@ def measured_load(cluster: Cluster, token: str, senders: int, interval_s: float)
 
 class RotationTest(ProgramTest):
     def start_cluster(self, count: int) -> Cluster:
-        """Starts nodes that each have a copy of the folder `tls`. That folder itself keeps the first CA."""
+        """Starts nodes that each use their own copy of the folder `tls`.
+
+        A rotation changes only the copies, so `tls` still holds the original CA afterwards.
+        """
         cluster = self.cluster(count, tls=True)
         cluster.tls = unverified_context()
         for node in cluster.ids:
@@ -101,7 +104,10 @@ class RotationTest(ProgramTest):
             self.assertEqual(modes, {"authority.crt": 0o644, "authority.key": 0o600})
 
     def rotate_under_load(self, nodes: int, senders: int, interval_s: float, rotations: int) -> tuple[Cluster, Load]:
-        """Checks that no message is lost or repeated, and that the first CA is refused in the end."""
+        """Rotates the CA while clients send messages.
+
+        Checks that no message is lost or repeated, and that the original CA is refused in the end.
+        """
         cluster = self.start_cluster(nodes)
         token = register(cluster)
         self.assertTrue(self.accepts_peer_from(cluster, 1, "tls"))

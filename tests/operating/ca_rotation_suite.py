@@ -16,7 +16,8 @@ from fixtures import BUILD, TIMEOUT_S, register, send, wait_until
 class CaRotation(RotationTest):
     def test_rotation_under_load_loses_nothing_and_refuses_the_old_key(self) -> None:
         cluster, load = self.rotate_under_load(nodes=3, senders=3, interval_s=0.02, rotations=1)
-        # A busy machine can stall for seconds by itself. `./dev soak ca_rotation` checks the limit of one second.
+        # The limit is generous, because a busy machine can stall for seconds by itself. `./dev soak ca_rotation` checks
+        # that the pause is under one second.
         self.assertLess(load.longest_pause_s, 20)
         cluster.tls = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
         self.assertRaises(ssl.SSLCertVerificationError, cluster.request, 2, "GET", "/healthz")
@@ -33,7 +34,8 @@ class CaRotation(RotationTest):
         register(cluster)
         unused_token = self.parley("cluster", "code", "tls1")
         obstacle = self.folder / "tls3/next-authority.pem"
-        obstacle.mkdir()  # Keeps node 3 from completing the first step.
+        # A folder at this path keeps node 3 from storing the new CA, which is the rotation's first step.
+        obstacle.mkdir()
         with subprocess.Popen([BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
                               stderr=subprocess.PIPE, text=True) as interrupted:
             self.assertIn("step 1 of 3", interrupted.stderr.readline())
@@ -56,7 +58,8 @@ class CaRotation(RotationTest):
         result = json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", "n3"))
         self.assertEqual(result["phase"], "CA_ROTATION_PHASE_FINISHED")
         self.expect_only_new_ca(cluster, [1, 2, 3])
-        # The old token's secret is refused even together with the new CA's fingerprint.
+        # A join token consists of the CA's fingerprint and a secret. The secret of a token from before the rotation
+        # must be refused even if it is combined with the new CA's fingerprint.
         peer = f"127.0.0.1:{cluster.peer[1]}"
         self.assertIn("rejected this join token", self.parley(
             "cluster", "join-tls", "tls4", peer, result["fingerprint"][:32] + unused_token[32:], code=1))

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Tests that check-config, doctor and a running node find the certificate problems that clients or the service would
-hit.
+"""Tests that check-config, doctor and a running node report certificate problems.
+
+These are the problems that would otherwise make clients or the systemd service fail.
 """
 import json
 import os
@@ -35,7 +36,7 @@ class Certificates(ProgramTest):
         return leaf
 
     def check_config(self, code: int, settings: tuple[str, ...] = SETTINGS) -> str:
-        """Returns the errors and warnings."""
+        """Runs `parleyd check-config`, expects the exit code `code`, and returns the errors and warnings."""
         done = subprocess.run([BUILD / "parleyd", "check-config", *settings], cwd=self.folder, capture_output=True, text=True, timeout=TIMEOUT_S)
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stderr

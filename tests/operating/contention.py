@@ -92,7 +92,8 @@ def watching(port: int, token: str, count: int, marker: bytes, codec: str = "jso
 
     def read_all(stop: Any) -> None:
         selector = selectors.DefaultSelector()
-        # The end of each socket's last read, because a marker may be split between two reads.
+        # The last bytes that each socket has received. They are searched again with the next read, because an
+        # occurrence of `marker` may be split between two reads.
         tails: dict[socket.socket, bytes] = {}
         responses = []
         for _ in range(count):

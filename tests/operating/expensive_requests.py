@@ -69,7 +69,8 @@ def binary_shapes(method: MethodDescriptor, size_bytes: int) -> Iterator[tuple[s
     def delimited(field: FieldDescriptor, content: bytes) -> bytes:
         return varint(field.number << 3 | 2) + varint(len(content)) + content
 
-    yield "unknown fields", filled(b"\x7a\x00")  # Field 15, empty.
+    # The protobuf encoding of an empty field 15, which stands in for an unknown field.
+    yield "unknown fields", filled(b"\x7a\x00")
     yield "deep nesting", filled(b"\x7b" * 90 + b"\x7c" * 90)  # Nested groups in field 15.
     for field in method.input_type.fields:
         if field.label == FieldDescriptor.LABEL_REPEATED:

@@ -8,7 +8,7 @@ PAGES = {page.stem: page.read_text() for page in sorted((ROOT / "docs/operate").
 
 
 def shell_blocks(pages: Iterable[str]) -> dict[str, str]:
-    """Returns the scripts in the pages' `sh` blocks, each under the comment in its first line."""
+    """Returns the script of each `sh` block in the pages. The key is the comment in the block's first line."""
     scripts: dict[str, str] = {}
     for page in pages:
         for first_line, script in re.findall(r"^```sh\n(.*?)\n(.*?)^```", PAGES[page], re.MULTILINE | re.DOTALL):

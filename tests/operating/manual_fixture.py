@@ -16,13 +16,14 @@ DOCTOR = "parley cluster doctor"
 INVITATION_LINK = re.compile(r"^https://[\w.]+/#/invite/\w+", re.MULTILINE)
 # The machines have no terminal, so this shell function answers the password prompt of `parley`.
 TYPE_PASSWORD = f'parley() {{ echo {PASSWORD} | command parley --password-stdin "$@"; }}\n'
-# The last parts of the addresses of the machines that run no node.
+# The machines that run no node, each identified by the last byte of its IP address.
 LAPTOP, PROXY, ACME = 50, 60, 70
 
 LETS_ENCRYPT = "acme-v02.api.letsencrypt.org"
 PEBBLE_SETTINGS = {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "certificate": "/root/acme.crt",
                    "privateKey": "/root/acme.key", "tlsPort": 443, "httpPort": 80}
-# Pebble's directory has another path than Let's Encrypt's. Pebble builds all further URLs from the Host header.
+# An nginx configuration that lets Pebble, the test ACME server, stand in for Let's Encrypt. Only the path of the
+# directory must be translated, because Pebble builds all further URLs from the Host header.
 PEBBLE_PROXY = """server {
     listen 443 ssl; ssl_certificate /root/acme.crt; ssl_certificate_key /root/acme.key;
     proxy_set_header Host $host;
@@ -59,7 +60,8 @@ class ManualTest(ProgramTest):
         machine.boot(self.switch, self.folder / str(number))
         self.point_name_at(machine, *DNS_RECORDS)
         if (self.folder / "acme.crt").exists():
-            # Installing the package ca-certificates adds this file to the machine's trusted CAs.
+            # Make the machine trust the test ACME server's certificate. That takes effect when the package
+            # ca-certificates is installed later, which adds every file in this folder to the trusted CAs.
             (machine.root / "usr/local/share/ca-certificates").mkdir(parents=True, exist_ok=True)
             shutil.copy(self.folder / "acme.crt", machine.root / "usr/local/share/ca-certificates")
         return machine
@@ -87,7 +89,9 @@ class ManualTest(ProgramTest):
         (self.folder / "pebble-root.crt").write_text(self.acme.retry("curl -fsk https://127.0.0.1:15000/roots/0"))
 
     def open_in_chromium(self, machine: Machine, url: str, address: str, trusts_pebble: bool = True) -> str:
-        """Returns Chromium's errors and the page that it shows on the machine's network, with chat.example.org at `address`."""
+        """Opens `url` in Chromium on the machine's network, with chat.example.org resolving to `address`. Returns
+        Chromium's error output and the page that it shows.
+        """
         home = self.folder / f"browser-{trusts_pebble}"
         if not home.exists():
             (home / ".pki/nssdb").mkdir(parents=True)

@@ -72,7 +72,8 @@ class Membership(ProgramTest):
         self.assertIn(b"no cluster yet", machines.request(node, "GET", "/readyz")[2])
 
     def test_wiped_first_machine_that_starts_before_the_others_rejoins_them(self) -> None:
-        # The three kinds run concurrently, because each cluster waits five seconds before it replaces the old member.
+        # One cluster is set up in each of three ways: with TLS, with a settings file, and with flags. They run
+        # concurrently to save time, because each cluster waits five seconds before it replaces the old member.
         clusters = [self.machines(3, kind) for kind in ("tls", "config", "flags")]
         tokens = []
         for machines in clusters:
@@ -100,7 +101,7 @@ class Membership(ProgramTest):
 
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:
-            # A busy test machine can really stall a disk.
+            # Ignore warnings about a stalled disk, which a busy test machine can cause.
             self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
                               if ("warning" in line or "was refused" in line) and "disk is stalled" not in line], [])
 

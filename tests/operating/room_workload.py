@@ -19,7 +19,9 @@ from typing import Any
 
 from fixtures import TIMEOUT_S, Cluster, register, request_id, wait_until, write
 
-FIRST_ID = 1 << 40  # Higher than any log position, so that the ids cannot collide with real ones.
+# The first id of the accounts that are inserted directly into the database. It is higher than any log position, so that
+# these ids cannot collide with those that the cluster assigns.
+FIRST_ID = 1 << 40
 
 
 @dataclasses.dataclass(eq=False)

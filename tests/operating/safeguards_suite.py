@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Tests that an operator's commands do no unnoticed harm: --recover-alone, --reset, and backups, also as root or from
-cron.
+"""Tests the safeguards that keep an operator from losing data by accident with --recover-alone, --reset or a backup.
+That includes commands that are run as root or from cron.
 """
 import json
 import os
@@ -42,7 +42,8 @@ class Safeguards(ProgramTest):
         self.assertIn(f"Node 1 at 127.0.0.1:{cluster.peer[1]} is running", output)
         self.assertIn("still has a majority", output)
         self.shell("cp -a n3 copy; parleyd --id 3 --data copy --recover-alone --force")
-        # Node 1 now forms a majority only together with node 3, and listens on a client port that node 3 does not know.
+        # Run only node 1, which would form a majority together with node 3, so the recovery must still be refused. Node
+        # 1 gets a new client port, so that the command can detect it only through its peer port.
         cluster.stop()
         cluster.client[1] = free_port()
         cluster.launch(1)

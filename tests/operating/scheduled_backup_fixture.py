@@ -6,8 +6,8 @@ from fixtures import BUILD, CliTest, Cluster, wait_until
 
 
 class ScheduledBackupTest(CliTest):
-    """`location` says where the backups are. `access` holds the flags for the key and the S3 server, which parleyd and
-    `parley cluster backups` both accept.
+    """Helpers for tests of scheduled backups. A subclass sets two attributes: `location` says where the backups are,
+    and `access` holds the flags for the key and the S3 server, which parleyd and `parley cluster backups` both accept.
     """
     location: object
     access: list[object]
@@ -16,7 +16,7 @@ class ScheduledBackupTest(CliTest):
         cluster.flags = {node: [str(word) for word in ("--backup-to", self.location, *self.access, *flags)] for node in (1, 2, 3)}
 
     def backups(self, action: str, *flags: object, code: int = 0) -> str:
-        """Runs `list` or `verify` without the help of a node."""
+        """Runs `parley cluster backups list` or `verify` directly on the repository, without a running node."""
         return self.parley("cluster", "backups", action, self.location, "--data", "no-node", *self.access, *flags, code=code)
 
     def listed(self) -> list[Any]:

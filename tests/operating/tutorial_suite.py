@@ -43,7 +43,7 @@ def normalized_lines(text: str) -> list[str]:
 def is_as_documented(step: Step, printed: str) -> bool:
     """A "…" within a line matches any text of that line. At the end of a line, it may also match further lines."""
     documented, actual = normalized_lines(step.output), normalized_lines(printed)
-    if step.command.endswith("cluster status"):  # Any node may be the leader.
+    if step.command.endswith("cluster status"):  # Ignore the order of the rows, because any node may be the leader.
         documented, actual = sorted(documented), sorted(actual)
     pattern = "".join(re.escape(line).replace("…", ".*") + "\n" + (r"(?:.*\n)*" if line.endswith("…") else "") for line in documented)
     return re.fullmatch(pattern, "".join(f"{line}\n" for line in actual)) is not None
@@ -59,7 +59,7 @@ class Shell:
         environment = {"HOME": str(home), "PATH": f"{BUILD}:{os.environ['PATH']}:/usr/sbin", "LANG": "C.UTF-8"}
         self.process = subprocess.Popen([*prefix, "bash"], cwd=home, env=environment, start_new_session=True, bufsize=0,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        # Process 0 stands for this shell's own process group.
+        # `kill 0` signals the shell's whole process group, so the trap kills all processes that the shell started.
         self.run("trap 'kill -KILL 0' EXIT; shopt -s expand_aliases; ip link set lo up")
 
     def close(self) -> None:
@@ -89,7 +89,7 @@ class PageTest(ProgramTest):
         return shell
 
     def run_step(self, shell: Shell, step: Step) -> None:
-        if step.command.endswith("cluster status"):  # On a busy machine, the table may show an election.
+        if step.command.endswith("cluster status"):  # Retry, because a busy machine may cause an election.
             wait_until(lambda: is_as_documented(step, shell.run(step.command)), f"the status is:\n{step.output}")
             return
         printed = shell.run(step.command)
@@ -105,7 +105,8 @@ class Tutorial(PageTest):
         self.shell = self.open_shell("clone")
         self.clone = self.folder / "clone"
         self.first_terminal = self.folder / "first terminal"
-        # In this clone the programs are already built, so `./dev run` finds nothing to do for Ninja.
+        # Create a minimal clone that links to the programs that are already built, so that `./dev run` has nothing to
+        # compile.
         shutil.copy(ROOT / "dev", self.clone)
         shutil.copytree(ROOT / "scripts", self.clone / "scripts")
         (self.clone / "build/release").mkdir(parents=True)

@@ -28,7 +28,8 @@ class Versions(ProgramTest):
         (self.folder / "repo/cmake").mkdir(parents=True)
         for name in (".gitattributes", "cmake/archive_stamp.txt"):
             shutil.copy(ROOT / name, self.folder / "repo" / name)
-        # The checkout may itself be an archive, in which git has already filled in this file.
+        # Restore the placeholder that `git archive` replaces. If this source tree itself came from an archive, the
+        # copied file has the placeholder already replaced.
         (self.folder / "repo/cmake/archive_stamp.txt").write_text("$Format:%H %ct$\n")
         self.command("git", "init", "repo")
         self.command("git", "-C", "repo", "add", ".")
@@ -43,7 +44,8 @@ class Versions(ProgramTest):
         older, newer = self.commit("2026-01-01T00:00:00Z"), self.commit("2026-02-01T00:00:00Z")
         self.command("git", "clone", "--depth", 1, f"file://{self.folder}/repo", "shallow")
         self.assertEqual(self.version_of("shallow"), newer)
-        # The archive is inside another repository, as in `./dev soak upgrade`.
+        # Unpack an archive inside another repository, as `./dev soak upgrade` does. The version must come from the
+        # archive, and not from the surrounding repository.
         self.command("bash", "-ec", "cd repo; git archive --prefix=archive/ HEAD~ | tar -x")
         self.assertEqual(self.version_of("repo/archive"), older)
         self.command("bash", "-ec", "rm -r shallow/.git; touch -d 2026-03-01T00:00:00Z shallow/cmake/*")

@@ -144,7 +144,9 @@ TEST(StderrLogWriter, StopAbandonsABlockedWriterThread) {
     EXPECT_FALSE(writer->stop(10ms));
     writer->push("too late\n");
   }
-  pipe.close_write_end();  // The writer thread has its own duplicate of the descriptor.
+  // The writer thread has its own duplicate of the descriptor, so the pipe stays open until that thread
+  // exits.
+  pipe.close_write_end();
   EXPECT_EQ(pipe.read_until_closed(), "left behind\n");
 }
 

@@ -27,8 +27,8 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// Fetches all pages of a list and appends one line for each item. Page tokens and read positions are left
-// out, because maintenance commands change them.
+// Fetches all pages of a list and appends one line for each item. The page tokens, and the log positions at
+// which the pages were read, are left out, because maintenance commands change them.
 template <class Request, class Call, class Items>
 void append_pages(std::vector<std::string>& lines, const std::string& label, Request request,
                   const Call& call, const Items& items) {

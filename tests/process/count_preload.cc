@@ -36,8 +36,8 @@ CostCounters* map_counters() {
 }
 
 // Whether the calling thread's costs are ignored, which is true for the search thread. That thread indexes
-// messages only while sends arrive slowly, so counting it would make sends look more expensive on a busy
-// machine.
+// messages only while sends arrive slowly. On a busy machine the test sends more slowly, so counting the
+// thread would make the cost of a send depend on the machine's load.
 bool& is_thread_ignored() {
   [[gnu::tls_model("initial-exec")]] thread_local bool is_ignored = false;
   return is_ignored;
@@ -50,8 +50,8 @@ CostCounters& counters() {
 }
 
 // Counts the peer frames in one write (see docs/architecture.md for their format). A socket is recognized as
-// a peer connection by its greeting. This relies on a node writing whole frames, which it does as long as the
-// peer keeps reading.
+// a peer connection by the text "PARLEY NODE" with which it opens. This relies on a node writing whole
+// frames, which it does as long as the peer keeps reading.
 void count_peer_frames(int socket, const iovec& written) {
   constexpr std::size_t kHeaderBytes = 5;
   static std::array<bool, 1024> is_peer_socket{};
@@ -62,7 +62,9 @@ void count_peer_frames(int socket, const iovec& written) {
     std::uint32_t size_bytes = 0;
     bytes.copy(reinterpret_cast<char*>(&size_bytes), sizeof size_bytes);
     if (kHeaderBytes + size_bytes > bytes.size()) {
-      return;  // This is the greeting, or the descriptor has been reused for another connection.
+      // These bytes are not a frame. Either they are the "PARLEY NODE" text that opens a peer connection, or
+      // the descriptor has been reused for another kind of connection.
+      return;
     }
     ++counters().frames;
     bytes.remove_prefix(kHeaderBytes + size_bytes);

@@ -184,8 +184,9 @@ TEST(DevRunSuite, KilledNodeRestartsAndDataSurvivesMoveToOtherPorts) {
           << entry.path();
     }
   }
-  // Occupy one port, as the last surviving node of another cluster would. Such a node dials its peers on the
-  // neighbouring ports, so the script must move all nodes to another range.
+  // Occupy one of the ports of the first run, as the last surviving node of another cluster would. Such a
+  // node would dial its peers on the neighbouring ports, so `./dev run` must move all of its nodes to another
+  // range of ports, and not only the node whose port is taken.
   const OccupiedPort occupied(parse_int(last_client_port));
   DevRun run(folder, "second", {});
   ASSERT_TRUE(run.wait_for_output("Ctrl-C stops all nodes")) << run.output();

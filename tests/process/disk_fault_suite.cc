@@ -25,7 +25,8 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-// Large enough to fill whole pages of the log, which a later batch cannot rewrite by chance.
+// Large enough to fill whole pages of the log. A small entry could share its page with a later batch, whose
+// write would then store the entry by chance and hide a lost write.
 const std::string kLargeBody(16'384, 'x');
 
 std::vector<std::string> bodies(const std::vector<MessageRecord>& messages) {
@@ -174,7 +175,8 @@ std::uint32_t stale_age_ms(client::Client& node_client) {
 bool serves_while_full(const Cluster& cluster, int full, const SendWorkload& workload) {
   const auto node_client = cluster.client({full});
   node_client->set_token(workload.recipient_token());
-  // Wait until the state is older than a linearizable read can be, even on a busy machine.
+  // Wait until the node's own state is clearly older than the result of any linearizable read, even on a busy
+  // machine. The age of a response then shows whether it came from that state.
   EXPECT_TRUE(wait_until([&] { return stale_age_ms(*node_client) > 5'000; })) << "a stale answer gets older";
   const std::uint32_t age_ms = stale_age_ms(*node_client);
   // The node still forwards writes to the leader.
@@ -314,8 +316,8 @@ TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
   for (const int node : cluster_.ids()) {
     disk(node).fill(kLeft_bytes);
   }
-  // Wait until some node reports all disks as full. Until each node has checked its disk, leadership keeps
-  // moving on, and reports about the other nodes arrive late.
+  // Wait until some node reports all disks as full. That takes a while: leadership keeps moving from node to
+  // node until each has checked its disk, which delays the reports about the other nodes.
   const auto sees_all_disks_full = [&](int node) {
     const auto status = cluster_.status(node);
     return status && std::ranges::all_of(status->nodes(), &v1::Node::disk_full);

@@ -45,8 +45,9 @@ Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-// Reads the unshifted clock with a direct system call. This avoids dlsym(), which allocates: a sanitizer's
-// allocator reads the time while it holds its own lock, starting with the process's first allocation.
+// Reads the unshifted clock with a direct system call. Looking up the original clock_gettime() with dlsym()
+// could deadlock: dlsym() allocates memory, and a sanitizer's allocator calls clock_gettime() while it holds
+// its own lock, starting with the process's first allocation.
 int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #ifdef __x86_64__
   long code = SYS_clock_gettime;

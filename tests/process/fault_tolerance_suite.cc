@@ -89,8 +89,8 @@ void finish_and_verify(Cluster& cluster, SendWorkload& workload) {
   EXPECT_LT(workload.longest_gap(), kMaxGap);
 }
 
-// Checks that a read at each returned node sees all acknowledged messages, even if that node was the leader
-// before.
+// Checks that a read at each node of `pair`, which has just recovered, sees all acknowledged messages. This
+// must hold even if that node was the leader before it failed.
 void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const SendWorkload& workload) {
   for (const int node : {pair.first, pair.second}) {
     const std::uint64_t acknowledged = workload.count();
@@ -98,9 +98,10 @@ void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const S
   }
 }
 
-// A request to a frozen node blocks the client for a whole attempt timeout. The SIGSTOP test freezes nodes
-// forty times, so its clients use a shorter timeout and skip an unresponsive node for longer. The test with
-// fewer freezes measures the wait with the default settings.
+// Returns a client for the test that fails nodes with `signal`. A request to a frozen node blocks the client
+// for a whole attempt timeout. With SIGSTOP the test freezes nodes forty times, so the client uses a shorter
+// timeout and skips an unresponsive node for longer. SurvivesFreezeOfLeaderAndFollower measures the wait with
+// the default settings.
 std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
   client::ClientOptions options = cluster.client_options();
   if (signal == SIGSTOP) {
@@ -126,7 +127,8 @@ TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
       workload.wait_for_more(10);
       recover_pair(cluster, pair, signal);
       workload.wait_for_more(10);
-      // After the second failure, the next pair fails at once, whether or not this pair has caught up.
+      // Each pair fails twice. Wait for the pair to catch up only after its first recovery, so that the next
+      // pair fails while this pair may still be behind.
       if (is_first_time) {
         expect_up_to_date(cluster, pair, workload);
       }

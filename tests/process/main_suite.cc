@@ -98,7 +98,8 @@ PARLEY_MAIN_CASE(Threads)
 PARLEY_MAIN_CASE(PreferencesAndGroups)
 #undef PARLEY_MAIN_CASE
 
-// Waits until the user is a member of the room. A task adds accounts to a default room after the write.
+// Waits until the user is a member of the room. The wait is needed because making a room a default room only
+// starts a task, which adds the existing accounts later.
 bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& room) {
   v1::GetRoomRequest request;
   request.set_room_id(std::stoull(room));
@@ -108,9 +109,10 @@ bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& 
   });
 }
 
-// This test is not one of the shared cases, because it changes settings of the whole chat, and other suites
-// run those cases side by side. ScriptedCalls repeats each write as after a lost reply, so the audit log also
-// shows that a retry has no second effect.
+// This test changes settings of the whole chat. It is therefore not among the cases in
+// tests/process/api_cases, which other suites run concurrently in one chat. The ScriptedCalls helper sends
+// each write twice, as a client does after a lost reply, so the check of the audit log also shows that a
+// retry has no second effect.
 TEST_P(MainSuite, ChatNameAndDefaultRooms) {
   TestUser admin(context_, kAdminName);
   TestUser earlier(context_, prefix_ + "default.earlier");

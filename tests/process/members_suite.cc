@@ -104,8 +104,8 @@ TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
   for (const int joining : {4, 5}) {
     expect_becomes_voter(cluster, joining, workload);
   }
-  // Replace nodes 1 and 2 under a leader that is not in the --cluster list, and node 3 while it is the
-  // leader.
+  // Nodes 1 and 2 are replaced while node 4 leads, which tests a leader that joined later and is not in the
+  // --cluster list. Node 3 is replaced while it is the leader itself.
   run_admin_operation(cluster, 2, {"transfer", "4"}, "node 4 is now the leader");
   for (const int old : {1, 2, 3}) {
     SCOPED_TRACE(fmt::format("node {} is replaced", old));

@@ -115,7 +115,8 @@ std::vector<std::string> start_apache(const ProxyEnvironment& environment, const
                                "{0}/pid\nErrorLog {0}/error.log\n"
                                "User nobody\nGroup nogroup\n{1}Listen 127.0.0.1:{2}\n{3}",
                                folder, modules, environment.port, block));
-  // With -X, Apache runs as a single process, so it is killed when the test exits.
+  // -X makes Apache run as a single process. Killing that process at the end of the test then leaves no
+  // workers behind.
   return {find_program("apache2"), "-X", "-f", config};
 }
 
@@ -185,7 +186,8 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
   }
   [[nodiscard]] static test::Headers web_app_headers(const std::string& type, const std::string& token) {
     test::Headers headers = {
-        {"Origin", fmt::format("https://{}", kHostName)},  // As if TLS were terminated further in front.
+        // The origin is https, as if another proxy in front of the one under test had terminated TLS.
+        {"Origin", fmt::format("https://{}", kHostName)},
         {"Sec-Fetch-Site", "same-origin"},
         {"Accept-Encoding", "gzip, deflate, br"},
         {"Connect-Protocol-Version", "1"},
@@ -215,9 +217,9 @@ TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   message.set_recipient("ann");
   message.set_body(std::string(15'000, 'x'));  // Larger than a proxy's read buffer.
 
-  // If a response starts before the request body has been read to its end, Go's HTTP server (and so Caddy)
-  // closes the body, and sometimes the stream with it, before or after the first heartbeat. The web app
-  // reopens any stream that ends, so the test retries too.
+  // Caddy sometimes ends a watch right after it has started. The cause is that Go's HTTP server closes the
+  // request body if the response starts before that body has been read to its end, which can close the whole
+  // stream. The web app reopens any stream that ends, so the test retries too.
   v1::WatchResponse event;
   v1::SendMessageResponse sent;
   ASSERT_TRUE(wait_until([&] {

@@ -201,7 +201,8 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
     }
     rows = rows_at(node);
   }
-  // Streams are exempt, because a stream without events ends with its timeout, which counts as unknown.
+  // At most a quarter of the outcomes may be unknown. Streams are exempt from this limit, because a stream
+  // without events ends with its timeout, which counts as unknown.
   EXPECT_TRUE(method.server_streaming() || unknown <= kRoundsPerMethod / 4) << unknown << " are unknown";
   EXPECT_GE(10 * decoded, 3 * kRoundsPerMethod) << "too many inputs fail to decode";
   for (const int node : shared_cluster->ids()) {

@@ -32,7 +32,7 @@ using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::StartsWith;
 
-// The name of the one write that is refused by a log entry, so that the refusal is its stored result.
+// The name of the one write that the state machine refuses, so that the refusal is its stored result.
 constexpr const char* kRefusedWrite = "SendMessage to nobody";
 
 std::string new_request_id() { return client::RequestIdGenerator({}).generate(); }
@@ -190,7 +190,8 @@ bool all_writes_took_effect(client::Client& client, const Accounts& users) {
          !log_in(client, users.prefix + "changer", "battery staple").empty();
 }
 
-// New sessions for the users who logged out, changed their password or deleted their account. If a retry were
+// Sessions that are opened after the first attempts: for the account that logged out, for the account that
+// changed its password, and for a new account that has taken the deleted account's name. If a retry were
 // executed a second time, it would end one of these sessions.
 struct NewSessions {
   std::string logs_out;
@@ -400,8 +401,10 @@ TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
   for (const Write& write : writes) {
     first[write.name] = send_at(cluster_, cluster_.any_follower(leader), write);
     EXPECT_GT(position_in(first[write.name]), before) << first[write.name];
-    // The refused write had no effect to wait for, so its position may be later. expect_first_results() still
-    // shows that its result is stored.
+    // If the retry returned the stored result, its position is that of the first attempt, which was applied
+    // before the new sessions were opened. The refused write is exempt: it has no effect that the test could
+    // wait for above, so its first attempt may have been applied later. expect_first_results() still shows
+    // that its result is stored.
     EXPECT_TRUE(position_in(first[write.name]) < sessions.position || write.name == kRefusedWrite)
         << "the retry was executed again instead of returning the stored result: " << first[write.name];
   }
@@ -409,7 +412,8 @@ TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
   expect_nothing_changed(users, sessions, seen);
 }
 
-// J5: the retry of a send returns the first result even if the recipient has been deleted since.
+// Scenario J5 of tests/scenarios.md. The retry of a send returns the first result even if the recipient has
+// been deleted since.
 TEST_F(RetrySuite, ReturnsFirstResultAfterRecipientIsDeleted) {
   const auto client = cluster_.client();
   const std::string ann = sign_up(*client, "ann");
@@ -429,7 +433,8 @@ TEST_F(RetrySuite, ReturnsFirstResultAfterRecipientIsDeleted) {
   EXPECT_EQ(describe_outcome(client->send_message(message)), first);
 }
 
-// J5: a retry with a different password must reveal nothing about the first result.
+// Scenario J5 of tests/scenarios.md. A retry with a different password must reveal nothing about the first
+// result.
 TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   const auto client = cluster_.client();
   v1::CreateAccountRequest create;

@@ -53,7 +53,8 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   request.set_body("Y");
   EXPECT_FALSE(std::holds_alternative<Sent>(
       other_client->send_message(request, {.timeout = std::chrono::seconds(6)})));
-  // Once A is back, X is still there, and C is admitted as a new member and receives X.
+  // Once node `a` is back, the acknowledged message "X" must still exist. The wiped node `c` is then admitted
+  // as a new member, and receives that message too.
   cluster.start(a);
   cluster.wait_for_leader_among({a, b});
   cluster.wait_for_leader();
@@ -94,7 +95,7 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
         << cluster.log(node);
     EXPECT_TRUE(wait_until([&] { return log_contains(3, "was refused: " + refused); })) << cluster.log(3);
   }
-  // If several nodes refuse a node, its log names only one of them.
+  // Nodes 1 and 2 both refuse node 3, but node 3 logs only one of the refusals, so accept either.
   const auto logs_refusal_by = [&](int by) {
     return log_contains(
         3, fmt::format(
@@ -202,13 +203,15 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
         racers.emplace_back([&, racer] {
           const auto client = cluster.client({static_cast<int>(racer) + 1});
           bool was_changed = false;
-          // Stay well below the limit of 20 sessions per account. Otherwise the session that changes the
-          // password would be evicted as the oldest. A login that the client retries may open two sessions.
+          // Each thread tries at most three logins before it waits for the password change. That keeps the
+          // account below its limit of 20 sessions, even if a login that the client retries opens two. At the
+          // limit, the session that is to change the password would be evicted as the oldest.
           for (int number = 1; !was_changed; ++number) {
             if (number > 3) {
               EXPECT_TRUE(wait_until([&] { return is_changed.load(); }, std::chrono::minutes(2)));
             }
-            // Once `was_changed` is set, this is the last try, and it starts after the change is done.
+            // If the password change has finished before this login starts, the login must fail, and the loop
+            // ends after it.
             was_changed = is_changed || number > 3;
             const auto outcome = client->log_in(log_in);
             const auto* const done = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
@@ -324,8 +327,8 @@ TEST(SafetySuite, J09_AccountWithManyMessagesIsDeletedInSteps) {
   cluster.wait_for_leader();
   const std::string dan = sign_up(*cluster.client(), "dan");
   bool has_interleaved_sends = false;
-  // The sweep has few steps, and on a busy machine it can finish before another send arrives. So try several
-  // times.
+  // The test must see another user's send between two steps of the sweep. The sweep has only a few steps, and
+  // on a busy machine it can finish before any send arrives, so the test tries several times.
   for (int round = 1; round <= 4 && !has_interleaved_sends && !HasFailure(); ++round) {
     has_interleaved_sends = count_sends_during_sweep(cluster, dan, round) > 0;
   }

@@ -228,9 +228,9 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
   EXPECT_EQ(workload_messages(first), workload.acknowledged());
 }
 
-// J10: a follower must not depose the leader when its link goes down and up, or when it is frozen for a
-// while. On a very busy machine the leader can legitimately lose its followers, so the test makes several
-// attempts.
+// Scenario J10 of tests/scenarios.md: a follower must not depose the leader when its link goes down and up,
+// or when it is frozen for a while. On a very busy machine the leader can legitimately lose its followers, so
+// the test makes several attempts.
 TEST_F(SeveralMachinesSuite, J10_FlakyOrFrozenFollowerDoesNotDeposeLeader) {
   const auto times_leaderless = [&](int node) {
     const std::string log = cluster_.log(node);

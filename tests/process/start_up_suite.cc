@@ -125,8 +125,8 @@ TEST(StartUp, LogsMissingNodesUntilBootstrapAndThenReady) {
 }
 
 TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
-  Cluster single_node(
-      1);  // Its client and HTTP ports are listed below as the peer addresses of nodes 6 and 7.
+  // This node's client and HTTP ports are listed below as the peer addresses of nodes 6 and 7.
+  Cluster single_node(1);
   const std::string client = base::to_string(single_node.listen_addresses(1).at(0));
   const std::string http = base::to_string(single_node.listen_addresses(1).at(2));
   const std::string own = "127.0.0.1:" + std::to_string(free_port());

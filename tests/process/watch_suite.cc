@@ -173,7 +173,8 @@ class MovingWatch : public ::testing::Test {
   // Moves the watch to `node`, which has not applied all that the watch has received. Then waits until the
   // node has sent two heartbeats or the watch has left it, and checks that the node sent no messages.
   void visit_lagging(int node) {
-    // Wait for messages that cannot be part of a batch that was started before the disk stalled.
+    // Make sure that the watch is ahead of the node. The node may still store a batch that it began before
+    // its disk stalled, so wait for messages that are too new to be in that batch.
     ASSERT_TRUE(recorder_.wait_for_messages(workload_->count() + 3));
     bool is_at_node = false;
     for (int moves = 0; moves < 20 && !is_at_node; ++moves) {
@@ -184,7 +185,7 @@ class MovingWatch : public ::testing::Test {
     const auto connections = recorder_.connections();
     std::size_t visit = connections.size() - 1;
     while (connections[visit].server != address(node)) {
-      --visit;  // The watch has already left the node.
+      --visit;  // The watch has already moved on, so go back to its connection to the lagging node.
     }
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "the node is behind the watch";
     EXPECT_TRUE(wait_until(
@@ -269,7 +270,7 @@ TEST(WatchSuite, WatchLeavesNodeThatIsCutOffFromPeers) {
     EXPECT_THAT(recorder.disconnect_reasons(), ElementsAre("CUT_OFF"));
     workload.wait_for_more(20);
     workload.finish();
-    // The watch receives the messages that the majority committed, before the partition heals.
+    // While the partition still lasts, the watch receives the messages that the majority has committed.
     EXPECT_TRUE(recorder.wait_for_message(workload.acknowledged().back().id));
     EXPECT_EQ(recorder.messages(), workload.acknowledged());
     EXPECT_THAT(recorder.errors(), IsEmpty());

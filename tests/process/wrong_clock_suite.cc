@@ -133,7 +133,8 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
 
 TEST_P(WrongClockSuite, J16_ToleratesNodeThatStartsWithWrongClock) {
   faults(1).set_wall_offset(GetParam());
-  // Start node 1 alone, so that its retry timers must fire for it to find the other nodes.
+  // Start node 1 alone, so that its first attempts to connect fail. It must then retry on a timer, which
+  // tests that its timers work despite the wrong clock.
   cluster_.start(1);
   ASSERT_TRUE(wait_until([&] { return cluster_.log(1).contains("waiting for nodes 2, 3"); }));
   cluster_.start_all();
@@ -155,7 +156,8 @@ TEST_P(WrongClockSuite, J16_ToleratesLeaderClockJumpingAndReturning) {
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   faults(leader).set_wall_offset(GetParam());
   ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
-  // The next leader continues from the time that the previous leader wrote to the log.
+  // Replace the leader, to check that it has not written its wrong time to the log. The next leader continues
+  // from the time that it finds there.
   cluster_.stop(leader, SIGKILL);
   const int next = cluster_.wait_for_leader_among(cluster_.all_but(leader));
   cluster_.start(leader);
@@ -178,9 +180,9 @@ TEST_P(WrongClockSuite, J16_ToleratesFollowerClockJump) {
   expect_every_message_once();
 }
 
-// Timers that use the wall clock, as gRPC's do, must not be delayed by the jump: the leader must reconnect to
-// a restarted follower. On a busy machine, a node with a correct clock may become leader meanwhile, which
-// proves nothing, so the test then tries again.
+// After the leader's wall clock jumps, the leader must still reconnect to a restarted follower. The jump must
+// therefore not delay timers that use the wall clock, as gRPC's do. On a busy machine, a node with a correct
+// clock may become leader meanwhile. Such an attempt has not tested the wrong clock, so it is repeated.
 TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
   cluster_.start_all();
   cluster_.wait_for_leader();

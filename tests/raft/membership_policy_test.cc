@@ -14,7 +14,8 @@
 namespace parley::raft::testing {
 namespace {
 
-// Long enough to catch up and commit a membership change, but shorter than a new member waits for promotion.
+// How many ticks a restarted node gets to become a voter again. This is long enough to catch up and commit a
+// membership change, but shorter than a new member must wait for its promotion.
 constexpr int kTicksToReturn = 5;
 
 PolicyResult refused(PolicyError error, std::vector<NodeId> nodes = {}) {
@@ -109,7 +110,8 @@ TEST_F(MembershipPolicyTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) 
     ASSERT_TRUE(cluster.can_commit()) << alive - 1 << " alive";
     cluster.tick(2 * static_cast<int>(PolicyCluster::kLimits.gone_ticks));
   }
-  // The policy never goes below three voters, so one of the three remaining voters is a crashed node.
+  // Only two nodes are still running, but the policy never goes below three voters. So one of the three
+  // crashed nodes stays a voter, and the other two are learners.
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().voters.size(), 3U);
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().learners.size(), 2U);
   for (const std::string name : {"1", "2", "3", "4", "5"}) {
@@ -359,7 +361,8 @@ TEST_F(MembershipPolicyTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {
   EXPECT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
 }
 
-// The preferred node responds to the leader but never campaigns, and the leader cannot see why.
+// The node with the highest priority responds to the leader but never campaigns, so every handover to it
+// fails for no reason that the leader can detect.
 TEST_F(MembershipPolicyTest, FailedHandoversAreRetriedWithBackoff) {
   PolicyCluster cluster(3);
   cluster.tick(20);

@@ -35,7 +35,7 @@ class PolicyCluster {
   void crash(const std::string& name);
   void restart(const std::string& name);
   [[nodiscard]] bool is_down(const std::string& name) const { return !cluster_.nodes().at(name).core; }
-  // The node still follows, votes and responds, but never campaigns.
+  // Keeps the node from starting elections. It still follows, votes and responds.
   void forbid_campaign(const std::string& name) { run("may-campaign " + name + " allowed=false"); }
   // Starts a node with an empty log. It asks the leader to admit it on every tick until it receives entries.
   void start_empty(const std::string& name);

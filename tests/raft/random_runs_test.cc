@@ -90,8 +90,8 @@ class RandomRun {
     }
   }
 
-  // Ends all faults and gives the cluster time to elect a leader. Then proposes and replicates the entry
-  // "last".
+  // Ends all faults and gives the cluster time to elect a leader. Then proposes and replicates a final entry,
+  // whose data is "last".
   void heal() {
     run("heal");
     for (const std::string& name : names_) {
@@ -115,8 +115,8 @@ class RandomRun {
     }
   }
 
-  // Returns "" if the leader has applied the entry "last" and all its voters have applied the same entries.
-  // Otherwise describes the difference.
+  // Returns "" if the leader has applied the run's final entry, whose data is "last", and all its voters have
+  // applied the same entries. Otherwise describes the difference.
   [[nodiscard]] std::string check_convergence() const {
     const ScriptNode* leader = nullptr;
     for (const auto& [name, node] : cluster_.nodes()) {
@@ -290,7 +290,8 @@ TEST(RandomRuns, FiveNodes) {
   expect_happened(event_counts, kMustHappen);
   expect_happened(event_counts, {"(installed)", "(reconfigured)"});
 }
-// With two nodes, every commit needs both, so neither node ever needs a snapshot.
+// With two nodes, every commit needs both. Neither node can fall behind the committed entries, so neither
+// ever needs a snapshot.
 TEST(RandomRuns, TwoNodes) {
   expect_happened(run_seeds(2'000'000, scaled_run_count(20), 2, 1000), kMustHappen);
 }

@@ -122,7 +122,8 @@ class ScriptedCluster {
   std::size_t cached_entries_ = 1000;
   std::map<std::string, Core> previous_cores_;  // A copy of each core after the previous command.
   std::map<Term, Member> leaders_;              // The leader of every term so far.
-  // For each (node, read id), the highest index that any node had delivered when the read began.
+  // For each (node, read id), the highest index that any node had delivered as committed when the read began.
+  // A linearizable read must reach at least this index.
   std::map<std::pair<std::string, std::uint64_t>, Index> reads_;
   std::map<Index, Entry> committed_;  // Every entry that any node has delivered as committed.
 };

@@ -127,7 +127,8 @@ TEST(Accounts, WrongPasswordCannotChangeThePasswordOrDeleteTheAccount) {
 
 TEST(Accounts, ReusedNameBelongsToANewAccount) {
   Api api;
-  const User bob = api.create_account("bob");  // The first account becomes the admin.
+  // Create Bob first, so that he and not Alice becomes the admin.
+  const User bob = api.create_account("bob");
   const User alice = api.create_account("alice");
   (void)api.send(bob, "alice", "for the first alice");
   v1::DeleteAccountRequest remove;
@@ -212,8 +213,8 @@ TEST(Accounts, RejectsTokenWithOneChangedCharacter) {
   EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "bEaReR " + alice.token));
 }
 
-// J4: a login with the old password races a password change. A second Service, which stands for another node,
-// makes the change.
+// Scenario J4 of tests/scenarios.md: a login with the old password races a password change. A second Service,
+// which stands for another node, makes the change.
 TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
   Api api;
   service::Service other(api.node, fast_service_options());

@@ -22,8 +22,8 @@ using std::chrono::seconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Queues reads. Each step() advances the clock and completes the oldest read. Like a real node, it fails the
-// read if the deadline has passed.
+// A fake node that queues the reads that it receives. Each step() advances the clock and completes the oldest
+// read. Like a real node, it fails that read if the deadline has passed.
 class SteppedNode final : public node::ChatNode {
  public:
   [[nodiscard]] node::Deadline now() const { return now_; }

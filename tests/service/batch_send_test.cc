@@ -50,7 +50,8 @@ TEST_F(BatchSendTest, MessagesGetPositionsInRequestOrder) {
   EXPECT_THAT(received(), ElementsAre("one", "two", "three"));
 }
 
-// Records how many writes the node has seen whenever a group of messages has been decided.
+// SendMessages submits its messages in groups, and continues on the executor after each group. This executor
+// records how many writes the node has received by then.
 class GroupRecorder : public service::Executor {
  public:
   explicit GroupRecorder(const LocalNode& node) : node_(node), writes_before_(node.writes()) {}
@@ -86,7 +87,8 @@ TEST_F(BatchSendTest, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
   EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(70U));
 }
 
-// Holds back the tasks of a call, so that the call stays in progress after its first group.
+// SendMessages submits its messages in groups, and continues on the executor after each group. This executor
+// never runs its tasks, so the call stays in progress after its first group.
 class PausedExecutor : public service::Executor {
  public:
   void post(std::move_only_function<void()> task) override { tasks.push_back(std::move(task)); }

@@ -224,7 +224,8 @@ TEST_F(CallForwarding, ForwardsWriteOfAnUnknownSessionAsACallWithARequestId) {
   leader_.node.freeze_stale_reads(false);
 }
 
-// Rule 5: the account already exists, so the retry must verify its password, which needs the leader's state.
+// A retry of CreateAccount must be checked against the password of the account that the first attempt created
+// (rule 5). This node's state is unusable, so the node forwards the retry to the leader.
 TEST_F(CallForwarding, ForwardsRetriedCreateAccountToTheLeader) {
   v1::CreateAccountRequest create = with_name<v1::CreateAccountRequest>("bob");
   create.set_password("password one");

@@ -179,7 +179,8 @@ TEST_F(ServiceCluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
   EXPECT_NE(cluster_.wait_for_leader(), full);
 }
 
-// A node whose release does not support RenewSession would stop applying at the first such command.
+// No session may be renewed while a node runs a release without the RenewSession command, because that node
+// would stop applying entries at the first such command.
 TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   const std::string anna = sign_up(1, "anna");
   cluster_.wait_until_caught_up();
@@ -195,7 +196,8 @@ TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   for (const std::uint32_t id : {1U, 2U}) {
     ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_command_of_seen == 0; }));
     static_cast<void>(inbox(id, anna));
-    // If the read had proposed a renewal, the renewal would precede this send in the log.
+    // Wait for a write, so that the check below is not too early. If the read had proposed a renewal, the
+    // renewal would precede this send in the log.
     send(id, anna, "one");
     EXPECT_FALSE(is_renewed(3, anna));
   }
@@ -208,7 +210,7 @@ TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   }));
 }
 
-// The calls go to a follower, so their results travel between the nodes.
+// The calls go to a follower, so the test also checks that their results are forwarded back from the leader.
 TEST_F(ServiceCluster, AFollowerServesGroupsAndANewAccountJoinsTheDefaultRoom) {
   const std::uint32_t follower = cluster_.other_than(cluster_.wait_for_leader());
   const std::string anna = sign_up(follower, "anna");

@@ -17,7 +17,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Account 1 sent the message, 2 and 3 reacted, 4 joined after the quoted message, and 5 caused the event.
+// The same message event looks different to each viewer, so the accounts have different roles: account 1 sent
+// the message, 2 and 3 reacted to it, 4 joined too late to see the message that it quotes, and 5 caused the
+// event.
 TEST(EventViewCache, EveryViewerGetsExactlyTheirOwnView) {
   chat::MessageDetails details;
   details.reply_to = {.id = chat::MessageId(20), .sender = chat::AccountId(1), .text = "before 4 joined"};

@@ -50,7 +50,8 @@ class LocalNode : public node::ChatNode {
   void refuse_writes(std::optional<base::Error> error);
   // Queues linearizable reads and writes instead of running them. Passing false runs the queued requests.
   void hold_requests(bool hold);
-  // Stale reads keep seeing the current state, until this is called with false.
+  // Freezes the state that stale reads see, so that they miss all later writes, until this is called with
+  // false.
   void freeze_stale_reads(bool freeze);
   // Runs `action` once, just before the next write is applied.
   void before_next_write(std::function<void()> action);

@@ -322,7 +322,8 @@ TEST(Overload, CallsWithEndedSessionsShareOneReadBarrierAtATime) {
       << "one barrier is in flight, and the other reads share the next";
 }
 
-// The service's part of J6 and J22 (tests/scenarios.md): it passes on the node's outcome unchanged.
+// The service's part of scenarios J6 and J22 of tests/scenarios.md: if the node reports a write's outcome as
+// unknown, the service passes that outcome on unchanged.
 TEST(Overload, J6_UnknownOutcomeIsReportedAsUnknown) {
   Api api;
   const User alice = api.create_account("alice");

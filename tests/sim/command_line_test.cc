@@ -1,4 +1,5 @@
-// Tests the command line of parley_sim: the seeds that it selects, and its released exit codes.
+// Tests the command line of parley_sim: the seeds that it selects, and its exit codes, which must stay the
+// same as in earlier releases.
 #include "sim/command_line.h"
 
 #include <gtest/gtest.h>

@@ -42,10 +42,10 @@ TEST(Failover, KilledLeaderCausesNoSplitVoteAmongFourFollowers) {
   }
 }
 
-// The follower that first notices the leader's death may also have the longest log. The other followers
-// reject its campaign, because they still consider the leader alive, and it later rejects theirs. Unless it
-// campaigns again, the cluster has no leader for an election timeout. Only the few runs with a split vote may
-// take that long.
+// The first follower to notice the leader's death may campaign too early: the other followers reject it,
+// because they still consider the leader alive. If this follower has the longest log, it then rejects their
+// campaigns in turn. It must therefore campaign again soon, or the cluster has no leader for an election
+// timeout. Only the few runs with a split vote may take that long.
 TEST(Failover, CandidateThatCampaignedTooEarlyRetriesBeforeElectionTimeout) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(kSeeds / 15, {.nodes = nodes, .close_notice_spread = Duration(30'000)});
@@ -54,8 +54,9 @@ TEST(Failover, CandidateThatCampaignedTooEarlyRetriesBeforeElectionTimeout) {
   }
 }
 
-// An election needs two syncs, one after the other. On slow disks, the candidate must wait for them, and must
-// not abort the election by starting its next campaign.
+// An election needs two syncs, one after the other: the candidate stores its new term, and then the voters
+// store their votes. On slow disks, the candidate must wait for them, and must not abort the election by
+// starting its next campaign.
 TEST(Failover, ElectionOnSlowDisksIsNotCutShort) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(30, {.nodes = nodes,
@@ -65,9 +66,9 @@ TEST(Failover, ElectionOnSlowDisksIsNotCutShort) {
   }
 }
 
-// A leader detects a stalled disk after half an election timeout. It detects a full state disk at the next
-// SQLite commit, and answers clients until then. It then hands over to a follower, so there is no election
-// timeout and no split vote.
+// A leader whose disk fails hands over to a follower, so there is no election timeout and no split vote. The
+// leader detects a stalled disk after half an election timeout. If the disk that holds the state is full, the
+// leader detects this at the next SQLite commit, and answers clients until then.
 TEST(Failover, LeaderWithStalledOrFullDiskHandsOver) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     for (const auto [fault, limit] :
@@ -88,7 +89,8 @@ TEST(Failover, LeaderWithStalledOrFullDiskHandsOver) {
   }
 }
 
-// The nodes share a disk, but each stall starts and ends at a slightly different time for each node.
+// The nodes share a disk, so a handover would not help. The leader must stay although each stall starts and
+// ends at a slightly different time for each node.
 TEST(Failover, LeaderStaysWhileAllDisksStallTogether) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 30; ++seed) {
     Rng rng(seed);
@@ -107,7 +109,8 @@ TEST(Failover, LeaderStaysWhileAllDisksStallTogether) {
   }
 }
 
-// The followers store the write while the leader cannot, but only because the stall reaches them 20 ms later.
+// The followers store the write while the leader cannot, but only because the same stall reaches their disks
+// 20 ms later. The leader must not conclude that its disk is the only slow one and step down.
 TEST(Failover, LeaderStaysWhenACommonStallHitsItsWriteFirst) {
   const std::vector<DiskStall> stalls = {
       {.node = 0, .duration = Duration(1'000'000)},
@@ -158,8 +161,8 @@ TEST(Failover, LeaderWithFullDiskStaysUntilLastFollowerHasCaughtUp) {
   }
 }
 
-// No follower can take over. The leader must step down after two rounds of two election timeouts each, so
-// that clients get an error instead of waiting forever.
+// No follower can take over. The leader must step down after two rounds of handover attempts, each lasting
+// two election timeouts, so that clients get an error instead of waiting forever.
 TEST(Failover, LeaderWithFullDiskStepsDownIfNoFollowerMakesProgress) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto time_as_leader = time_until_step_down_without_successor(seed);

@@ -14,7 +14,9 @@ namespace parley::sim {
 
 #ifdef PARLEY_SIM_SLOW_BUILD
 inline constexpr std::uint64_t kSeeds = 30;
-inline constexpr bool kRequiresEveryFault = false;  // Too few seeds to trigger the rare faults.
+// Whether the tests require that every kind of fault occurred. Not in this build, because its few seeds may
+// miss the rare faults.
+inline constexpr bool kRequiresEveryFault = false;
 #else
 inline constexpr std::uint64_t kSeeds = 300;
 inline constexpr bool kRequiresEveryFault = true;

@@ -42,7 +42,8 @@ enum class Damage : std::uint8_t { flip_bits, truncation };
 class FaultsSoakFixture : public ::testing::Test {
  protected:
   FaultsSoakFixture() : FaultsSoakFixture({.users = 8, .mix = {.reads = 20}}, true) {}
-  // `may_lose_power` slows the nodes down, because the fault library then saves a copy of each unsynced page.
+  // Setting `may_lose_power` lets the test simulate power failures. It slows the nodes down, because the
+  // fault library then saves a copy of each unsynced page.
   FaultsSoakFixture(MixedWorkloadOptions workload_options, bool may_lose_power)
       : may_lose_power_(may_lose_power), workload_options_(std::move(workload_options)) {
     workload_options_.seed = soak_.seed;
@@ -126,7 +127,8 @@ class FaultsSoakFixture : public ::testing::Test {
   int manual_repairs_ = 0;
   int lost_pages_ = 0;
   std::set<int> to_reset_;
-  // One spare machine, so that no node runs on the last machine, which is behind a gateway.
+  // The test network has one machine more than there are nodes. Its last machine is behind a NAT gateway, and
+  // no node should run there.
   Network network_{kNodes + 1};
   std::vector<NodeFaults> faults_{kNodes};
   Cluster cluster_{options()};
@@ -191,8 +193,8 @@ TEST_P(DamagedFiles, DamageOnMinorityLosesNothing) {
     workload_->wait_for_more(100);
     const int leader = cluster_.wait_for_leader();
     const std::vector<int> victims = {leader, cluster_.any_follower(leader)};
-    // Restart the nodes first, because a clean shutdown moves the content of SQLite's WAL into the database
-    // file.
+    // Restart the nodes first. A clean shutdown moves the content of SQLite's WAL into the database file, so
+    // that damage to that file hits current data.
     if (GetParam().target == DamageTarget::state) {
       cluster_.stop(victims, SIGTERM);
       std::ranges::for_each(victims, [this](int node) { cluster_.start(node); });
@@ -248,7 +250,7 @@ TEST_F(DamagedSnapshot, IsRejectedByReceiver) {
                                    [&](int node) { return is_log_compacted(node); });
       },
       kLongTimeout));
-  workload_->finish();  // Otherwise the state would grow while it is being copied.
+  workload_->finish();  // Stop the workload, or else the state would grow while it is being copied.
   wipe_and_restart(cluster_, victim);
   const auto incoming = cluster_.data_folder(victim) / "incoming.db";
   const auto has_enough_arrived = [&incoming] {

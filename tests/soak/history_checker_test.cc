@@ -96,7 +96,8 @@ TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
   expect_only(Anomaly::reordered);
 }
 
-// The stale read first reports its true, old position, and then claims a current one.
+// The stale read is checked twice. It first reports its true, old position, and then falsely reports a
+// current one. Both must be detected.
 TEST_F(HistoryCheckerTest, DetectsStaleRead) {
   history.push_back(
       make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));

@@ -34,7 +34,8 @@ constexpr const char* kFaultNames[] = {"killed", "frozen", "cut off", "cut off f
 
 enum class MembershipChange : std::uint8_t { none, disk_lost, removed_and_joined };
 
-// The network has one spare machine, so that no node runs on the last machine, which is behind a gateway.
+// The test network always puts its last machine behind a NAT gateway. This test does not need that, so its
+// network has one machine more than there are nodes, and the last one stays unused.
 ClusterOptions options_on(const Network& network) {
   ClusterOptions options = network.cluster_options();
   options.nodes = kNodes;

@@ -51,8 +51,9 @@ class MembersSoak : public ::testing::Test {
     EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
   }
 
-  // Kills the leader and then two random nodes, and restarts all three at the end. Before the third kill,
-  // waits until the leader has demoted the first two, so that two nodes are still a majority.
+  // Kills three of the five nodes, first the leader and then two at random, and restarts them at the end.
+  // Before the third kill, waits until the leader has demoted the first two, so that the two survivors are a
+  // majority of the three remaining voters.
   void fail_down_to_two() {
     std::vector<int> alive = cluster_.ids();
     std::ranges::shuffle(alive, random_);

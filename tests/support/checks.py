@@ -29,7 +29,7 @@ def project_files(root: str | Path, *folders: str) -> Iterator[Path]:
 
 
 def problems_in(files: dict[str, str], check: Check) -> list[str]:
-    """Runs the check on a temporary tree of these files, given as text by path."""
+    """Writes `files`, a map from path to text, to a temporary folder, and returns what the check finds there."""
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             path = Path(root) / name

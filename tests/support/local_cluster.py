@@ -1,7 +1,7 @@
 """Runs parleyd processes on loopback, for the Python suites and the benchmarks.
 
-The launcher itself is tests/released/nodes.py, which stays unchanged so that the suites of that folder keep checking
-the same thing. This module extends it, and is the only file outside that folder to import it.
+The launcher itself is tests/released/nodes.py. The suites in that folder check the behavior of released versions, so
+the folder must not change. This module extends the launcher, and is the only file outside that folder to import it.
 """
 import sys
 from pathlib import Path

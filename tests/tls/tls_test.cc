@@ -233,7 +233,8 @@ TEST_F(KeyringTest, NodesConnectIfTheyAreAtMostOneStepOfARotationApart) {
   EXPECT_EQ(mixed.client.peer_ca_fingerprint(), ca_.fingerprint());
 }
 
-// Each round builds the folder as a crash leaves it after that many of the switch's three writes.
+// Switching to a new CA writes three files. Each round builds the TLS folder as a crash would leave it after
+// 0, 1, 2 or 3 of those writes.
 TEST_F(KeyringTest, SwitchCanBeCompletedAfterACrashBetweenItsWrites) {
   const std::vector<std::pair<std::string, std::string>> writes = {
       {folder_ + "/previous-authority.pem", ca_.to_pem_with_key()},

@@ -358,7 +358,8 @@ TEST(LogCrash, PlantedBugDiskThatLiesAboutSyncsIsCaught) {
 // --- A full disk ---
 
 // Retries a step that failed for lack of space, as the disk thread does. If `seals_between` is set, a seal is
-// written before each retry, so that a shorter batch comes between the attempts.
+// written before each retry. This tests the case that a shorter batch is written over the remains of the
+// failed attempt.
 DiskResult<void> run_with_retries(Log& log, const Step& step, bool seals_between) {
   DiskResult<void> done = step.on_log(log);
   for (int times = 0; times < 20 && !done && done.error().is_transient(); ++times) {
@@ -479,9 +480,9 @@ TEST(LogCrash, J18_overwritten_entries_do_not_reappear_when_segments_are_deleted
   }
 }
 
-// The disk thread deletes one segment at a time, and stores the waiting batches in between. The batches
-// returned here start new segments, overwrite an entry, change the vote and move the compaction point while
-// obsolete segments still exist.
+// Returns steps that imitate the disk thread, which deletes compacted segments one at a time and stores
+// waiting batches in between. While compacted segments still exist, the steps start new segments, overwrite
+// an entry, change the vote and move the compaction point.
 std::vector<Step> steps_between_deletions() {
   const auto delete_segment = [](Log& log) -> DiskResult<void> {
     const auto deleted = log.delete_compacted_segment();
@@ -565,8 +566,8 @@ TEST(LogCrash, J1_survives_power_failure_during_log_creation) {
   }
 }
 
-// The data folder was just created, either by this process or by an earlier one that was killed before it
-// synced the parent folder.
+// The log must survive a power failure right after its data folder was created. The folder was created either
+// by this process, or by an earlier one that was killed before it synced the parent folder.
 TEST(LogCrash, NewlyCreatedDataFolderSurvivesPowerFailure) {
   for (const bool was_made_before : {false, true}) {
     for (std::uint64_t seed = 0; seed < 20; ++seed) {

@@ -124,7 +124,8 @@ TEST(LogDamage, J17_detects_flipped_bit_anywhere) {
   }
 }
 
-// The seal is now the last batch, so no batch with entries can be dropped as a torn tail.
+// In a sealed log the last batch is the empty seal, so damage to a batch with entries is never mistaken for a
+// torn tail.
 TEST(LogDamage, J17_detects_flipped_bit_anywhere_in_a_sealed_log) {
   SampleLog sample = make_sample_log();
   {
@@ -272,8 +273,9 @@ TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
       ASSERT_EQ(content_of(opened->log, opened->recovered), sample.history.back());
       EXPECT_TRUE(is_all_zero(disk.content(location.path).substr(location.begin)));
     }
-    // After the second crash, the disk has the start of the new batch, followed by zeros or the rest of the
-    // old batch.
+    // After the first crash, the node writes a new batch in the same place and crashes again. The disk then
+    // has the start of the new batch, followed by zeros, or by the rest of the old batch if the zeros that
+    // recovery wrote were lost.
     for (const bool zeros_were_lost : {true, false}) {
       Image mixed = zeros_were_lost ? torn : sample.image;
       mixed[location.path].replace(location.begin, cut, new_batch.at(location.path), location.begin, cut);
@@ -285,9 +287,10 @@ TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
   }
 }
 
-// An entry's data contains a copy of real records, and a record forged for the exact offset at which it will
-// be stored. Recovery must not take these for records. As a control, the test also forges a record with the
-// segment's real salt, which recovery must notice.
+// A segment's checksums include a random salt, so that message data cannot pass for records. Here an entry's
+// data contains a copy of real records, and a record that is forged for its exact offset but with a wrong
+// salt. Recovery must ignore both. As a control, the test repeats this with the real salt, and recovery must
+// then notice the forged record.
 TEST(LogDamage, J17_entry_data_that_looks_like_a_record_is_ignored) {
   const SampleLog sample = make_sample_log();
   const BatchLocation last = batches_of(sample.image).back();
@@ -340,7 +343,8 @@ void change_segment_start(Image& image, const std::string& path,
   content.replace(kSegmentHeaderBytes, bytes.size(), bytes);
 }
 
-// Recovery checks each segment-start record against the result of replaying the earlier segments.
+// The first record of each segment states where the log stood when the segment began. Recovery checks that
+// record against the result of replaying the earlier segments.
 TEST(LogDamage, SegmentStartThatContradictsEarlierSegmentsIsDamage) {
   const SampleLog sample = make_sample_log();
   const std::string second = std::next(sample.image.begin())->first;

@@ -52,7 +52,9 @@ class RandomLogRun {
     }
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
-    if (disk_.has_injected()) {  // The fault may have been a power failure.
+    // The log opened although a fault was injected. That fault may have been a power failure, after which the
+    // disk is unusable, so simulate a crash.
+    if (disk_.has_injected()) {
       crash_or_kill();
       return;
     }

@@ -44,7 +44,8 @@ let adminToken: string;
 const ids = new RequestIds();
 beforeAll(async () => {
   cluster = await RealCluster.start(3);
-  // The first account is the admin, and the last admin cannot be deleted.
+  // Create an admin first, so that the tests can delete their own accounts. The first account becomes the admin, and
+  // the last admin cannot be deleted.
   adminToken = (await signUp('gRPC, proto')).token;
 });
 afterAll(async () => {
@@ -284,7 +285,8 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const end = new AbortController();
     const stream = b.messages.watch({}, { signal: end.signal });
     const events = stream[Symbol.asyncIterator]();
-    // The first heartbeat reports "writable", unless an election is in progress.
+    // Wait for the first heartbeat that reports "writable". That is normally the very first one, unless an election is
+    // in progress.
     const start = await nextOf(events, ({ event: each }) => each.case !== 'heartbeat' || each.value.writable);
     expect(start.event.case).toBe('heartbeat');
 
@@ -456,8 +458,8 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
         alice.messages.sendMessage({ recipient: alice.name, body: 'hello', requestId: hourAhead.make() }),
       );
     let ahead = await sendAhead();
-    // The outcome is unknown if the node had to forward the write to a second leader, because the first may
-    // have received it.
+    // Repeat the send while its outcome is unknown. That happens if the leader changed while the node was forwarding
+    // the write, because the first leader may have received it.
     while (ahead.info?.outcome === Outcome.UNKNOWN) ahead = await sendAhead();
     expect(ahead).toMatchObject({
       code: Code.FailedPrecondition,
@@ -577,10 +579,10 @@ describe('deadlines', () => {
         try {
           for (const node of cluster.nodes.slice(1)) await node.freeze();
           const failed = await errorOf(alice.messages.sendMessage(request, { timeoutMs: 400 }));
-          // Use a raw request without a client-side timeout, to see the node's own response at the deadline.
           const answer = await raw(cluster.node(0).origin, alice.token, '400', request);
           const said: unknown = await answer.json();
-          // After this long without a leader, a node refuses at once instead. Then the test tries again.
+          // After 2 seconds without a leader, a node refuses a write at once instead of waiting for its deadline. If
+          // the requests took that long, the test skips the check and tries again.
           wasQuick = Date.now() - start_ms < 2_000;
           if (wasQuick)
             expect([failed.code, answer.status, said]).toMatchObject([

@@ -63,7 +63,7 @@ class Person {
     return this;
   }
 
-  // With `cancel`, the call is cancelled right after it starts.
+  // Makes a unary call. If `cancel` is true, cancels the call right after it starts.
   call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
@@ -185,7 +185,7 @@ test('pings are answered, and frequent keepalives do not close the connection', 
     'grpc.keepalive_timeout_ms': kTimeout_ms,
   }).signUp();
   const events = eventsOf(alice.open(watch, {}));
-  // Heartbeats are 2 s apart.
+  // Three heartbeats take at least 4 s, in which the client sends many keepalive pings.
   for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false);
   const session = connect(cluster.node(0).origin);
   await once(session, 'connect');

@@ -113,9 +113,11 @@ test('without a majority the model is read-only, and the outbox is sent in order
   await until(() => bodies(b).length === 4, 'the outbox at its end', kLong_ms);
   await reloaded.isLive();
   expect(bodies(b)).toEqual(['before', 'one', 'two', 'three']);
-  // The recipient can see a message before the sender has the response.
+  // Wait for the sender's outbox to empty, because the recipient can see a message before the sender has the
+  // response.
   await until(() => reloaded.app.queuedCount.value === 0);
-  // Not "reconnecting", because the tab's node is still up.
+  // When the majority was lost, the connection went straight to "read_only". It did not show "reconnecting",
+  // because the tab's own node stayed up.
   expect(kinds.find((kind) => kind !== 'live')).toBe('read_only');
 });
 

@@ -1,4 +1,5 @@
-// Follows a returning reader through Activity, the sidebar, the notification preferences and search.
+// Tests what a user who returns to many unread messages does: using Activity, the sidebar, the notification
+// preferences and search.
 import type { Locator } from '@playwright/test';
 
 import { NotificationLevel } from '../src/gen/parley/v1/api_pb';
@@ -96,7 +97,7 @@ test('a returning reader finds what is meant for them, and arranges the sidebar'
   });
 
   await test.step('a link to a message survives the login, and the message can be saved', async () => {
-    consoles.expectRefusal(401); // For the dialog's calls that are still in flight.
+    consoles.expectRefusal(401); // The settings dialog's calls that are still in flight at the logout are refused.
     await (await chat.openSettings()).getByRole('button', { name: 'Log out' }).click();
     await expect(chat.loginScreen).toBeVisible();
     await chat.visit(`#/message/${String(mention)}`);

@@ -82,7 +82,7 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await expect(page).toHaveTitle('(1) Parley');
   await expect(inConversation).toHaveText(['Where is the key?', 'Thanks']);
 
-  // The unread reply stays within reach although its first message is deleted.
+  // The user can still open the unread reply after the thread's first message is deleted.
   consoles.expectRefusal(404);
   await ann.client(MessageService).deleteMessages({ messageIds: [threadId] });
   await press('New in a thread');
@@ -91,7 +91,8 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await expect(page).toHaveTitle('Parley');
 });
 
-// The fixture fails a test if any request fails, so this also covers the lookup of "#nonsense".
+// The fixture fails a test if any request fails. This test therefore also checks that looking up the unknown room
+// "#nonsense" causes no failed request.
 test("a room's preview loads pictures and files, and an unknown #word stays text", async ({
   open,
   person,

@@ -61,8 +61,8 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
   await expect(node(leader)).toContainText('Healthy');
 
-  // Kill the reporting node, so that another takes over. That is usually the node that served the web app,
-  // unless it was slow to respond.
+  // Kill the node from which the view gets its data (the reporting node), so that the view must switch to
+  // another. The reporting node is the one that served the web app, unless that node was slow to respond.
   const here = Number(
     await view.getByRole('listitem').filter({ hasText: 'reporting' }).getAttribute('data-node'),
   );

@@ -8,7 +8,7 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
   person,
   consoles,
 }) => {
-  consoles.expectRefusal(404); // Unknown names are looked up.
+  consoles.expectRefusal(404); // The web app looks up the unknown names that the test types, and gets 404.
   const [ann, ben, cat] = await Promise.all([person('ann'), person('ben'), person('cat')]);
   const [name, other] = [freshName('team'), freshName('other')];
   const roomId = await ann.makeRoom(name, [ben]);

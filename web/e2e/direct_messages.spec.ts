@@ -5,7 +5,8 @@ import { expect, test } from './support/test';
 import { kTimeout_ms, until } from './support/wait';
 
 const kMethod = /\/parley\.v1\.\w+\/(\w+)$/;
-const kQuiet = 6; // In heartbeats, which makes at least ten seconds.
+// The number of heartbeats for which an idle tab must send no request. Six heartbeats take at least ten seconds.
+const kQuiet = 6;
 
 const methodOf = (request: Request): string => kMethod.exec(request.url())?.[1] ?? request.url();
 
@@ -42,9 +43,11 @@ test('two browsers chat live through two different nodes, without polling', asyn
       asked.push(request);
       heard = 0;
     });
+    // `heard` counts every arrival of data as a heartbeat. Reset it when a request finishes, because the data
+    // that arrived was that request's response.
     bens.page.on('requestfinished', () => {
       heard = 0;
-    }); // That data was a response, not a heartbeat.
+    });
     await until(
       `${String(kQuiet)} heartbeats, and nothing is asked in between`,
       () => heard >= kQuiet,
@@ -62,8 +65,9 @@ test('two browsers chat live through two different nodes, without polling', asyn
     await expect(anns.message('All five.')).toBeVisible();
     await bens.expectCommitted('All five.');
     for (const line of lines) await anns.expectStatus(line, 'Read');
-    // The only requests should result from reading and replying. If there is no leader or a node is slow, the
-    // tab also retries and probes other nodes. A retried write has the same request id.
+    // The tab should have made requests only for reading and replying. If there is no leader or a node is slow, it also
+    // retries and probes other nodes. A retried write has the same request id and thus the same body, so `writes`
+    // counts distinct bodies.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
     const writes = (wanted: string): number =>
       new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
@@ -81,7 +85,8 @@ test('two browsers chat live through two different nodes, without polling', asyn
     expect(asked.map(methodOf).filter((method) => !expected.includes(method))).toEqual([]);
     expect(writes('SendMessage')).toBe(1);
     expect(writes('MarkRead')).toBeLessThanOrEqual(lines.length);
-    // Each MarkRead causes one reload of the counts, and a second if another MarkRead overtakes that reload.
+    // Each MarkRead causes one reload of the unread counts. It causes a second reload if another MarkRead
+    // takes effect while the first reload is in progress.
     const answers = await Promise.all(all('GetUnreadCounts').map((request) => request.response()));
     expect(answers.filter((answer) => answer?.ok()).length).toBeLessThanOrEqual(2 * writes('MarkRead'));
   } finally {
@@ -130,7 +135,7 @@ test('a message is marked as read only when it is seen in a focused window with 
   await anns.open(ben.name);
   await bens.expectStatus('seen when opened', 'Read');
 
-  // Without focus.
+  // A message that arrives while the window has no focus stays unread until the focus returns.
   const devtools = await anns.page.context().newCDPSession(anns.page);
   await devtools.send('Emulation.setFocusEmulationEnabled', { enabled: false });
   const other = await anns.page.context().newPage();
@@ -145,7 +150,7 @@ test('a message is marked as read only when it is seen in a focused window with 
   await expect(anns.page.locator('.unread-divider + [data-key]')).toContainText('arrived behind her back');
   await other.close();
 
-  // With the setting off.
+  // A message also stays unread if the user has switched off marking as read.
   const settings = await anns.openSettings();
   await settings.getByRole('checkbox', { name: 'Mark messages as read when I see them' }).uncheck();
   await anns.page.keyboard.press('Escape');
@@ -288,7 +293,8 @@ test('two tabs of one account show the same data and share one stream', async ({
   await first.send('from the first');
   await second.expectCommitted('from the first');
   for (const tab of [first, second]) await tab.expectBodies(['a whole thought', 'heard', 'from the first']);
-  // Poll, because a new tab briefly leads too if the first tab's heartbeat reaches it late.
+  // Poll, because there may briefly be two streams: a new tab also becomes the leader tab if the first tab's
+  // heartbeat reaches it late.
   await expect.poll(() => streams.size, 'one stream for both').toBe(1);
 
   // When the older tab closes, the other takes over.
@@ -302,7 +308,8 @@ test('two tabs of one account show the same data and share one stream', async ({
   await third.visit();
   await third.expectLive();
   const settings = await third.openSettings();
-  consoles.expectRefusal(401); // For the dialog's calls that are still in flight.
+  // The settings dialog's calls that are still in flight at the logout will get status 401.
+  consoles.expectRefusal(401);
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(third.loginScreen).toBeVisible();
   await expect(second.loginScreen).toBeVisible();

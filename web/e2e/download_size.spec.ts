@@ -56,7 +56,7 @@ test('a part that cannot be loaded is reported, and the text stays readable', as
 }) => {
   const ann = await person('ann');
   const chat = await open({ serviceWorkers: 'block' });
-  consoles.wasOffline = true; // Allows the failed download.
+  consoles.wasOffline = true; // Keeps the console error for the aborted download below from failing the test.
   await chat.page.route('**/commonmark_parser-*.js', (route) => route.abort());
   await ann.send(ann.name, '**Later**');
   await chat.logIn(ann.name);

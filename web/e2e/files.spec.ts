@@ -111,7 +111,7 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   await button(page, 'View screen.png').click();
   await expect(page.getByAltText('screen.png')).toHaveJSProperty('naturalWidth', 900);
   await page.keyboard.press('ArrowRight');
-  // The orientation was preserved.
+  // Removing the location has kept the EXIF tag that rotates the photo, so its 900-pixel side is upright.
   await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900);
   await expectAccessible(anns);
   await page.keyboard.press('Escape');
@@ -127,7 +127,7 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   ]);
   expect(readFileSync(await saved.path())).toEqual(kNotes.buffer);
   await expectAccessible(anns);
-  consoles.expectRefusal(404); // The new tab requests a favicon.
+  consoles.expectRefusal(404); // The file's new tab requests a favicon, which does not exist.
   const [tab] = await Promise.all([page.context().waitForEvent('page'), link(list, /^Open .*txt/).click()]);
   await expect(tab.locator('pre')).toHaveText('<script>Grüße');
 });
@@ -146,8 +146,9 @@ test('a file opens when its link has expired', async ({ open, person, consoles }
     const now = Date.now.bind(Date);
     Date.now = () => now() + 3_600_000;
   });
-  consoles.expectRefusal(404); // The new tab requests a favicon.
-  // Without pointer events, which would fetch a new link before the click.
+  consoles.expectRefusal(404); // The file's new tab requests a favicon, which does not exist.
+  // Dispatch a bare click event. A real click starts with pointer events, and those would make the web app renew the
+  // expired link before the click.
   const [tab] = await Promise.all([page.context().waitForEvent('page'), notes.dispatchEvent('click')]);
   await expect(tab.locator('pre')).toHaveText('<script>Grüße');
   expect(tab.url()).not.toBe(expired);

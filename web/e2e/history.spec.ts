@@ -10,7 +10,7 @@ const kMany = 3_000;
 const kMostShown = 300;
 
 interface Climb {
-  readonly seen: number; // The number of distinct messages.
+  readonly seen: number; // The number of distinct messages that were rendered while scrolling up.
   readonly mostShown: number;
   readonly loads: number;
   // The largest movement of the scroll position in any frame while older messages were prepended.
@@ -32,13 +32,15 @@ async function climb(chat: ChatPage): Promise<Climb> {
       for (const element of shown) seen.add(element.querySelector('.body')?.textContent ?? '');
       mostShown = Math.max(mostShown, shown.length);
     };
-    // Measure relative to the list, because the web app preserves positions within the list.
+    // Measure from the top of the list and not of the window, because the web app keeps a message still only
+    // relative to the list.
     const topOf = (element: Element): number =>
       element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
     take();
     for (let idle = 0; idle < 600; ) {
-      // Stop short of the top, where a clamped scroll position would look like a preserved one.
+      // Stop short of the top. There the browser clamps the scroll position to 0, which could hide a wrong
+      // movement.
       log.scrollTop = Math.min(log.scrollTop, 150);
       const edge = log.getBoundingClientRect().top;
       const anchor = all().find((element) => element.getBoundingClientRect().bottom > edge);

@@ -4,7 +4,7 @@ import type { Locator } from '@playwright/test';
 import { AdminService, MessageService } from '../src/gen/parley/v1/api_pb';
 import { expect, test } from './support/test';
 
-// This test has its own cluster, because it names the chat.
+// This test has its own cluster, because it changes the chat's name, which other tests would see.
 test.use({ clusterOptions: { nodes: 1, proxied: false } });
 
 const kTag = '"><img src=x onerror=alert(1)>';

@@ -205,7 +205,8 @@ test('on a phone, Next brings both results into view', async ({ page }) => {
     'aria-current',
     'step',
   );
-  await button(page, 'Next').dispatchEvent('click'); // click() would scroll the page by itself.
+  // Playwright's click() would scroll the page by itself, so dispatch the event directly.
+  await button(page, 'Next').dispatchEvent('click');
   await expect(summary(page, 'Raft')).toContainText('Alice gets no acknowledgement');
   const [raft, bar] = [await summary(page, 'Raft').boundingBox(), await stepper(page).boundingBox()];
   expect(raft!.y + raft!.height).toBeLessThan(bar!.y);

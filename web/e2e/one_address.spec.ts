@@ -47,8 +47,9 @@ async function startNodes(): Promise<void> {
   );
 }
 
-// Starts Chromium with its own home folder and /etc/hosts. Its built-in resolver is disabled, because it
-// would use only the first line for a name.
+// Starts Chromium with its own home folder and /etc/hosts, which has one line for each node's address.
+// Chromium's built-in resolver is disabled, because it would use only the first of those lines, and so reach
+// only one node.
 function startBrowser(launch: LaunchOptions): Promise<Browser> {
   mkdirSync(join(folder, '.pki/nssdb'), { recursive: true });
   run('certutil', '-d', 'sql:.pki/nssdb', '-N', '--empty-password');
@@ -113,7 +114,8 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
     await ben.register('ben');
     await ben.expectLive();
     await ben.visit('#/with/ann');
-    // Under automation every tab reports that it has the focus.
+    // Pretend that the tab is in the background, so that new messages cause notifications. Under automation,
+    // every tab would otherwise report that it has the focus.
     await page.evaluate(() => {
       document.hasFocus = () => false;
     });

@@ -67,7 +67,9 @@ test('a message arrives once if the tab reloads during its send', async ({ open,
   await anns.send('behind it');
   await expect(anns.message('behind it')).toHaveCount(1);
   await lost.answered;
-  cluster.wasFaulty = true; // The reload aborts the pending request, which the browser logs as an error.
+  // Allow network errors in the browser's console. The reload aborts the pending request, which the browser
+  // logs as an error.
+  cluster.wasFaulty = true;
   await anns.page.reload();
   await anns.expectCommitted('sent and asked again');
   await anns.expectCommitted('behind it');

@@ -69,7 +69,8 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await expect(annas.composer).toHaveValue('Coffee, @ben ');
   await page.keyboard.press('Enter');
   await expect(bens.room('Küche / 2')).toHaveAccessibleName(/1 mention 2 unread$/);
-  await expect(bens.page).toHaveTitle('(1) Parley'); // Only the mention counts.
+  // The tab's title counts only the mention, not the other unread message.
+  await expect(bens.page).toHaveTitle('(1) Parley');
   await bens.room('Küche / 2').tap();
   await expect(saying(bens, 'Welcome')).toContainText('Anna Schmidt anna');
   await expect(bens.page.locator('.message-mentions-me .mention')).toHaveText('@ben');

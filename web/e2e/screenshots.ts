@@ -33,7 +33,7 @@ interface People {
   readonly priya: Api;
 }
 
-// The rooms in which Lena has nothing to answer, and her direct messages.
+// Creates the conversations that fill Lena's sidebar: rooms in which nothing needs her answer, and her direct messages.
 async function background({ lena, marta, jonas, kofi, priya }: People): Promise<void> {
   const others = [lena, jonas, kofi, priya];
   for (const name of ['announcements', 'customers', 'releases']) await marta.makeRoom(name, others);
@@ -47,7 +47,7 @@ async function background({ lena, marta, jonas, kofi, priya }: People): Promise<
   await kofi.send(lena.name, 'The total on page two looks too high');
 }
 
-// The messages that fill Lena's Activity.
+// Sends the messages that fill Lena's Activity list.
 async function forLena({ lena, marta, jonas, kofi, priya }: People): Promise<void> {
   const others = [lena, jonas, kofi, priya];
   const design = await marta.makeRoom('design', others);

@@ -97,8 +97,8 @@ test('a link marks nothing as read, and messages that were read just before leav
   await chat.send('seen');
   await expect.poll(stored).toEqual([0, 0]);
 
-  // The app waits a few seconds before it sends the next read position, so use the tab's title to find out
-  // when the app has marked the message as seen.
+  // The app waits a few seconds before it sends the next read position, so the server cannot show yet that
+  // the message was seen. Watch the unread count in the tab's title instead, which changes at once.
   await chat.page.evaluate(() => (document.hasFocus = () => false));
   await ben.post(roomId, `@${ann.name} two`);
   await expect(chat.page).toHaveTitle(/^\(1\)/);

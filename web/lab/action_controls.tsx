@@ -1,4 +1,5 @@
-// The buttons of free mode. Each appends one step to the trace.
+// The buttons of the lab's "Free mode" view, in which the user builds a simulated run step by step. Each
+// button appends one step to the run's trace.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 

@@ -1,4 +1,6 @@
 // Saves a file through the browser's downloads.
+
+// How long the browser has to start a download before the URL of its content is revoked.
 const kDownloadStart_ms = 60_000;
 
 export function download(name: string, content: Blob): void {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 
 interface Props {
-  readonly step: number; // Counts from 1. It is 0 before the first step.
+  readonly step: number; // The number of the current step, counted from 1. It is 0 before the first step.
   readonly count: number;
   readonly title: string;
   readonly comment?: string | undefined;
@@ -17,7 +17,8 @@ function usesArrowKeys(target: EventTarget | null): boolean {
   return target instanceof Element && target.matches('select, input:not([type=checkbox])');
 }
 
-// On a phone the introduction fills most of the screen, and would hide what a step changes.
+// Scrolls the stage to the top of the screen when one of its buttons is clicked. On a phone the introduction
+// above it fills most of the screen, so the user would not see what a step changes.
 function scrollPastIntroduction(event: MouseEvent): void {
   const stage = event.target instanceof Element ? event.target.closest('button')?.closest('.stage') : null;
   if (stage && stage.getBoundingClientRect().top > innerHeight / 4) stage.scrollIntoView();

@@ -4,15 +4,15 @@ import type { Step, Trace } from './trace';
 
 export interface Scene {
   readonly comment: string;
-  // Set if the chapter has no trace. The scene then has its own title, and shows the quorum table for `size`
-  // servers.
+  // Set only in a chapter that plays no simulated run. Such a scene has its own title, and shows a table of
+  // quorums in a cluster of `size` servers instead.
   readonly quorum?: { readonly title: string; readonly size: number };
 }
 
 export interface Chapter {
   readonly title: string;
   readonly paragraphs: readonly string[];
-  readonly trace?: Trace; // It has one step for each scene.
+  readonly trace?: Trace; // The simulated run that the chapter plays. It has one step for each scene.
   readonly scenes: readonly Scene[];
 }
 

@@ -1,4 +1,5 @@
-// Steps through a whole trace, including the final check, a step that the server adds after the trace's last.
+// Steps through a whole trace. The last step is the final check, which the server appends to the trace's own
+// steps.
 import type { JSX } from 'preact';
 
 import { Comparison } from './comparison';
@@ -16,7 +17,9 @@ export function TracePlayer({ trace, step: wantedStep, onStep }: Props): JSX.Ele
   const result = useRuns(trace);
   const shownSteps = (result?.trace ?? trace).steps.length;
   const count = shownSteps + 1;
-  // While the run of a longer trace is loading, the final check of the previous run must not flash up.
+  // The last of the `count` steps is the final check. While a changed trace is being simulated, `result`
+  // still holds the previous run. Stop before that run's final check, which would otherwise appear for a
+  // moment.
   const step = Math.min(wantedStep, result?.trace === trace ? count : shownSteps);
   const firstStep = Math.min(shownSteps, 1);
   return (

@@ -1,4 +1,4 @@
-// The trace that the user builds in free mode, with its undo history.
+// The trace that the user builds step by step in the lab's "Free mode" view, with its undo history.
 import { useRef, useState } from 'preact/hooks';
 
 import { errorMessage, fetchTraceFile, parseTraceFile } from './api';
@@ -13,7 +13,8 @@ export interface FreeRun {
   readonly error: string | undefined;
   readonly canUndo: boolean;
   readonly showStep: (step: number) => void;
-  // `makeStep` receives the steps so far. The result says whether the server accepted the new step.
+  // Appends a step to the trace. `makeStep` builds that step from the steps so far. Resolves to whether the lab's
+  // server accepted the new step.
   readonly append: (makeStep: (steps: readonly Step[]) => Step) => Promise<boolean>;
   readonly setProtocol: (protocol: string) => void;
   readonly replace: (trace: Trace) => void;
@@ -41,7 +42,8 @@ export function useFreeRun(): FreeRun {
     history.current.push(trace);
     showLatest(step);
   };
-  // Operations wait for the server, so they run one at a time. Otherwise a quick second click could be lost.
+  // Runs the operations one at a time. Each reads the latest trace and may then wait for the server, so two
+  // quick clicks could otherwise start from the same trace, and one of the changes would be lost.
   const enqueue = (failure: string, operation: () => Promise<void> | void): Promise<boolean> => {
     const done = queue.current.then(operation).then(
       () => undefined,

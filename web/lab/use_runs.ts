@@ -10,7 +10,8 @@ export interface Runs {
   readonly error?: string;
 }
 
-// Returns the previous result until the new one arrives, so that the page does not flicker.
+// Runs `trace` under its own protocol and under Raft. When `trace` changes, the hook returns the previous result until
+// the new one arrives, so that the page does not flicker.
 export function useRuns(trace: Trace | undefined): Runs | undefined {
   const [result, setResult] = useState<Runs>();
   useEffect(() => {

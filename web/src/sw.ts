@@ -4,7 +4,8 @@
 /// <reference lib="webworker" />
 export {};
 declare const self: ServiceWorkerGlobalScope;
-// Set by the build: '' for the document, all files under assets/, the icons and the manifest.
+// The relative paths of the files to cache, which the build fills in: '' for the document, all files under assets/, the
+// icons and the manifest.
 declare const __PAGE_FILES__: readonly string[];
 
 const kCacheName = 'parley-page';

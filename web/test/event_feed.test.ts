@@ -143,7 +143,7 @@ test('without a majority the state is read-only, reads work, and the outbox wait
   timeline.send('one');
   timeline.send('two');
   await until(() => statuses(timeline).join() === 'queued,queued');
-  const carol = await tab.open('carol'); // This is a stale read.
+  const carol = await tab.open('carol'); // Without a majority, this uses a stale read.
   expect(bodies(carol)).toEqual(['from before']);
   expect(cluster.sends).toEqual([]);
   cluster.change(() => {
@@ -465,7 +465,7 @@ test('a conversation loaded from a lagging node is completed when the cluster re
   await until(() => tab.app.connection.value.kind === 'read_only');
   const timeline = await tab.open('bob');
   expect(bodies(timeline)).toEqual(['one']);
-  // The divider does not wait for the missing messages.
+  // The "New messages" divider appears although the lagging node has not returned the later messages.
   await until(() => timeline.firstUnreadKey.value !== null);
   heal();
   await until(() => bodies(timeline).join() === 'one,two,three');
@@ -493,12 +493,14 @@ test('an older response rolls back neither the conversation list nor the unread 
       lines.add(tab.row('bob')?.lastLine);
     }),
     timeline.messages.subscribe((messages) => {
-      // Fail over when the event has arrived, but before the reload that it triggers.
+      // Fail over after the deletion event has arrived, but before the app reloads its lists because of that event.
       if (messages.length === 2 && cluster.node(0).writable) failOverToLaggingNode();
     }),
   ];
   cluster.deleteBy('alice', [three!.id]);
-  await until(() => cluster.node(1).staleReads >= 4); // Both lists have been read twice.
+  // Give the outdated responses a chance to change the display: wait until the lagging node has served the
+  // conversation list and the unread counts twice each.
+  await until(() => cluster.node(1).staleReads >= 4);
   heal();
   await until(() => tab.app.totalUnread.value === 2 && tab.row('bob')?.lastLine === 'two');
   for (const stop of stops) stop();
@@ -523,8 +525,8 @@ test('an older response does not roll back an open conversation', async () => {
   const shown = new Promise<void>((resolve) => {
     release = resolve;
   });
-  // Delay the lists until the messages have loaded. The messages are then reloaded, this time from the
-  // lagging node.
+  // Delay the response to getUnreadCounts until the conversation's messages have loaded. That response makes
+  // the app load the messages again, and this time the lagging node answers.
   cluster.onCall = (_, name) => (name === 'getUnreadCounts' ? shown : undefined);
   const tab = openTab();
   await until(() => tab.app.session.value.kind === 'signed_in');
@@ -583,7 +585,8 @@ test('the feed reports how far back its buffered events reach', () => {
   ]);
   feed.onResync(3_000n, cluster.clusterId);
   expect([feed.hasAllSince(2_999n), feed.hasAllSince(3_000n), resyncs]).toEqual([false, true, [3_000n]]);
-  // The lists are ahead of the feed, so the events in between are not buffered.
+  // The app has loaded its lists at position 3,010, which is ahead of the feed. The feed skips to that position, so it
+  // does not claim to have the events before it.
   feed.startAt(3_010n, cluster.clusterId);
   receive(3_005n);
   receive(3_011n);
@@ -654,7 +657,7 @@ test('a deletion in several batches stops when another account logs in', async (
     note();
   }
   expect(keys.size).toBe(1_001);
-  // Hold the first batch until the other account has logged in.
+  // Deleting 1,001 messages takes two calls. Delay the first call until Bob has logged in in place of Alice.
   let next: Promise<void> | undefined;
   cluster.onCall = (_, name) => (name === 'deleteMessages' ? (next ??= tab.signIn('bob')) : undefined);
   expect(await timeline.remove([...keys])).toMatchObject({ ok: false, reason: 'SIGNED_OUT' });

@@ -1,5 +1,5 @@
-// Builds EXIF data like a camera's, with a 90-degree rotation and a latitude whose bytes are easy to search
-// for.
+// Builds EXIF data like a camera's, with a 90-degree rotation and a latitude. The latitude's bytes are a
+// fixed text, so that a test can check whether a processed picture still contains them.
 export const kLatitude = 'LATITUDE'.repeat(3);
 
 export function exif(isLittleEndian = false): Buffer {

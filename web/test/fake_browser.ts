@@ -36,7 +36,8 @@ export class FakeBrowser {
   hasDatabase = true;
   foregroundTab: Tab | undefined;
   notifications: MessageNotification[] = []; // The notifications that are currently shown.
-  readonly convertedTexts: string[] = []; // The texts that were prepared for a notification.
+  // The Markdown texts that were converted to plain text for a notification.
+  readonly convertedTexts: string[] = [];
   soundCount = 0;
 
   constructor(

@@ -98,13 +98,14 @@ export class FakeCluster {
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
   // Awaited before each call is handled.
   onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
-  // Receives the caller's account name.
+  // If this returns an error, a DeleteMessages call fails with that error. `name` is the caller's account name.
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;
   position = 100n;
   private readonly log: Logged[] = [];
   private readonly typing: Typing[] = [];
   private readonly results = new Map<string, bigint>();
-  // The position at which each message was hidden, by account id and message id.
+  // The messages that each account has deleted for itself only: account id -> message id -> position of the
+  // deletion.
   private readonly hiddenFor = new Map<bigint, Map<bigint, bigint>>();
   private readonly wakeListeners = new Set<() => void>();
   private readonly transports = new Map<string, Transport>();
@@ -584,7 +585,8 @@ export class FakeCluster {
       while (!context.signal.aborted) {
         if (node.state === 'down') throw new TypeError('network error');
         if (node.state === 'up') {
-          const applied = this.appliedBy(node); // The log can grow while the events are being sent.
+          // Read this once, because the log can grow while the events below are being sent.
+          const applied = this.appliedBy(node);
           // A node that is cut off from the majority delivers no new events.
           for (const { to, author, response } of node.writable
             ? this.log.filter((each) => each.response.position > at && each.response.position <= applied)

@@ -27,7 +27,8 @@ interface Item {
 
 class Personal {
   items: Item[] = [];
-  readonly readUpTo = new Map<bigint, bigint>(); // By room, and by followed thread.
+  // The read positions, keyed by the id of a room or of a followed thread.
+  readonly readUpTo = new Map<bigint, bigint>();
   readonly muted = new Set<bigint>();
   readonly preferences = create(api.GetPreferencesResponseSchema);
 }
@@ -88,7 +89,7 @@ export class FakeTeam {
     return this.host.emit(this.everyone, sender.id, { case: 'message', value }, requestId);
   }
 
-  // Creates the item for a mention only now, as a busy cluster does.
+  // Adds a mention's activity item some time after its message was sent, as a busy cluster does.
   addLateMention(name: string, messageId: bigint): void {
     this.addItem(name, api.ActivityKind.MENTION, messageId);
     this.changed(this.account(name), api.PersonalChangeKind.LATE_ACTIVITY);
@@ -174,8 +175,8 @@ export class FakeTeam {
     return { items, nextPageToken: end < all.length ? String(end) : '' };
   }
 
-  // With `upTo`, marks at most two items per call, so that a test needs only a few items to make the app
-  // repeat the call.
+  // Marks as read the items that `messageIds` names, and the items up to `upTo`. Of the latter, one call
+  // marks at most two, so that a test needs only a few items to make the app repeat the call.
   markActivityRead(me: Account, { messageIds, upTo }: api.MarkActivityReadRequest) {
     const unread = this.of(me).items.filter((item) => item.unread);
     const older = unread.filter(({ orderId }) => orderId <= upTo);

@@ -41,7 +41,8 @@ test.each([
   const png = pngOf(chunk);
   expect(eraseLocation(png)).toBe('found');
   expect(png.includes(kLatitude)).toBe(false);
-  // gzip's trailer contains the same CRC-32.
+  // Check the PNG chunk's CRC-32. gzip computes the expected value, because its trailer holds the same kind
+  // of checksum.
   expect(png.subarray(-4)).toEqual(gzipSync(png.subarray(12, -4)).subarray(-8, -4).reverse());
 });
 

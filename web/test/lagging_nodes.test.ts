@@ -41,7 +41,8 @@ const signIn = async (): Promise<void> => {
   await tab.signIn('alice');
   await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
 };
-// Kills the up-to-date node and removes the majority.
+// Kills the up-to-date node, so that the tab switches to the lagging node. That node then has no majority,
+// and serves only stale reads.
 const failOverToLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
@@ -55,7 +56,8 @@ const heal = (): void => {
       Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
-// Ends the stream and moves the replay horizon, so that resuming it forces a resync.
+// Ends the tab's watch, and sends `body` while the tab is disconnected. The nodes cannot replay that message's event,
+// so the resumed watch gets a resync.
 const cutTheStream = async (body: string): Promise<void> => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.state = 'down';
@@ -82,7 +84,8 @@ test('an open conversation keeps the messages from events when an older response
   await cutTheStream('four');
   let wasLeft = false;
   cluster.onCall = (_, name) => {
-    // A resync reloads the lists first, and then the messages.
+    // Fail over just as the messages are reloaded. A resync reloads the lists before that, so they still come
+    // from the up-to-date node.
     if (name === 'listMessages' && !wasLeft) {
       wasLeft = true;
       failOverToLaggingNode();
@@ -113,7 +116,9 @@ test('the lists keep the changes from events when older responses follow a resyn
   cluster.change(() => {
     lagging.state = 'up';
   });
-  await until(() => read() >= before + 3); // At least two of these calls have completed.
+  // Give the tab time to process outdated responses. When the third ListConversations call starts, the
+  // lagging node has answered at least two.
+  await until(() => read() >= before + 3);
   heal();
   await until(() => tab.app.totalUnread.value === 4 && tab.row('bob')?.lastLine === 'four');
   expect([lines, counts]).toEqual([
@@ -126,7 +131,8 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
   const [one, , three] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
   await signIn();
   const timeline = await tab.open('bob');
-  cluster.node(1).appliedTo = cluster.position; // The tab receives every event after this position.
+  // Node 1 lags from this position on, while the tab receives every later event from node 0.
+  cluster.node(1).appliedTo = cluster.position;
   const lines = valuesOf(() => tab.row('bob')?.lastLine, tab.app.conversations);
   const counts = valuesOf(() => tab.app.totalUnread.value, tab.app.totalUnread);
   cluster.markReadBy('alice', [one!.id]);
@@ -153,7 +159,8 @@ const manyConversations = (): string[] => {
     cluster.addPerson(name);
     for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
   }
-  // Mark the messages as read, because the model would load all unread conversations at once.
+  // Mark the messages as read. The model loads all unread conversations at once, so nothing would be left for a second
+  // page.
   cluster.markReadBy(
     'alice',
     cluster.messages.map(({ id }) => id),
@@ -196,7 +203,7 @@ test('a reload of the list is repeated if loading a further page superseded it',
 test('older messages from a lagging node are corrected when the cluster recovers', async () => {
   const all = Array.from({ length: 280 }, (_, at) => cluster.sendFrom('alice', 'bob', at.toString()));
   cluster.node(1).appliedTo = all[100]!.id;
-  // The lagging node misses this deletion, and it precedes the tab's stream.
+  // The lagging node misses this deletion. The tab gets no event for it either, because its watch starts later.
   cluster.deleteBy('alice', [all[80]!.id]);
   await signIn();
   const timeline = await tab.open('bob');
@@ -332,7 +339,7 @@ test('the unread counts ignore a response that lacks a known event, but accept o
   };
   expect(await read(100n, 1)).toEqual([1, true]);
   receive(103n);
-  // The new count cannot be computed locally.
+  // The new count cannot be computed from this event, so apply() returns true to request a reload.
   expect(unread.apply(event(104n, { case: 'read', value: { messageIds: [90n] } }))).toBe(true);
   expect(await read(103n, 2)).toEqual([2, false]);
   expect(await read(104n, 1)).toEqual([1, true]);

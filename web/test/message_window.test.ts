@@ -61,7 +61,7 @@ test('the range follows new messages only if it is at the end', () => {
   expect(look(long.with(one(401)))).toBe('102–401 of 1–401');
   expect(look(long.older().with(one(401)))).toBe('61–360 of 1–401');
   expect(long.with(one(400))).toBe(long);
-  // A late message belongs in the middle of the shown range.
+  // A message that arrives out of order is inserted at its place, here in the middle of the shown range.
   const gap = MessageWindow.of([...messages(1, 5), ...messages(7, 9)], false);
   expect(look(gap.with(one(6)))).toBe('1–9 of 1–9');
   // A message older than all loaded ones is added only if there are no older pages.

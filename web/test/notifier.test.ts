@@ -1,5 +1,5 @@
-// Tests of notifications in a browser with two tabs. To avoid sleeping, a message that must not notify is
-// followed by one that must.
+// Tests of notifications in a browser with two tabs. To check without sleeping that a message causes no
+// notification, a test sends a second message that must cause one, and waits for that notification.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { FakeBrowser, until, type Tab } from './fake_browser';

@@ -198,8 +198,8 @@ test('a message with a forgotten request id is reported as unknown, and never re
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  // The error has no position, so the node may have forwarded the write twice, and the first copy may have
-  // been executed.
+  // A node omits the log position from this error if it may have forwarded the write twice. The first copy
+  // may then have been executed, so a retry with a new id could send the message twice.
   cluster.refuseSend = () =>
     refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', {
       outcome: 2,
@@ -221,7 +221,9 @@ test("a browser whose clock is ahead adopts the server's time", async () => {
   timeline.send('one');
   timeline.send('two');
   await until(() => cluster.messages.length === 2);
-  expect(cluster.sends.length).toBe(3); // The first attempt was refused with the server's time.
+  // Two messages took three attempts. The first attempt was refused because of the time in its request id.
+  // The refusal carried the server's time, from which the browser built the other two ids.
+  expect(cluster.sends.length).toBe(3);
   expect(new Set(cluster.sends).size).toBe(3);
 });
 
@@ -266,7 +268,8 @@ test('messages written offline survive a reload and are sent when back online', 
 
   const second = openTab();
   await until(() => second.app.queuedCount.value === 2);
-  await until(() => second.row('bob')?.queued === 2); // This comes from the cache, since all nodes are down.
+  // All nodes are down, so the conversation's row must come from the browser's cache.
+  await until(() => second.row('bob')?.queued === 2);
   const again = second.app.open({ name: 'bob' });
   await until(() => bodies(again).join() === 'before,one,two');
   for (const node of cluster.nodes) node.state = 'up';
@@ -361,7 +364,9 @@ test('when tabs cannot communicate, a wrong clock causes one new request id, not
   cluster.clockAhead_ms = -3_600_000; // The browser's clock is an hour ahead.
   for (const iteration of [1, 2, 3, 4, 5]) {
     const ids = idsOfSends();
-    const [first, second] = [openTab(), openTab()]; // New tabs have not yet learned the server's time.
+    // Open new tabs each time. They have not learned the server's time yet, so their first request id is
+    // refused.
+    const [first, second] = [openTab(), openTab()];
     if (iteration === 1) await first.signIn('alice');
     await first.isLive();
     await second.isLive();
@@ -378,7 +383,8 @@ test('when tabs cannot communicate, a wrong clock causes one new request id, not
   }
 });
 
-// Refuses an id as too far ahead, with a server time at which it becomes valid 200 ms later.
+// Builds a REQUEST_ID_AHEAD error. An id may be 60 seconds ahead, and the error's server time is 60.2 seconds
+// before the time in the id, so the id will be valid in 200 ms.
 const ahead = (requestId: string): ConnectError =>
   refusal(Code.FailedPrecondition, 'REQUEST_ID_AHEAD', {
     serverTime: timestampFromMs(parseInt(requestId.replace('-', '').slice(0, 12), 16) - 60_200),
@@ -402,7 +408,8 @@ test('a refused id that will soon be valid is kept while another tab may have it
   };
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage' || ++calls > 2) return undefined;
-    // The first attempt is refused while the second is in flight. The second arrives once the id is valid.
+    // The request id's time is too far ahead, so the first attempt is refused while the second is in flight. The second
+    // arrives only once the cluster's clock has advanced enough to accept the id.
     return calls === 1 ? until(() => calls > 1) : until(isTaken);
   };
   timeline.send('hello');
@@ -482,7 +489,8 @@ const sendWithOtherTab = async (
 };
 
 test("an entry that another tab has just started sending is retried only with that tab's request id", async () => {
-  // This would cause a new request id if no other tab could have used the old one.
+  // The browser's clock is an hour ahead, so the request id is refused. Normally the outbox would then retry
+  // with a new id. Here it must not, because the other tab's attempt with the old id may still take effect.
   cluster.clockAhead_ms = -3_600_000;
   const requestId = new RequestIds().make();
   const outbox = await sendWithOtherTab(1, (entry) => ({ ...entry, requestId, state: 'sending' }));
@@ -517,7 +525,8 @@ test('a request id that another tab has replaced because of a wrong clock is ado
 
 test('a refused id that will soon be valid is kept if another tab starts sending with it', async () => {
   cluster.refuseSend = ({ requestId }) => (cluster.sends.length === 1 ? ahead(requestId) : undefined);
-  // The other tab starts between the refusal and the replacement of the id.
+  // The other tab starts to send the entry after this tab's attempt was refused, but before this tab has
+  // replaced the id.
   await sendWithOtherTab(3, (entry) => ({ ...entry, state: 'asking' }));
   await until(() => cluster.messages.length === 1);
   expect(cluster.sends.length).toBe(2);
@@ -541,8 +550,9 @@ test('a refused attempt does not requeue an entry that another tab is sending wi
     mayTry.value = false;
     return refusal(Code.Unavailable, 'NO_LEADER');
   };
-  // The first three updates claim the entry: two before the refusal and one after. The fourth tries to
-  // requeue it.
+  // This tab's outbox updates the stored entry three times to record that it is sending the entry: twice
+  // before the refusal, and once after. Its fourth update tries to put the entry back in the queue. The other
+  // tab changes the request id just before that update.
   const outbox = await sendWithOtherTab(4, (entry) => ({ ...entry, requestId }), mayTry);
   await until(() => outbox.entries.value[0]?.requestId === requestId);
   expect(outbox.entries.value[0]!.state).toBe('sending');

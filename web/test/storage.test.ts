@@ -114,7 +114,8 @@ test('a message is sent once if the connection closes during its commit', async 
   connection.transaction = (stores, mode) => {
     const transaction = begin(stores, mode);
     if (mode !== 'readwrite' || !transaction.objectStoreNames.contains('outbox')) return transaction;
-    // As in Chromium, the transaction reports no outcome.
+    // Close the connection while the transaction commits. As in Chromium, the transaction then reports neither success
+    // nor failure.
     transaction.addEventListener('complete', () => {
       forceCloseDatabase(connection as never);
     });

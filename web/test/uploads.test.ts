@@ -52,7 +52,8 @@ function sendUpTo(name: string, count = 1): Promise<() => void> {
   });
 }
 
-// Opens the database with the name and version that released web apps use.
+// Returns the keys that `ask` reads from the web app's IndexedDB database. It opens the database with the name and
+// version that released web apps use.
 function stored(ask: (transaction: IDBTransaction) => IDBRequest<IDBValidKey[]>): Promise<IDBValidKey[]> {
   return new Promise((resolve) => {
     browser.indexedDB.open('parley', 1).onsuccess = function () {

@@ -16,12 +16,13 @@
 
 namespace parley::backup_repository {
 
-// The state file is cut at fixed offsets. SQLite changes pages in place, so unchanged pieces keep their ids.
+// A backup cuts the state file into pieces of this size, and names each by a hash of its content. SQLite
+// changes pages in place, so a piece without changed pages keeps its id and need not be stored again.
 inline constexpr std::uint64_t kStatePieceBytes = std::uint64_t{1} << 20U;
 
 struct IndexReference {
   ObjectId id;
-  // The sort keys of the index's first and last entries.
+  // The ObjectId::sort_key() of the first and of the last blob that the index lists.
   std::uint32_t first_key = 0;
   std::uint32_t last_key = 0;
   bool operator==(const IndexReference&) const = default;

@@ -38,7 +38,7 @@ std::string checksum_of(std::string_view name, std::string_view body) {
   return checksum;
 }
 
-// Returns the bytes before the checksum.
+// Verifies the checksum at the end of a stored object, and returns the bytes before it.
 Result<std::string> strip_checksum(std::string_view name, std::string_view stored) {
   const std::string_view body = stored.substr(0, stored.size() - std::min(stored.size(), kChecksumBytes));
   if (body.empty() || stored.substr(body.size()) != checksum_of(name, body)) {

@@ -21,7 +21,8 @@ namespace parley::backup_repository {
 struct Descriptor {
   bool is_encrypted = false;
   std::array<std::uint8_t, 16> repository_id{};  // Random. Also the salt of the key derivation.
-  std::array<std::uint8_t, 16> key_check{};      // Derived from the secret, to recognize a wrong one.
+  // Derived from the secret. Comparing it shows whether the operator has supplied the wrong secret.
+  std::array<std::uint8_t, 16> key_check{};
   bool operator==(const Descriptor&) const = default;
 };
 
@@ -34,19 +35,20 @@ enum class Compression : std::uint8_t { none = 0, zstd = 1 };
 
 class ObjectCodec {
  public:
-  // For a new repository. An empty `secret` means no encryption.
+  // Creates the codec for a new repository. An empty `secret` means no encryption.
   [[nodiscard]] static Result<ObjectCodec> create(std::string_view secret);
   // For an existing repository. Fails with ErrorKind::wrong_key unless `secret` fits the descriptor.
   [[nodiscard]] static Result<ObjectCodec> unlock(const Descriptor& descriptor, std::string_view secret);
 
   [[nodiscard]] const Descriptor& descriptor() const { return descriptor_; }
 
-  // `hash` is the BLAKE2b-256 hash of the contents. With encryption the id depends on the secret, so an
-  // object's name does not reveal whether the backup contains a known file.
+  // Returns the id of the object whose contents have the BLAKE2b-256 hash `hash`. With encryption the id also
+  // depends on the secret, so an object's name does not reveal whether the backup contains a known file.
   [[nodiscard]] ObjectId id_from_hash(ObjectKind kind, const base::BlobHash& hash) const;
   [[nodiscard]] ObjectId id_of(ObjectKind kind, std::string_view contents) const;
 
-  // The result is bound to `name`, so decode() rejects an object that was stored under another name.
+  // Converts `contents` to the bytes that are stored. The result is bound to `name`, so decode() rejects an
+  // object that was stored under another name.
   [[nodiscard]] std::string encode(const std::string& name, std::string_view contents,
                                    Compression compression) const;
   [[nodiscard]] Result<std::string> decode(const std::string& name, std::string_view stored) const;
@@ -55,11 +57,13 @@ class ObjectCodec {
 
  private:
   explicit ObjectCodec(const Descriptor& descriptor) : descriptor_(descriptor) {}
-  // Sets both keys and the descriptor's key check.
+  // Derives `name_key_`, `encryption_key_` and the descriptor's `key_check` from the secret.
   [[nodiscard]] Result<void> derive_keys(std::string_view secret);
 
   Descriptor descriptor_;
-  std::array<std::uint8_t, 32> name_key_{};  // All zeros without encryption.
+  // The key of the hash that turns an object's contents into its id. All zeros if the repository is
+  // unencrypted.
+  std::array<std::uint8_t, 32> name_key_{};
   std::array<std::uint8_t, 32> encryption_key_{};
 };
 

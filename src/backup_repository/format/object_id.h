@@ -36,7 +36,7 @@ class IdRange {
   // Returns the text with which the names of the range's objects begin.
   [[nodiscard]] std::string name_prefix() const;
   [[nodiscard]] bool can_split() const { return digits_ < 8; }
-  // Returns the 16 ranges that have one more digit, in order.
+  // Splits this range into the 16 ranges whose prefix has one more hex digit, and returns them in order.
   [[nodiscard]] std::vector<IdRange> split() const;
 
  private:

@@ -101,7 +101,8 @@ Result<void> FolderStore::put(const std::string& name, std::string_view bytes, c
   if (!file) {
     return error_with_remedy(errno, file.error());
   }
-  std::ignore = file->chown_to_folder_owner();  // Many network shares do not allow a change of owner.
+  // A failure is ignored, because many network shares do not allow a change of owner.
+  std::ignore = file->chown_to_folder_owner();
   auto written = file->write(bytes);
   written = written ? file->commit() : written;
   return written ? Result<void>() : error_with_remedy(errno, written.error());
@@ -146,7 +147,8 @@ Result<std::string> FolderStore::get(const std::string& name, const std::stop_to
       return folder_error("read", path);
     }
   }
-  // Drop it again, so that a large backup does not push the chat's state out of the cache.
+  // Drop the file from the page cache again, so that a large backup does not push the chat's state out of the
+  // cache.
   ::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_DONTNEED);
   return bytes;
 }

@@ -24,7 +24,8 @@ struct ListedObject {
   std::uint64_t size_bytes = 0;
 };
 
-// An error ends the listing, and becomes its result.
+// Called by ObjectStore::list() for each object. If the visitor returns an error, list() stops and returns
+// that error.
 using ObjectVisitor = std::function<Result<void>(const ListedObject&)>;
 
 class ObjectStore {
@@ -38,7 +39,7 @@ class ObjectStore {
                                          const std::stop_token& stop) = 0;
   // Fails with ErrorKind::missing if the object does not exist.
   [[nodiscard]] virtual Result<std::string> get(const std::string& name, const std::stop_token& stop) = 0;
-  // Also succeeds if the object does not exist.
+  // Deletes the object. Also succeeds if the object does not exist.
   [[nodiscard]] virtual Result<void> remove(const std::string& name, const std::stop_token& stop) = 0;
   // Visits every object whose name begins with `prefix`, in any order. `visit` may remove the visited object.
   [[nodiscard]] virtual Result<void> list(const std::string& prefix, const ObjectVisitor& visit,

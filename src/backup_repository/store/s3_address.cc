@@ -42,7 +42,9 @@ bool is_s3_location(std::string_view text) { return lower_case(base::trimmed(tex
 
 std::expected<S3Location, std::string> parse_s3_location(std::string_view text) {
   constexpr std::string_view kScheme = "s3://";
-  constexpr std::size_t kMaxLocationBytes = 512;  // S3 allows 1,024 bytes for an object's whole name.
+  // Leaves space for the objects' own names, because S3 allows only 1,024 bytes for the prefix and the name
+  // together.
+  constexpr std::size_t kMaxLocationBytes = 512;
   text = base::trimmed(text);
   if (!lower_case(text).starts_with(kScheme) || text.substr(kScheme.size()).contains("://")) {
     return std::unexpected(

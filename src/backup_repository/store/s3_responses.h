@@ -20,7 +20,8 @@ struct S3ListPage {
 // empty one, because garbage collection deletes the data of every backup that the listing omits.
 [[nodiscard]] std::optional<S3ListPage> parse_s3_list_page(std::string_view body);
 
-// All fields are shortened and safe to print. They are empty if the body is not an S3 error.
+// The contents of an error response from S3. All fields are shortened and safe to print. They are empty if
+// the body is not an S3 error.
 struct S3ErrorBody {
   std::string code;  // For example "NoSuchBucket".
   std::string message;

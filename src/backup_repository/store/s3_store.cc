@@ -42,7 +42,8 @@ std::string sha256_in_hex(std::string_view bytes) {
 
 bool is_worth_retrying(const outbound::Result& result, int attempt) {
   constexpr int kMaxAttempts = 5;
-  constexpr int kMaxAttemptsAfterTimeout = 2;  // Each timeout takes minutes.
+  // An attempt that times out takes minutes, so fewer of those are allowed.
+  constexpr int kMaxAttemptsAfterTimeout = 2;
   if (!result) {
     const outbound::FailureKind kind = result.error().kind;
     return (kind == outbound::FailureKind::unreachable && attempt < kMaxAttempts) ||
@@ -126,7 +127,9 @@ Result<void> S3Store::list(const std::string& prefix, const ObjectVisitor& visit
                     encode_for_signature(key_prefix));
     const auto body = send(make_request("GET", query), prefix, stop);
     if (!body) {
-      // A failed listing must not look like the loss of one object, which callers may tolerate.
+      // A data-loss error normally means that a single object is missing or damaged, and some callers
+      // continue after one. They must not continue after a failed listing, so report that as an ordinary
+      // failure.
       return body.error().is_data_loss() ? fail("cannot list " + location() + ": " + body.error().message)
                                          : std::unexpected(body.error());
     }

@@ -11,7 +11,7 @@
 
 namespace parley::backup_repository {
 
-// Changes only ASCII letters.
+// Converts the ASCII letters of `text` to lower case, and leaves all other bytes unchanged.
 [[nodiscard]] inline std::string lower_case(std::string_view text) {
   std::string lower(text);
   std::ranges::transform(lower, lower.begin(),

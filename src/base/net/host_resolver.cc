@@ -103,8 +103,8 @@ std::string grpc_target(const HostResolver::Addresses& hosts, std::uint16_t port
     if (is_all_ipv4) {
       target += host;
     } else {
-      // A target lists addresses of one family only, so IPv4 addresses are written as IPv4-mapped IPv6. The
-      // brackets and the zone's % sign are percent-encoded, as in a URL.
+      // A gRPC target string lists addresses of one family only, so IPv4 addresses are written as IPv4-mapped
+      // IPv6. The brackets and the zone's % sign are percent-encoded, as in a URL.
       const auto zone = host.find('%');
       target += "%5B" + (is_ipv4(host) ? "::ffff:" + host : host.substr(0, zone)) +
                 (zone == std::string::npos ? "" : "%25" + host.substr(zone + 1)) + "%5D";

@@ -5,8 +5,9 @@
 namespace parley::base {
 namespace {
 
-constexpr std::size_t kMaxWebAddressBytes =
-    255;  // The longest address that all parts of a cluster can pass on.
+// This is less than the limits on addresses in peer messages and in AnnounceNode commands, so both can
+// carry any valid address.
+constexpr std::size_t kMaxWebAddressBytes = 255;
 
 std::uint16_t default_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
 WebScheme default_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }

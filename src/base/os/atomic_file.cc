@@ -26,7 +26,8 @@ bool rename_if_absent(const char* from, const char* to) {
   if (errno != EINVAL) {
     return false;
   }
-  // The file system does not support the flag (NFS, for example). link() never replaces a file either.
+  // EINVAL means that the file system does not support RENAME_NOREPLACE (NFS, for example). Use link()
+  // instead, which also fails if `to` exists.
   if (::link(from, to) == 0) {
     ::unlink(from);
     return true;
@@ -34,7 +35,8 @@ bool rename_if_absent(const char* from, const char* to) {
   if (errno == EEXIST) {
     return false;
   }
-  // Some file systems have no hard links either. Claim the name with an empty file, and replace that file.
+  // link() failed too, probably because the file system has no hard links. Create an empty file under the new
+  // name, which fails if the name exists, and then replace that file.
   if (FileDescriptor(::open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)).fd() < 0) {
     return false;
   }

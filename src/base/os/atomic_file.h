@@ -49,8 +49,9 @@ class AtomicFileWriter {
 
   std::string path_;
   std::string temporary_path_;
-  FileDescriptor file_;       // Holds -1 after a commit or a move.
-  bool has_padding_ = false;  // True after reserve().
+  FileDescriptor file_;  // Holds -1 after a commit or a move.
+  // True if reserve() has filled the file with padding, which the commit must cut off.
+  bool has_padding_ = false;
 };
 
 }  // namespace parley::base

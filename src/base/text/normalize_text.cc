@@ -28,7 +28,8 @@ void append_utf8(std::string& out, std::uint32_t code_point) {
   add_continuation(0);
 }
 
-// `bytes` excludes the byte order mark. Returns nullopt if the length is odd or a surrogate is unpaired.
+// Converts UTF-16 text, without its byte order mark, to UTF-8. Returns nullopt if the length is odd or a
+// surrogate is unpaired.
 std::optional<std::string> utf16_to_utf8(std::string_view bytes, bool is_big_endian) {
   const auto unit = [bytes, is_big_endian](std::size_t at) {
     const std::uint32_t first = static_cast<std::uint8_t>(bytes[at]);

@@ -27,8 +27,8 @@ namespace parley::base {
 [[nodiscard]] bool is_blank(std::string_view text);
 // Returns the first `characters` code points of the text, or all of it if it is shorter.
 [[nodiscard]] std::string_view utf8_prefix(std::string_view text, std::size_t characters);
-// Replaces bytes that are not valid UTF-8 with \xNN and keeps everything else. JSON strings must be valid
-// UTF-8.
+// Replaces bytes that are not valid UTF-8 with \xNN and keeps everything else. Use this for text that goes
+// into a JSON string, which must be valid UTF-8.
 [[nodiscard]] std::string escape_invalid_utf8(std::string_view text);
 
 }  // namespace parley::base

@@ -12,8 +12,9 @@ namespace {
 
 static_assert(std::atomic<std::uint32_t>::is_always_lock_free && sizeof(std::atomic<std::uint32_t>) == 4);
 
-// FUTEX_WAIT_BITSET takes an absolute time on the monotonic clock (see futex(2)). That is the clock behind
-// libstdc++'s steady_clock.
+// Sleeps while `word` equals `expected`, at most until `deadline`. FUTEX_WAIT_BITSET takes an absolute time
+// on the monotonic clock (see futex(2)). libstdc++'s steady_clock uses the same clock, so the deadline can be
+// passed on directly.
 void futex_wait(std::atomic<std::uint32_t>& word, std::uint32_t expected,
                 std::chrono::steady_clock::time_point deadline) {
   timespec until{};

@@ -13,8 +13,8 @@ namespace {
 
 // Changing an activity item writes the item's row and the row with its account's counters.
 constexpr std::size_t kRowsPerChangedItem = 2;
-// Each time that a Sweep picks a room's next deferred change, it writes that change's row and the `item_pace`
-// row.
+// Each time that a Sweep picks a room's next deferred change, it writes two rows: that change's row, and the
+// row in the table `item_pace` that records which room was served last.
 constexpr std::size_t kRowsPerRoomTurn = 2;
 
 // Compares the addressees of a message before and after a send, edit or retraction, and updates their mention
@@ -155,7 +155,8 @@ class AddresseeChange {
 // `changed`. Returns whether all followers have been handled.
 bool notify_deferred_followers(Store& store, const FormatLimits& limits, DeferredChange& change,
                                std::size_t& budget, std::vector<AccountId>& changed) {
-  constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;  // The follower's row is written too.
+  // Each step changes an activity item and also writes the follower's row.
+  constexpr std::size_t kRowsPerStep = kRowsPerChangedItem + 1;
   const MessageId thread = store.threads.thread_of(change.message);
   const std::size_t limit = affordable_steps(budget, kRowsPerStep);
   const auto rows = store.threads.read_followers(thread, change.cursor, limit);
@@ -170,7 +171,8 @@ bool notify_deferred_followers(Store& store, const FormatLimits& limits, Deferre
   return rows.size() < limit;
 }
 
-// Like notify_deferred_followers(), for the members that the message mentions or quotes.
+// Applies a deferred change to the next batch of the members that the message mentions or quotes, and appends
+// the affected members to `changed`. Returns whether all of those members have been handled.
 bool update_deferred_addressees(Store& store, const FormatLimits& limits, DeferredChange& change,
                                 std::size_t& budget, std::vector<AccountId>& changed) {
   const auto message = store.messages.find(change.message);
@@ -208,7 +210,8 @@ bool update_deferred_addressees(Store& store, const FormatLimits& limits, Deferr
 void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
                        const Addressees& after, Position position) {
   // If an earlier change of this message is still deferred, defer this change too, so that both take effect
-  // in order. A new message has no earlier change, so the query is skipped for a send.
+  // in order. A send, whose position equals the message's id, cannot have an earlier change, so the query is
+  // skipped for it.
   const bool has_backlog =
       position.value() != after.message.id.value() && store.deferred_changes.has_change_of(after.message.id);
   AddresseeChange change(store, limits, before, after, position);

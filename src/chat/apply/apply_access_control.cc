@@ -66,7 +66,8 @@ CommandResult CommandExecutor::apply(const WrongPassword& command) {
   if (store_.login_limit_status(command.name, command.account, command.origin).blocked_until_unix_ms) {
     return refuse(Verdict::too_many_failed_logins);
   }
-  // Only the first of a network's recent failed logins for a name goes into the audit log.
+  // Add an audit entry only if no other unexpired failed login has this name and this network, so that
+  // repeated guesses do not flood the audit log.
   if (store_.failed_logins.insert(position_, command.name, command.origin.network, now_ms())) {
     append_audit_entry(AuditAction::wrong_password, {}, command.account);
   }
@@ -201,7 +202,8 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
   if (!account) {
     return refuse(Verdict::no_such_account);
   }
-  // Admins cannot change their own status, so the chat keeps an admin even if two admins demote each other.
+  // Admins cannot change their own status, so the chat always keeps at least the caller as an admin. If two
+  // admins demote each other, the second command fails may_administer() above.
   if (account->id == actor_of(command)) {
     return refuse(Verdict::targets_own_account);
   }

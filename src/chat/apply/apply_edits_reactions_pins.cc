@@ -11,7 +11,9 @@
 namespace parley::chat {
 namespace {
 
-constexpr const char* kRetractedBody = "(message deleted)";  // Clients may rely on a non-empty body.
+// The text that replaces the body of a retracted message. It is not empty, because clients may rely on every
+// message having a body.
+constexpr const char* kRetractedBody = "(message deleted)";
 
 }  // namespace
 

@@ -47,8 +47,9 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   return done(actor);
 }
 
-// This removes the file's name from all messages at once, and leaves only their events to a task. The work is
-// bounded (rule 9), because a file has at most base::kMaxFileUses holders.
+// Marks the file as deleted, and removes its name from all its messages within this command. Only the events
+// about these changes may be left to a task. The work is bounded (rule 9), because a file has at most
+// base::kMaxFileUses holders.
 void CommandExecutor::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
   if (row.uses == 0) {
     store_.files.mark_deleted(row);
@@ -83,7 +84,8 @@ void CommandExecutor::remove_file_name(MessageId id, FileId file) {
   if (const auto original = has_caption ? std::nullopt : store_.details.original_text(id)) {
     store_.details.set_original_text({original->replaced_at, without_file_name(original->body, files, file)});
   }
-  // Clients keep the copy of a message that has the higher version.
+  // Raise the message's version, so that clients replace their copy of it. Of two copies, they keep the one
+  // with the higher version.
   details.version = position_;
   store_.details.put(details);
 }

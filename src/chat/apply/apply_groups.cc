@@ -1,4 +1,4 @@
-// Applies OpenGroup.
+// Applies OpenGroup, which finds or creates the group for a set of accounts.
 #include <algorithm>
 #include <string>
 #include <vector>

@@ -47,8 +47,9 @@ CommandResult CommandExecutor::apply(const SendMessage& command) {
     store_.conversations.insert(*conversation, pair);
   }
   Lane lane = pair.is_self() ? kLaneRead : lane_of_sender(pair, sender);
-  // If the recipient has deleted the thread's first message, it has no way to open the thread. The reply then
-  // appears in the conversation.
+  // A reply in a thread is normally hidden from the conversation itself. That does not apply if the recipient
+  // has deleted the thread's first message, because the recipient could then not open the thread to see the
+  // reply.
   if (thread && !command.also_to_room && has_format(StateFormat::sixth) &&
       can_see(store_, recipient->id, thread->location)) {
     lane |= kLaneThreadOnly;
@@ -156,8 +157,8 @@ std::size_t CommandExecutor::erase_details(MessageId id) {
 CommandResult CommandExecutor::apply(const MarkRead& command) {
   const AccountId reader = command.principal.account;
   CommandResult result = done(reader);
-  // The newly read messages, grouped by sender. Messages that their sender no longer sees are grouped under
-  // none.
+  // The newly read messages, grouped by sender, so that each sender can be notified. If the sender has
+  // deleted a message or no longer exists, the message is listed under the id zero instead.
   std::map<AccountId, std::vector<MessageId>> read_by_sender;
   for (const MessageId id : command.message_ids) {
     const auto location = store_.messages.location(id);

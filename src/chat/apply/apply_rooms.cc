@@ -65,8 +65,8 @@ CommandResult CommandExecutor::apply(const JoinOrLeave& command) {
     return done(self.front());
   }
   const auto room = store_.rooms.find(command.room);
-  // Only an admin may join an archived room that has no possible owner left. The first account to join
-  // becomes the owner, and could delete all the archived messages.
+  // If an archived room has no member left who could own it, only an admin may join. Whoever joins first
+  // becomes the owner, and could then delete all the archived messages.
   if (command.joins && room->is_archived && owner_candidates(room->id, 1).empty() &&
       !may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
@@ -200,7 +200,8 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
   }
   if (const auto updated_room = store_.rooms.find(room);
       updated_room->member_count == 0 && updated_room->by_invitation) {
-    // An empty private room can never be joined again, so clear its key to make its name available.
+    // An empty private room can never be joined again. Clear the normalized name by which the room is looked
+    // up, so that another room can take the name.
     store_.rooms.update(*updated_room, "");
   }
 }

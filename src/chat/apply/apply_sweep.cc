@@ -11,10 +11,12 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowsPerConversation = 4;   // The cost of examining one conversation, counted in rows.
-constexpr std::size_t kRowsPerMembership = 3;     // The membership, its room, and the room's next owner.
+constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one conversation, counted in rows.
+// The cost of handling one room membership: its own row, its room, and the room's next owner.
+constexpr std::size_t kRowsPerMembership = 3;
 constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
-constexpr Lane kDirectLaneCount = 16;             // Without the lanes of thread-only replies.
+// The number of lanes of a direct conversation, without those of thread-only replies.
+constexpr Lane kDirectLaneCount = 16;
 
 std::vector<Lane> all_direct_lanes() {
   std::vector<Lane> lanes;
@@ -41,12 +43,13 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 
 }  // namespace
 
-// Touches about max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9). Deferred
-// changes run last, because clients can queue them fast enough to starve all other work. They get a minimum
-// share of the budget even if the other work has used it up.
+// Does a bounded amount of clean-up: it touches about max_rows_per_command rows, and leaves the remaining
+// work to the next Sweep (rule 9). Deferred changes run last, because clients can queue them fast enough to
+// starve all other work. They get a minimum share of the budget even if the other work has used it up.
 //
-// From format 6 on, deferred changes record an event, and a position can have only one. If the other work has
-// produced an event, the deferred changes therefore wait, and get the whole next Sweep for themselves.
+// From format 6 on, deferred changes record an event, and each log position can have only one event. If the
+// other work has produced an event, the deferred changes therefore wait, and get the whole next Sweep for
+// themselves.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
@@ -89,13 +92,13 @@ void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
   sweep_results(budget);
 }
 
-// StateMachine::apply has already raised the format.
+// There is nothing left to do, because StateMachine::apply has already raised the format.
 CommandResult CommandExecutor::apply(const RaiseFormat&) { return done({}); }
 
 // StateMachine::apply has already advanced cluster time, which is the only purpose of a Tick.
 CommandResult CommandExecutor::apply(const Tick&) { return done({}); }
 
-// StateMachine::apply itself records the state hash for the comparison.
+// There is nothing left to do, because StateMachine::apply itself records the state hash for the comparison.
 CommandResult CommandExecutor::apply(const CompareStates&) { return done({}); }
 
 void CommandExecutor::sweep_sessions(std::size_t& budget) {
@@ -115,8 +118,8 @@ void CommandExecutor::sweep_sessions(std::size_t& budget) {
 // Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
 // direct conversation with it, remove it from its rooms, and erase its direct messages.
 void CommandExecutor::sweep_deleted_accounts(std::size_t& budget) {
-  // A position can have only one stored event, so the loop stops before a step that could record a second
-  // event.
+  // All events of this Sweep have its log position, and the state can store only one event for each position.
+  // The loop therefore stops before a step that could record a second event.
   bool has_notified = false;
   while (budget > 0) {
     auto deletion = store_.accounts.next_deletion();

@@ -43,7 +43,8 @@ CommandResult CommandExecutor::apply(const NoteChunk& command) {
   }
   if (!recorded) {
     if (command.is_stored) {
-      // The chunk's hash was never recorded, so the scrubber may already have deleted its blob (rule 20).
+      // The command marks the chunk as stored, but no earlier command recorded the chunk's hash. The scrubber
+      // may therefore have deleted the blob as unreferenced (rule 20).
       return refuse(Verdict::no_such_chunk);
     }
     store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, false});

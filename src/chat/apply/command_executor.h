@@ -117,7 +117,8 @@ class CommandExecutor {
   // message in the form that its event needs.
   [[nodiscard]] Message insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
                                        const std::optional<MessageRow>& thread);
-  // Stores the details of a new message, and notifies its addressees. Returns null if it has no details.
+  // Stores the details of a new message (its quote, thread, mentions and files), and notifies its addressees.
+  // Returns null if the message has none of these.
   [[nodiscard]] SharedDetails insert_details(const SendMessage& command, const MessageLocation& location,
                                              const std::optional<MessageRow>& thread);
   // Both functions return the number of rows changed. erase_message() leaves the message's details to a later
@@ -147,7 +148,8 @@ class CommandExecutor {
   [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
                                                           ConversationId conversation);
   void add_to_thread(const MessageRow& first, const Addressees& reply);
-  // Returns nullopt unless the thread is in a room and the account can see its first message or a reply.
+  // Returns the account's membership in the room that contains the thread. Returns nullopt unless the thread
+  // is in a room and the account can see its first message or a reply.
   [[nodiscard]] std::optional<RoomMembership> membership_for_thread(MessageId thread, AccountId account);
 
   // Marking activity as read or unread (chat/apply/apply_activity.cc).
@@ -167,9 +169,10 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const JoinOrLeave& command);
   [[nodiscard]] CommandResult apply(const ChangeMembers& command);
   [[nodiscard]] CommandResult apply(const SetMemberState& command);
-  // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. `added_by`
-  // is the member who adds the accounts. Pass none to skip the limits on how many rooms one member may add
-  // another user to.
+  // Adds `accounts` to the room. `added_by` is the member who adds them. There are limits on the number of
+  // rooms to which one member may add another user, and passing none as `added_by` skips those limits.
+  //
+  // add_members() and set_owners() both shorten `accounts` to the accounts that they actually change.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
   // add_members() calls these two functions in order. check_new_members() checks the limits and removes
   // existing members from `accounts`, without changing the state.
@@ -205,22 +208,25 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SetPicture& command);
   [[nodiscard]] CommandResult apply(const SetFileLimits& command);
   [[nodiscard]] std::expected<FileRow, Verdict> find_own_file(FileId id, AccountId account);
-  // Like find_own_file(), but also requires that the upload is complete and that the file has fewer than
-  // base::kMaxFileUses uses.
+  // Like find_own_file(), but also requires that the upload is complete, and that fewer than
+  // base::kMaxFileUses messages, accounts and rooms use the file.
   [[nodiscard]] std::expected<FileRow, Verdict> find_usable_file(FileId id, AccountId account);
   // Attaches the command's files to the message being sent. Returns the list of their names.
   [[nodiscard]] std::string attach_files(const SendMessage& command, ConversationId conversation);
-  // Returns when the file expires if no further chunk arrives and nothing uses the file.
+  // Returns the time at which a file expires, provided that no further chunk arrives and nothing uses the
+  // file.
   [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
 
   // Deleting files (chat/apply/apply_file_deletion.cc).
   [[nodiscard]] CommandResult apply(const DeleteFile& command);
   [[nodiscard]] CommandResult apply(const DeleteAccountFiles& command);
-  // Deletes the file. Each message or picture that used the file gets an event. If `request` is given, this
-  // command records the first of those events. A task records all the others.
+  // Deletes the file, and announces that with one event for each message or picture that used it. A log
+  // position can have only one stored event, so a task records the events in later commands. If `request` is
+  // given, the current command records the first event itself.
   void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
   void remove_file_name(MessageId id, FileId file);
-  // Records the event for the file's next holder. Returns whether all holders have their event.
+  // Records the event that announces the file's deletion to the next message or picture that used the file.
+  // Returns true once all of them have an event.
   [[nodiscard]] bool announce_deleted_file(Task& task, const base::RequestId& request_id);
 
   // Tasks (chat/apply/sweep_tasks.cc).
@@ -256,9 +262,11 @@ class CommandExecutor {
   Store& store_;
   const FormatLimits& limits_;
   Position position_;
-  const Origin* origin_ = nullptr;  // Null if the command has no origin.
+  // The client that the command came from. Null if the command does not record that.
+  const Origin* origin_ = nullptr;
   std::vector<SharedEvent> events_;
-  bool has_recorded_event_ = false;  // Table `event` can hold only one row for each position.
+  // True once this command has written a row to table `event`, which can hold only one row for each position.
+  bool has_recorded_event_ = false;
 };
 
 // Whether a Sweep would have anything to do now.

@@ -19,8 +19,9 @@ void CommandExecutor::emit_event(std::vector<AccountId> audience, AccountId auth
   events_.push_back(std::make_shared<const Event>(std::move(event)));
 }
 
-// Drops the oldest stored events if the table exceeds its limits. Live events are built from the stored
-// record by the same code as replayed events, so that both look alike.
+// Stores the event for replay, and emits it to the live watches. Drops the oldest stored events if the table
+// exceeds its limits. Live events are built from the stored record by the same code as replayed events, so
+// that both look alike.
 void CommandExecutor::record_event(EventRecord event) {
   event.position = position_;
   has_recorded_event_ = true;

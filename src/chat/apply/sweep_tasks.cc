@@ -6,11 +6,17 @@
 namespace parley::chat {
 namespace {
 
-// What each step is charged against a sweep's budget, in rows.
-constexpr std::size_t kRowsPerOwnerCheck = 4;    // Membership, first candidate, promotion, event.
-constexpr std::size_t kRowsPerDeletedFile = 4;   // File, two rows of `space`, task.
-constexpr std::size_t kRowsPerFileUse = 3;       // Message, original text, details.
-constexpr std::size_t kRowsPerAccountCheck = 4;  // Account, status, two tasks.
+// The constants below are the numbers of rows that the steps of tasks are charged against the row budget.
+
+// Checking a room's owners touches the membership, the first candidate for owner, the promotion and the
+// event.
+constexpr std::size_t kRowsPerOwnerCheck = 4;
+// Deleting a file touches the file's row, two rows of table `space`, and a task.
+constexpr std::size_t kRowsPerDeletedFile = 4;
+// Each use of a deleted file touches the message, its original text and its details.
+constexpr std::size_t kRowsPerFileUse = 3;
+// Reviewing an account touches the account, its status and two tasks.
+constexpr std::size_t kRowsPerAccountCheck = 4;
 
 }  // namespace
 
@@ -73,7 +79,9 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
     case TaskKind::import_mentions:
       return import_mentions(store_, limits_, task, budget);
     case TaskKind::reserve_for_deferred_changes:
-      return true;  // Not reached, because a Sweep removes the reservation before it runs any task.
+      // Not reached. This task is only a marker that reserves the next Sweep for deferred changes, and that
+      // Sweep removes the marker instead of running any task.
+      return true;
   }
   throw_damaged("a stored task has an unknown kind");
 }
@@ -127,7 +135,8 @@ bool CommandExecutor::delete_files(Task& task, std::size_t& budget) {
   }
 }
 
-// Applies the rules of format 4 to the accounts that were disabled or deleted under an older format.
+// Queues the tasks that follow the disabling or deletion of an account, such as finding new room owners, for
+// the accounts that were disabled or deleted before state format 4 introduced those tasks.
 bool CommandExecutor::review_accounts(Task& task, std::size_t& budget) {
   for (; budget >= kRowsPerAccountCheck; budget -= kRowsPerAccountCheck) {
     const auto account = store_.accounts.next_id(AccountId(task.cursor));

@@ -32,8 +32,8 @@ struct WrongPassword {
   Origin origin;
   LoginNameKey name;
   AccountId account;  // None if no account has the name.
-  // Whether this command replaces a DeleteAccount. If so, it is also accepted while the disk is nearly full,
-  // as the DeleteAccount would have been.
+  // Whether the wrong password was given for a DeleteAccount. If so, this command is accepted even while the
+  // disk is nearly full, like DeleteAccount itself, so that the failed login is still counted.
   bool is_for_deletion = false;
 
   using Fields = FieldList<Field<1, &WrongPassword::request>, Field<2, &WrongPassword::principal>,
@@ -164,7 +164,7 @@ struct SetChatName {
   RequestKey request;
   std::optional<Principal> principal;
   Origin origin;
-  std::string name;  // Empty removes the name.
+  std::string name;  // If empty, the chat's name is removed.
 
   using Fields = FieldList<Field<1, &SetChatName::request>, Field<2, &SetChatName::principal>,
                            Field<3, &SetChatName::origin>, Field<4, &SetChatName::name>>;

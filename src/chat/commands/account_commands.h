@@ -39,9 +39,10 @@ struct CreateAccount {
   }
 };
 
-// Opens a session. The password was verified before the proposal, against version `checked_version`. The API
-// has no request id for a login, so the node generates one for each attempt. Otherwise a duplicate of this
-// entry could reopen a session that has since ended.
+// Opens a session. The service verified the password before it proposed this command, and `checked_version`
+// is the version of the account's password at that time. The API has no request id for a login, so the node
+// generates one for each attempt. Without it, a command that enters the log twice could reopen a session that
+// has ended in between.
 struct LogIn {
   static constexpr std::uint32_t kNumber = 2;
   static constexpr StateFormat kSinceFormat = StateFormat::first;
@@ -76,7 +77,9 @@ struct LogOut {
   bool operator==(const LogOut&) const = default;
 };
 
-// Sets a new password. The old one was verified before the proposal, against version `checked_version`.
+// Sets a new password. The service verified the old password before it proposed this command.
+// `checked_version` is the version of the account's password at that time, so that a change in between is
+// detected.
 struct ChangePassword {
   static constexpr std::uint32_t kNumber = 4;
   static constexpr StateFormat kSinceFormat = StateFormat::first;
@@ -95,7 +98,8 @@ struct ChangePassword {
   void validate(CommandValidator& validator) const { validator.require_password_hash(new_password_hash); }
 };
 
-// Deletes the principal's account. The password was verified as for ChangePassword.
+// Deletes the principal's account. As for ChangePassword, the service verified the password before it
+// proposed this command.
 struct DeleteAccount {
   static constexpr std::uint32_t kNumber = 5;
   static constexpr StateFormat kSinceFormat = StateFormat::first;

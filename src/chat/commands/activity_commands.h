@@ -22,11 +22,11 @@ struct MarkActivityRead {
 
   RequestKey request;
   Principal principal;
-  // Selects the items for these messages, but not the items for threads that these messages start. May be
-  // empty.
+  // Selects the activity items for these messages, such as their mentions of the caller. If one of the
+  // messages starts a thread, the item for that thread's replies is not selected. May be empty.
   std::vector<MessageId> message_ids;
-  // Unless none, also selects the unread items up to this position, oldest first and at most
-  // kMaxItemsMarkedAtOnce of them.
+  // If this is not none, the command also selects the unread items up to this position. It takes the oldest
+  // first, and at most kMaxItemsMarkedAtOnce of them.
   MessageId up_to;
 
   using Fields = FieldList<Field<1, &MarkActivityRead::request>, Field<2, &MarkActivityRead::principal>,
@@ -75,7 +75,7 @@ struct MarkThreadRead {
   RequestKey request;
   Principal principal;
   MessageId thread;  // The first message of the thread, or one of its replies.
-  MessageId up_to;   // A none id marks all replies as read.
+  MessageId up_to;   // The last reply to mark as read. If this is none, all replies are marked.
 
   using Fields = FieldList<Field<1, &MarkThreadRead::request>, Field<2, &MarkThreadRead::principal>,
                            Field<3, &MarkThreadRead::thread>, Field<4, &MarkThreadRead::up_to>>;

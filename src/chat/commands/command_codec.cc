@@ -21,7 +21,8 @@ namespace pb = ::parley::internal::v1;
 using ProtoMessage = google::protobuf::Message;
 using ProtoField = google::protobuf::FieldDescriptor;
 
-constexpr std::size_t kArenaBytes = 2048;  // Enough for a decoded command, apart from its strings.
+// The size of the protobuf arena's first block. It is enough for a decoded command, apart from its strings.
+constexpr std::size_t kArenaBytes = 2048;
 
 static_assert(CheckedFields<SendMessage>::kCount == 11 && CheckedFields<RequestKey>::kCount == 2 &&
                   CheckedFields<Principal>::kCount == 2,

@@ -15,7 +15,9 @@ namespace parley::chat {
 namespace {
 
 constexpr std::size_t kMaxPasswordHashBytes = 256;
-constexpr std::size_t kMaxKeyBytes = 4'096;  // Case folding can expand one character to 18.
+// The limit for the case-folded form of a room name or display name. It is generous, because folding can
+// expand one character to 18.
+constexpr std::size_t kMaxKeyBytes = 4'096;
 constexpr std::size_t kMaxBytesPerChar = 4;
 
 // Ids are positions, and must fit into SQLite's signed 64-bit integers.

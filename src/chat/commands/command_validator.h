@@ -19,7 +19,7 @@ class CommandValidator {
     }
   }
   void require_password_hash(const std::string& hash);
-  // For a short text, such as a room's topic.
+  // Requires that a short text, such as a room's topic, is valid UTF-8 and not too long.
   void require_line(const std::string& text);
 
   // Returns nullptr if all requirements were met.

@@ -33,7 +33,8 @@ struct Principal {
   bool operator==(const Principal&) const = default;
 };
 
-// The field lists of the structs from chat/model that commands contain.
+// Commands also contain these structs from chat/model. The FieldsOf specializations list their fields, with
+// the numbers under which they are encoded.
 template <>
 struct FieldsOf<Origin> {
   using Fields = FieldList<Field<1, &Origin::address>, Field<2, &Origin::network>, Field<3, &Origin::device>,

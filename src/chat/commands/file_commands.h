@@ -72,8 +72,8 @@ struct SetPicture {
 
   RequestKey request;
   Principal principal;
-  RoomId room;  // None sets the caller's profile picture.
-  FileId file;  // None removes the picture.
+  RoomId room;  // The room whose picture is set, or none for the caller's profile picture.
+  FileId file;  // The new picture, or none to remove the picture.
 
   using Fields = FieldList<Field<1, &SetPicture::request>, Field<2, &SetPicture::principal>,
                            Field<3, &SetPicture::room>, Field<4, &SetPicture::file>>;
@@ -113,7 +113,7 @@ struct DeleteAccountFiles {
   RequestKey request;
   std::optional<Principal> principal;
   Origin origin;
-  AccountRef owner;            // If it has an id, this may be a deleted account.
+  AccountRef owner;            // If given by id, the owner may be a deleted account.
   FileId file;                 // If set, only this file is deleted.
   bool includes_sent = false;  // Whether to delete the files that messages and pictures use, too.
 

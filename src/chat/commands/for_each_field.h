@@ -47,8 +47,9 @@ struct CheckedFields<T, FieldList<Field<Numbers, Members>...>> : Field<Numbers, 
                 "the field numbers must run from 1 without a gap");
 };
 
-// Returns the member that has the field number `Number`. The compiler finds it among the base classes of the
-// CheckedFields that is passed in.
+// Returns the pointer to the struct member that has the field number `Number`. Pass a CheckedFields, which
+// derives from one Field for each member. The compiler deduces `Member` from the only base class with this
+// `Number`.
 template <int Number, auto Member>
 constexpr auto member_with_number(const Field<Number, Member>&) {
   return Member;

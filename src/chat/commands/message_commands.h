@@ -30,7 +30,9 @@ struct SendMessage {
   RoomId room;  // Set instead of `recipient` for a message to a room.
   MessageId reply_to;
   std::vector<FileId> files;  // The body may be empty if there are files.
-  MessageId thread;           // The thread's first message or one of its replies, or none outside threads.
+  // For a reply in a thread, the id of any message of that thread: the first message or a reply. Otherwise
+  // none.
+  MessageId thread;
   bool also_to_room = false;  // Whether a reply in a thread appears in the room as well.
   // The mentions that the proposing node found in the body. If the field is absent, the state machine scans
   // the body itself with find_mentions(). Ignored in a direct message.

@@ -52,8 +52,8 @@ struct CanonicalEncoding {
   void add(const ChangePassword&) {}
   void add(const DeleteAccount&) {}
   void add(const ResetPassword& c) { add(c.link); }
-  // Appends the fields of newer formats only if the message needs that format, so that nodes of older
-  // releases compute the same digest for every message that they support.
+  // Fields that were added in a newer state format go into the digest only if the message needs that format.
+  // Nodes of older releases then compute the same digest for every message that they support.
   void add(const SendMessage& c) {
     add(c.recipient);
     add(c.recipient_id);

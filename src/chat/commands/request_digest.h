@@ -9,12 +9,11 @@
 
 namespace parley::chat {
 
-// Returns 0 for a command without a request key.
+// Returns the digest of the command's content, or 0 for a command without a request key.
 //
 // The canonical encoding is the command's number in command.proto (1 byte), followed by its fields in the
-// order of their field numbers. Numbers are little-endian, and strings and lists are preceded by
-// their length in 4 bytes. The request key, the principal, the origin and all values derived from a password
-// are omitted.
+// order of their field numbers. Numbers are little-endian, and strings and lists are preceded by their length
+// in 4 bytes. The request key, the principal, the origin and all values derived from a password are omitted.
 [[nodiscard]] std::uint64_t content_digest(const Command& command);
 
 }  // namespace parley::chat

@@ -111,7 +111,7 @@ struct SetMemberState {
   RequestKey request;
   Principal principal;
   RoomId room;
-  std::optional<MessageId> read_up_to;  // A none id marks all messages as read.
+  std::optional<MessageId> read_up_to;  // If present but zero, marks all messages as read.
   std::optional<bool> muted;
 
   using Fields = FieldList<Field<1, &SetMemberState::request>, Field<2, &SetMemberState::principal>,

@@ -38,7 +38,8 @@ class RowHashScan {
   [[nodiscard]] bool is_at(ReplicatedTable table) const { return table == current_table_; }
   // Whether the scan has passed the row with this key in its current table.
   [[nodiscard]] bool has_passed_key(const RowKey& key) const { return key <= last_key_; }
-  // Adjusts the sum for an inserted, updated or deleted row that the scan has already passed.
+  // Adjusts the sum of the row hashes for an inserted, updated or deleted row that the scan has already
+  // passed.
   void add(std::uint64_t delta) { sum_ += delta; }
   [[nodiscard]] std::uint64_t sum() const { return sum_; }
 

@@ -8,7 +8,8 @@
 namespace parley::chat {
 namespace {
 
-// More requests can arrive while a long recount is running. Beyond this limit, the oldest one is dropped.
+// The limit on pending requests for a recount of the state hash. More requests can arrive while a long
+// recount is running, and beyond this limit the oldest one is dropped.
 constexpr std::size_t kMaxRecountRequests = 8;
 
 std::string_view bytes_of(sqlite3_value* value) {
@@ -82,7 +83,9 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
-  requests_.clear();  // The rolled-back entries will be applied again and repeat their requests.
+  // Drop the pending requests to recompute the hash. The log entries that made these requests were rolled
+  // back. They will be applied again, and will then repeat the requests.
+  requests_.clear();
   // The stored hash is valid only if it has this release's version and was stored at the applied position.
   // The positions differ if an older release, which does not update the hash, has applied entries since.
   is_known_ =
@@ -106,10 +109,10 @@ RehashStatus StateHasher::recount(int max_rows) {
   }
   const std::uint64_t recounted_sum = scan_->sum();
   scan_.reset();
-  // The requests ask for the recounted hash at earlier positions, but the scan yields only the current sum.
-  // Applying an entry changes the running sum and the true sum by the same amount, so their difference was
-  // the same at each requested position as it is now. Adding it to the running hash from that position gives
-  // the recounted hash there.
+  // Each request asks for the hash that reading all rows would have given at an earlier position, but the
+  // scan yields that sum only for the current position. Applying an entry changes the incrementally updated
+  // sum and the true sum by the same amount, so the difference between the two is the same at every position.
+  // Adding that difference to the incremental hash from the requested position therefore gives the result.
   const std::uint64_t difference = recounted_sum - sum_;
   const bool was_known = std::exchange(is_known_, true);
   for (const RecountRequest& request : std::exchange(requests_, {})) {

@@ -32,10 +32,11 @@ class StateHasher {
   // a rollback. If a release without this hash version made that commit, the hash is unknown until a recount
   // completes.
   void reset(const StateRow& row, const StoredHash& stored);
-  // Returns the state hash including `row`, the single row of the `state` table, or nullopt if it is unknown.
+  // Returns the state hash, or nullopt if it is unknown. The running sum leaves out the single row of the
+  // `state` table, so the caller passes that row as `row`, and its hash is added here.
   [[nodiscard]] std::optional<StateHash> state_hash(const StateRow& row) const;
-  // Continues the recount for at most `max_rows` rows. If the state hash was unknown, the result of a
-  // completed recount becomes the state hash.
+  // Continues the recount, which recomputes the state hash from all rows, for at most `max_rows` rows. If the
+  // state hash was unknown, the result of a completed recount becomes the state hash.
   [[nodiscard]] RehashStatus recount(int max_rows);
   // Requests a recount of the state as of `row.applied`. Once the next recount completes,
   // take_recount_results() returns the running and the recounted hash at that position.
@@ -57,7 +58,9 @@ class StateHasher {
   std::optional<RowHashScan> scan_;
   struct RecountRequest {
     Position position;
-    std::uint64_t value = 0;  // The running hash at `position`; it has the same error as sum_, if any.
+    // The incrementally updated hash at `position`. Any error in `sum_` is also in this value, so recount()
+    // obtains the true hash at `position` by adding the difference between the recounted sum and `sum_`.
+    std::uint64_t value = 0;
   };
   std::vector<RecountRequest> requests_;
   std::vector<RecomputedHash> results_;

@@ -25,8 +25,10 @@ struct Origin {
   // The client's IPv4 address or IPv6 /64 prefix. Failed logins from the same network are counted together.
   std::string network;
   std::string device;
-  // The newest state format that all members support, if that is newer than `teams`. The command raises the
-  // state to this format right away, because a member might be unreachable when the format is first needed.
+  // The newest state format that all members support, if that is newer than StateFormat::teams. The command
+  // that carries this Origin raises the state to this format right away. Raising it only when a feature first
+  // needs it could fail, because a member that is unreachable then cannot confirm that it supports the
+  // format.
   std::optional<StateFormat> format;
   bool operator==(const Origin&) const = default;
 };
@@ -45,7 +47,8 @@ struct LinkHash {
   std::array<std::uint8_t, 32> bytes{};
   bool operator==(const LinkHash&) const = default;
 };
-// Ignores the code's case and any whitespace around it.
+// Hashes the secret code of an invitation or reset link, ignoring the code's case and any whitespace around
+// it.
 [[nodiscard]] LinkHash hash_link_code(std::string_view code);
 
 struct Link {
@@ -85,8 +88,9 @@ using LoginNameKey = base::StrongId<struct LoginNameKeyTag, std::uint32_t>;
 // The state of the login rate limit for one network and one account name.
 struct LoginLimitStatus {
   std::optional<std::int64_t> blocked_until_unix_ms;  // Absent if a login attempt is allowed now.
-  // Orders waiting password checks, lowest first. It grows with the network's recent failed logins, and is 0
-  // only for a known address of the account with no failed login for this name.
+  // The priority of this login among those that wait for their password to be checked: the lowest score goes
+  // first. The score grows with the network's recent failed logins. It is 0 only if the network is a known
+  // address of the account and has no failed login for this name.
   std::size_t suspicion_score = 0;
 };
 
@@ -128,7 +132,8 @@ struct AuditEntry {
   std::string actor_name;
   std::string subject_name;
   RoomId room;
-  std::string room_name;  // Empty if the room is private now.
+  // Empty if the room is private now, so that the audit log does not reveal a private room's name.
+  std::string room_name;
 };
 
 }  // namespace parley::chat

@@ -14,8 +14,9 @@ namespace parley::chat {
 // The mentions that the proposing node found in a message's text. The state machine only looks the names up,
 // so replicas agree even if their Markdown parsers differ.
 struct Mentions {
-  // At most base::kMaxMentions valid account names, in lower case. Each keeps any trailing ".", "_" or "-",
-  // because only the state can tell whether those characters belong to the name.
+  // At most base::kMaxMentions valid account names, in lower case. Each keeps any trailing ".", "_" or "-":
+  // in "@bob." the dot may end the sentence or be part of the name, and only a look-up in the state can
+  // decide that.
   std::vector<std::string> names;
   bool all = false;   // The text contains @all.
   bool here = false;  // The text contains @here.
@@ -32,7 +33,9 @@ struct ActivityItem {
   ActivityKind kind{};
   Message message;  // For a thread, its first message.
   bool is_unread = false;
-  Position order;                    // The position of the message, edit, reply or follow behind the item.
+  // The sort key of the activity list: the position of the message, edit, reply or follow that caused the
+  // item.
+  Position order;
   std::uint32_t unread_replies = 0;  // For a thread. At most kMaxUnreadRepliesCounted.
 };
 

@@ -12,13 +12,13 @@
 
 namespace parley::chat {
 
-// These limits are part of state format 6.
+// These limits are part of state format 6, so changing one requires a new format.
 inline constexpr std::size_t kMaxRecordNameBytes = 128;
 inline constexpr std::size_t kMaxRecordValueBytes = 64 * 1024;
 inline constexpr std::int64_t kMaxRecords = 1024;
 
 // While this record has a non-empty value, the cluster is a rehearsal: it was restored or recovered, and no
-// admin has confirmed that it replaces the original cluster.
+// operator has confirmed that it replaces the original cluster.
 inline constexpr std::string_view kRehearsalRecord = "restore/unconfirmed";
 
 struct ClusterRecord {

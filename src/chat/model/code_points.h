@@ -47,7 +47,7 @@ inline void end_word(std::string& out) {
   }
 }
 
-// Each range includes both of its ends.
+// Returns true if `c` lies in one of the ranges. Each range includes both of its ends.
 [[nodiscard]] inline bool is_in_ranges(CodePoint c,
                                        std::initializer_list<std::pair<CodePoint, CodePoint>> ranges) {
   return std::ranges::any_of(ranges, [c](auto range) { return c >= range.first && c <= range.second; });

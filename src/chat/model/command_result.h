@@ -15,26 +15,33 @@ namespace parley::chat {
 // Says whether a command succeeded and, if it did not, why it was refused. A refused command changes nothing
 // except its stored result. The exception is WrongPassword, which records a failed login. to_error() converts
 // a refusal to an API error. The numbers are stored in the state and sent between nodes.
+//
+// "Not stored" below means that the verdict leaves no stored result, so a retry with the same request id is
+// decided anew.
 enum class Verdict : std::uint8_t {
   done = 0,
   name_taken = 1,
   no_such_recipient = 2,
-  no_such_messages = 3,  // The caller may not act on any of the given message ids.
-  session_ended = 4,     // Not stored (rule 4).
-  // The password was wrong, or it has changed since it was verified. Not stored.
+  no_such_messages = 3,  // None of the ids names a message that the caller may act on.
+  // The caller's session has ended. Not stored (rule 4).
+  session_ended = 4,
+  // The password was wrong, or it has changed since it was verified. This verdict leaves no stored result.
   password_rejected = 5,
-  // The request id was already used for different content. Not stored.
+  // The request id was already used for different content. This verdict leaves no stored result.
   request_id_reused = 6,
   // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
   // verdict is final, because such an id is never accepted again.
   request_id_forgotten = 7,
-  // The time in the request id is more than 60 s in the future. Not stored: deleting the result later would
-  // move the window of acceptable ids that far into the future.
+  // The time in the request id is more than 60 s in the future. This verdict leaves no stored result. If it
+  // did, deleting that result later would make all lower ids count as forgotten, and so every id up to that
+  // future time.
   request_id_ahead = 8,
-  // An earlier attempt of this CreateAccount created `account` at `position`, but with a different token. The
-  // node must verify the password and then open a session with LogIn, or else return to_error() (rule 5).
+  // An earlier attempt of this CreateAccount created `account` at `position`, but its session has a different
+  // token, so this attempt's token is not valid. The node must verify the password and then open a session
+  // with LogIn, or else return to_error() (rule 5).
   created_by_earlier_attempt = 9,
-  // The login rate limit was reached. This does not reveal whether the password was correct. Not stored.
+  // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
+  // leaves no stored result.
   too_many_failed_logins = 10,
   // All the following verdicts are stored. Their error messages are in the .cc file.
   invitation_needed = 11,
@@ -90,13 +97,14 @@ struct CommandResult {
   bool is_retry = false;  // Whether the result was rebuilt from a stored result.
   AccountId account;      // The account that was created, or that ran the command.
   std::string account_name;
-  std::int64_t created_at_unix_ms = 0;  // Set for CreateAccount and LogIn.
+  std::int64_t created_at_unix_ms = 0;  // When the account was created. Set for CreateAccount and LogIn.
   // When the session expires (CreateAccount, LogIn) or the link expires (MakeLink). This wall time is only
   // for display, because cluster time decides the actual expiry.
   std::int64_t session_expires_at_unix_ms = 0;
-  Message message;                     // Set for SendMessage. It lacks the details and the room's name.
+  Message message;                     // Set for SendMessage, without its MessageDetails and room name.
   std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
-  // A time that is acceptable in a new request id. It is normally the command's wall time.
+  // The server's time, normally the command's wall time. A request id contains the time of its creation, so a
+  // client with a wrong clock uses this time for its next request id.
   std::int64_t server_time_unix_ms = 0;
   RoomId room;  // The group that OpenGroup found or created.
   // Whether unread items up to MarkActivityRead's `up_to` remain, because the command reached its limit.

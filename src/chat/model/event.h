@@ -66,7 +66,7 @@ struct MemberStateChanged {
   bool is_muted = false;
   bool operator==(const MemberStateChanged&) const = default;
 };
-// Every account receives this event.
+// An account's profile has changed. Every account receives this event.
 struct ProfileChanged {
   Profile profile;
   bool operator==(const ProfileChanged&) const = default;

@@ -27,15 +27,17 @@ inline constexpr std::size_t kMaxKnownAddresses = 10;
 
 // The following limits apply from state format 4 on.
 
-// An incomplete upload reserves space without using a disk, so the reservation ends this long after the last
-// new chunk. Measured in cluster time.
+// An incomplete upload expires this long after its last new chunk, in cluster time. The time is short because
+// such an upload reserves space for the whole file, even if none of it is ever sent.
 inline constexpr std::int64_t kStalledUploadLifetime_ms = 15LL * 60 * 1000;
-// Other members can add a person to only this many rooms in total. The rest of base::kMaxRoomsPerAccount is
-// reserved for the person's own choices and for admins.
+// Other members cannot add a person to a room once the person is in this many rooms. The rest of
+// base::kMaxRoomsPerAccount is reserved for rooms that the person joins, or is added to by an admin.
 inline constexpr std::size_t kMaxRoomsWhenAdded = 900;
-// The number of rooms that one member can add a person to before the person has read or muted them.
+// The most rooms that one member can have added a person to, counting only those that the person has not yet
+// read or muted.
 inline constexpr std::size_t kMaxPendingAdditions = 200;
-// base::kMaxPins counts the pins that the caller sees. This limit bounds all pins of one conversation.
+// The most pins in one conversation, including pins on messages that some members cannot see. In contrast,
+// base::kMaxPins counts only the pins on messages that the pinning account can see.
 inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
 
 // The following limits apply from state format 5 on.
@@ -52,26 +54,32 @@ inline constexpr std::size_t kMinGroupPeers = 2;
 inline constexpr std::size_t kMaxGroupPeers = 8;
 inline constexpr std::size_t kMaxDefaultRooms = 20;
 inline constexpr std::size_t kMaxInvitationRooms = 20;
-inline constexpr std::size_t kMaxFormerNames = 20;  // Per room.
+// The most earlier names that are kept for a renamed room.
+inline constexpr std::size_t kMaxFormerNames = 20;
 inline constexpr std::size_t kMaxJoinsPerPage = 200;
 
 struct FormatLimits {
   std::int64_t max_results = base::kMaxStoredResults;
-  std::size_t max_results_forgotten_at_once = 64;  // How many results beyond max_results one command deletes.
+  // While more than max_results results are stored, one command deletes at most this many of the excess.
+  std::size_t max_results_forgotten_at_once = 64;
   std::size_t max_rows_per_command = base::kMaxRowsPerCommand;
-  std::size_t max_peers_notified_at_once = 400;  // How many accounts one AccountDeleted event is sent to.
-  std::int64_t max_events = 100'000;             // The number of rows in table `event`.
-  std::int64_t max_events_bytes = 64LL * 1024 * 1024;  // The total size of those rows' details.
+  // The most accounts that one AccountDeleted event is sent to.
+  std::size_t max_peers_notified_at_once = 400;
+  std::int64_t max_events = 100'000;  // The most rows that table `event` keeps.
+  // The limit on the total size of the stored events' details in table `event`.
+  std::int64_t max_events_bytes = 64LL * 1024 * 1024;
   std::size_t max_events_dropped_at_once = 400;
   // How far back a watch can resume. This bounds the cost of a replay, which scans messages by id.
   std::uint64_t max_replay_positions = 1'000'000;
-  std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
+  // The most entries that are kept in each category of the audit log.
+  std::int64_t max_audit_entries = 100'000;
   // Beyond this number of items, each new item of an account replaces one of its older items.
   std::size_t max_activity_items = 2'000;
   // When an account exceeds max_activity_items, this many of its newest unread items in each room are never
   // erased to make space.
   std::size_t unread_items_kept_per_room = 200;
-  // In a room with more members than this, Sweeps create and remove the activity items for @all.
+  // In a room with more members than this, a message with @all does not change the members' activity items
+  // itself. Later Sweep commands create and remove them.
   std::size_t max_members_notified_at_once = 300;
   // The item budget: how many activity items the commands of all clients may change in each second of cluster
   // time. Further changes are deferred, and Sweep commands apply them.
@@ -81,7 +89,7 @@ struct FormatLimits {
   std::size_t max_items_outside_budget = 5;
   std::size_t max_followers = 400;       // Per thread.
   std::size_t max_saved_messages = 500;  // Per account.
-  std::size_t max_preferences = 2'000;   // Per account.
+  std::size_t max_preferences = 2'000;  // The most conversations for which one account can store preferences.
 };
 
 }  // namespace parley::chat

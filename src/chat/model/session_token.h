@@ -23,11 +23,12 @@ struct NewToken {
   std::string text;  // Sent to the client once, and never stored.
   SessionHash hash;
 };
-// `random` must come from the operating system's secure random number generator.
+// Makes a session token from `random`, which must come from the operating system's secure random number
+// generator.
 [[nodiscard]] NewToken make_token(const TokenKey& key, const std::array<std::uint8_t, 32>& random);
 
-// Returns the token's session hash, or nullopt if `text` is not a token of this cluster. Compares the tag in
-// constant time.
+// Returns the token's session hash, or nullopt if `text` is not a token of this cluster. The token's
+// authentication tag is compared in constant time, so that the timing does not reveal the correct tag.
 [[nodiscard]] std::optional<SessionHash> check_token(const TokenKey& key, std::string_view text);
 
 }  // namespace parley::chat

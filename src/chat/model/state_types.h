@@ -17,7 +17,7 @@ struct StateError {
   std::string what;
   bool is_disk_full = false;
   bool is_damaged = false;
-  bool is_diverged = false;  // The file was marked by StateMachine::mark_diverged().
+  bool is_diverged = false;  // True if StateMachine::mark_diverged() has marked the state file as diverged.
   bool is_newer_format = false;
   bool operator==(const StateError&) const = default;
 };

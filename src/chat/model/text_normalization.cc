@@ -37,8 +37,9 @@ bool is_emoji_of_another_category(CodePoint c) {
                           {0x303d, 0x303d}});
 }
 
-// utf8proc splits a sequence at an emoji that is newer than its tables. Unicode reserves these blocks for
-// pictographs, so an unassigned code point in them is segmented like a known pictograph.
+// Returns a known pictograph in place of an unassigned code point in the blocks that Unicode reserves for
+// pictographs. This is used only to find character boundaries: utf8proc would otherwise split an emoji
+// sequence at an emoji that is newer than its tables.
 CodePoint replace_unassigned_pictograph(CodePoint c) {
   constexpr CodePoint kGrinningFace = 0x1f600;
   return is_in_ranges(c, {{0x1f000, 0x1faff}}) && utf8proc_category(c) == UTF8PROC_CATEGORY_CN ? kGrinningFace
@@ -68,9 +69,9 @@ std::string_view strip_prefix_and_trim(std::string_view text, std::string_view p
   return base::trimmed(text.substr(text.starts_with(prefix) ? prefix.size() : 0));
 }
 
-// Folds `name` and collapses its spaces. Turkish has a dotted and a dotless i with their own capitals, so all
-// four become "i": U+0131 is the dotless i, and U+0307 is the dot that remains after folding the dotted
-// capital.
+// Case-folds `name` and collapses its spaces. Turkish has a dotted and a dotless i, each with its own
+// capital, and all four of these letters become "i". U+0131 is the dotless i, and U+0307 is the dot that
+// remains after case-folding the dotted capital.
 std::string normalized_name_key(std::string_view name) {
   std::string key;
   for (const CodePoint c : decode_utf8(name, kFoldingOptions)) {
@@ -154,7 +155,8 @@ base::Result<std::string> check_emoji(std::string_view text) {
   }
   std::string emoji;
   append_utf8(emoji, chars.front());
-  // A wide character is shown as an emoji even without the selector.
+  // Append the emoji variation selector only to a narrow character. A wide character is shown as an emoji
+  // even without the selector.
   if (utf8proc_charwidth(chars.front()) < 2) {
     append_utf8(emoji, kEmojiVariationSelector);
   }

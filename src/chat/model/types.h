@@ -48,8 +48,8 @@ struct SessionHash {
 struct Timestamp {
   // Decides every expiry. It is 0 when the cluster is bootstrapped, and never decreases.
   std::int64_t cluster_time_ms = 0;
-  // Provides the dates that users see, and the upper bound for new request ids. The edit window is also
-  // measured in wall time.
+  // Provides the dates that users see, and limits how far in the future the time in a request id may be. The
+  // period in which a message can be edited is also measured in wall time.
   std::int64_t wall_unix_ms = 0;
   auto operator<=>(const Timestamp&) const = default;
 };
@@ -113,7 +113,7 @@ struct MessageDetails {
   bool is_retracted = false;
   bool is_pinned = false;
   std::vector<Reaction> reactions;
-  std::vector<AccountId> mentioned;  // A none id stands for @all.
+  std::vector<AccountId> mentioned;  // The mentioned accounts. The id zero stands for @all.
   std::vector<File> files;
   MessageId thread_id;  // For a reply in a thread, the thread's first message.
   bool is_thread_only = false;

@@ -15,12 +15,13 @@ namespace parley::chat {
 
 class MessageSelection {
  public:
-  // Fails if the peer or the thread does not exist, or if the caller may not read the conversation.
+  // Returns the selection of the messages that `query` asks for, as `caller` sees them. Fails if the other
+  // account or the thread does not exist, or if the caller may not read the conversation.
   [[nodiscard]] static base::Result<MessageSelection> of(Store& store, AccountId caller,
                                                          const MessageQuery& query);
 
-  // Returns the selected messages that follow `from` in the requested order. The sequence may end after
-  // `limit` messages.
+  // Returns the selected messages that follow `from` in the requested order. Only the first `limit` messages
+  // of the result are reliable: the result may end there even if more messages are selected.
   [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
   // Returns the last selected message that was sent before `unix_ms`, or none. The binary search assumes that
   // send times rise with ids. If a leader's clock was set back, the send times can cross `unix_ms` more than

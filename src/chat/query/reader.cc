@@ -33,7 +33,8 @@ StateResult<void> Reader::begin() {
   try {
     state_->db->exec("BEGIN");
     state_->in_snapshot = true;
-    state_->store.reload();  // SQLite takes the read snapshot at the first read, not at BEGIN.
+    // This read also fixes the read snapshot, which SQLite takes at the first read and not at BEGIN.
+    state_->store.reload();
     return {};
   } catch (const SQLite::Exception& exception) {
     error = to_failure(exception).error;

@@ -29,8 +29,8 @@ struct SessionInfo {
   AccountId account;
   std::string account_name;
   bool is_renewable = false;  // RenewSession would extend the session.
-  // Whether the session has ever been renewed. If so, the log has carried a RenewSession command, which shows
-  // that all members supported that command.
+  // Whether the session has ever been renewed. A node may propose RenewSession only if all members support
+  // that command, and an earlier renewal proves that all members did at that time.
   bool was_renewed = false;
   StateFormat format = StateFormat::first;  // The state format of the read snapshot.
 };
@@ -188,12 +188,13 @@ class Reader {
   [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
   [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
-  // The service checks that the caller of these two queries is an admin.
+  // file_usage() and account_files() are only for admins. They check no access rights, because the service
+  // does.
   [[nodiscard]] base::Result<Page<FileUsage>> file_usage(const PageRequest& page);
   [[nodiscard]] base::Result<Page<AccountFile>> account_files(const AccountRef& owner,
                                                               const PageRequest& page);
-  // Returns the blobs that the state references in whole buckets, starting at `first_bucket`. It stops after
-  // the bucket that brings the result to 2,000 blobs or more.
+  // Returns the blobs that the state references, bucket by bucket, starting at `first_bucket`. It never
+  // returns part of a bucket, and stops after the bucket that brings the result to 2,000 blobs or more.
   [[nodiscard]] base::Result<base::ReferencedBlobs> referenced_blobs(unsigned first_bucket);
   // Returns at most `limit` files that contain one of these blobs, in order of id. Checks no access rights.
   [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
@@ -206,7 +207,8 @@ class Reader {
   // Returns the cluster records whose names begin with `prefix`, in order of name.
   [[nodiscard]] base::Result<std::vector<ClusterRecord>> records(const std::string& prefix);
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
-  // Omits the names of the rooms that are hidden from `viewer`, which is none for the operator.
+  // Returns the invitation and password reset links. In the list of rooms that an invited account joins,
+  // omits the rooms that are hidden from `viewer`. A none `viewer` is the operator.
   [[nodiscard]] base::Result<std::vector<Link>> links(AccountId viewer);
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);

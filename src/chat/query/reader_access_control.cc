@@ -51,8 +51,8 @@ base::Result<Link> Reader::link(const LinkHash& hash) {
     if (!row) {
       return std::unexpected(error_of(Verdict::no_such_link));
     }
-    // List the rooms as the link's creator sees them, because an invited account does not join a private room
-    // that the creator has left.
+    // An invitation link names the rooms that the new account will join. List only those that the link's
+    // creator can see, because the account will not join a private room that the creator has left.
     return to_link(state_->store, *row, row->creator);
   });
 }

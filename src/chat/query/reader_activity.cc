@@ -95,8 +95,8 @@ std::optional<Message> visible_first_message(Store& store, AccountId caller, Mes
   });
 }
 
-// Returns nullopt if the account has left the room since it got the item, or if the item is for a retracted
-// message. A later Sweep deletes such items.
+// Converts a row to the item that the Activity list shows. Returns nullopt if the account has left the room
+// since it got the item, or if the item is for a retracted message. A later Sweep deletes such items.
 std::optional<ActivityItem> to_activity_item(Store& store, const ActivityRow& row) {
   const auto membership = store.rooms.find_membership(row.room, row.account);
   if (!membership || membership->joined_at != row.joined_at) {

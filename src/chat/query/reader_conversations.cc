@@ -35,10 +35,10 @@ std::uint32_t count_unread(Store& store, AccountId caller, const DirectConversat
   return static_cast<std::uint32_t>(std::min<std::int64_t>(count, std::numeric_limits<std::uint32_t>::max()));
 }
 
-// Conversations are ordered by the last message that they had at `as_of`, the position of the first page. So
-// a conversation that gets a new message during the paging still appears on exactly one page. If its last
-// message is deleted, however, it moves further down the list and can appear a second time. Clients recognize
-// such a duplicate by its id.
+// The place at which the next page of conversations starts. Conversations are ordered by the last message
+// that they had at `as_of`, the log position at which the first page was read. So a conversation that gets a
+// new message during the paging still appears on exactly one page. If its last message is deleted, however,
+// it moves further down the list and can appear a second time. Clients recognize such a duplicate by its id.
 struct ConversationCursor {
   Position as_of;
   MessageId below = kMaxMessageId;
@@ -147,7 +147,7 @@ base::Result<UnreadPage> Reader::unread_counts(AccountId caller, const PageReque
     UnreadPage counts;
     bool full = false;
     for (const DirectConversationRow& member :
-         store.conversations.of_account(caller, {}, kNoRowLimit)) {  // Ordered by peer id.
+         store.conversations.of_account(caller, {}, kNoRowLimit)) {  // Ordered by the other account's id.
       const std::uint32_t unread = count_unread(store, caller, member);
       counts.total += unread;
       if (unread == 0 || member.peer <= after || full) {

@@ -117,8 +117,9 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
   });
 }
 
-// Unlike events_between(), this does not scan all messages. It merges the lanes of the account's own
-// conversations, so the number of messages in other conversations does not affect its cost.
+// Returns up to `limit` of one account's events after position `after`. Unlike events_between(), this does
+// not scan all messages. It merges the lanes of the account's own conversations, so the number of messages in
+// other conversations does not affect its cost.
 base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_after(AccountId account,
                                                                                    Position after,
                                                                                    std::size_t limit) {

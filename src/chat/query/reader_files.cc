@@ -31,8 +31,10 @@ base::Result<FileRow> find_visible_file(Store& store, AccountId account, FileId 
   return std::unexpected(error_of(Verdict::no_such_file));
 }
 
-// Returns the conversation that `query` selects. The id is none if the query selects all conversations. The
-// result is nullopt if the caller has no conversation with the named peer.
+// Returns the conversation that `query` selects:
+// - The conversation's id, if the query names one conversation.
+// - The id none (zero), if the query selects all conversations.
+// - nullopt, if the query names a peer with whom the caller has no conversation.
 base::Result<std::optional<ConversationId>> requested_conversation(Store& store, AccountId caller,
                                                                    const MessageQuery& query) {
   const ConversationId id = query.conversation;

@@ -19,7 +19,8 @@ std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& 
   base::append_le(text, query.conversation.value());
   text.push_back(query.unread_only ? '1' : '0');
   text.push_back(query.newest_first ? '1' : '0');
-  // Use the peer's id rather than its name, because a deleted account's name can be registered again.
+  // A page token is valid only for the same conversation partner (`peer`). Identify that account by its id
+  // rather than its name, because a deleted account's name can be registered again.
   const auto peer = store.accounts.find_alive(fold_name(query.peer));
   base::append_le(text, peer ? peer->id.value() : 0);
   if (!query.thread.is_none()) {

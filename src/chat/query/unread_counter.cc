@@ -45,7 +45,8 @@ std::uint32_t UnreadCounter::count(AccountId account, std::span<const MessageSen
 }
 
 UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {
-  // After a failed commit, the state can be older than the cached window. Such a window is replaced.
+  // A window caches a room's newest messages. After a failed commit, the state can be older than the window,
+  // which may then list messages that were rolled back. Such a window is replaced by an empty one.
   if (const auto* const cached = windows_.find(room); cached != nullptr && (*cached)->last <= last) {
     return **cached;
   }

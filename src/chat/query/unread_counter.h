@@ -3,8 +3,8 @@
 // The count leaves out the member's own messages, and no index contains the sender, so counting from the
 // table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
 // messages instead. A room's messages are never deleted and never change their sender, so the cache stays
-// valid from one read snapshot to the next, and all members share it. Each Reader has its own UnreadCounter
-// for each of the two lanes of a room.
+// valid from one read snapshot to the next, and all members share it. Each Reader has two UnreadCounters: one
+// for the messages that appear in a room itself (kRoomLane), and one for thread-only replies (kThreadLane).
 #pragma once
 
 #include <cstdint>
@@ -34,7 +34,8 @@ class UnreadCounter {
                                            std::span<const MessageSender> in_threads);
 
  private:
-  // All messages of a room with an id in (after, last], or the newest kMaxUnreadCounted of them.
+  // The cached messages of one room: those with an id in (after, last]. If that range holds more than
+  // kMaxUnreadCounted messages, only that many of the newest are kept.
   struct Window {
     MessageId after;
     MessageId last;
@@ -44,7 +45,8 @@ class UnreadCounter {
   [[nodiscard]] Window& window_of(RoomId room, MessageId last);
 
   Lane lane_;
-  // Large enough for all rooms of any one account. A full window takes 16 kB.
+  // The cached newest messages of each room. The cache can hold all rooms that one account may be in. A full
+  // Window takes 16 kB.
   BoundedCache<RoomId, std::shared_ptr<Window>> windows_{base::kMaxRoomsPerAccount};
 };
 

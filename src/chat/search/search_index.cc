@@ -30,9 +30,13 @@ constexpr const char* kIndexVersion = "4 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerClear = 1'000;
-constexpr std::size_t kMaxExactCandidates = 5'000;   // Candidates that the exact query checks for one page.
-constexpr std::size_t kMaxUnscopedCandidates = 300;  // The same limit for the unscoped query.
-constexpr std::size_t kShortWordBytes = 3;           // Examples of short words are "the" and "会".
+// The most index matches of the exact query that are checked for one page of hits. A search first tries an
+// unscoped query, which ignores who may see a message, and then the exact query, which covers only the
+// caller's conversations (see FtsQueries).
+constexpr std::size_t kMaxExactCandidates = 5'000;
+// The same limit for the unscoped query, which also matches messages that the caller cannot see.
+constexpr std::size_t kMaxUnscopedCandidates = 300;
+constexpr std::size_t kShortWordBytes = 3;  // Examples of short words are "the" and "会".
 // The most profiles that a from: filter examines when it looks for a display name.
 constexpr std::size_t kMaxSenderCandidates = 2'000;
 constexpr std::size_t kMaxSenders = 50;
@@ -52,7 +56,8 @@ struct IndexProgress {
   Position events;       // Edits and deletions up to this position are applied.
 };
 
-// A deleted account whose direct messages with an id under `below` have not been checked yet.
+// A deleted account whose direct messages must be removed from the index if nobody can read them any more.
+// Only the messages with an id under `below` remain to be checked.
 struct AccountToClear {
   AccountId account;
   MessageId below;
@@ -60,7 +65,8 @@ struct AccountToClear {
 
 // Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
 // `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
-// Real words never contain '_', so a query need not name the tags' column, which would halve its speed.
+// A tag starts with '_', which real words never contain. A query can therefore search all columns for it,
+// which is twice as fast as restricting the search to the tags' column.
 std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
 std::vector<std::string_view> split_words(std::string_view words) {
@@ -82,8 +88,9 @@ std::string short_word_pairs(const std::vector<std::string_view>& words) {
   std::size_t last = 0;  // The index of the previous pair's second word.
   for (std::size_t at = 1; at < words.size(); ++at) {
     if (is_short(words[at - 1]) && is_short(words[at])) {
-      // If the previous pair ends with the word that this pair begins with, but at another place in the text,
-      // their tags would falsely match a three-word phrase. A "_" between the tags prevents that.
+      // A "_" between two tags keeps them from matching as a phrase. It is needed if the previous pair ends
+      // with the word that this pair begins with, but at another place in the text. For example, "one of ...
+      // of the" must not match the phrase "one of the".
       const bool needs_separator = last != at - 1 && words[last] == words[at - 1];
       pairs.append(needs_separator ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
       last = at;
@@ -141,7 +148,7 @@ std::vector<AccountId> find_by_display_name(Store& store, std::string_view name)
 }
 
 // Returns the FTS5 expression that limits a search to the senders that `from` names. An account name takes
-// precedence, because anyone can choose any display name.
+// precedence over a display name, because anyone can choose any display name.
 base::Result<std::string> sender_filter(Store& store, AccountId caller, const std::string& from) {
   if (const auto sender = find_account_by_name(store, from); sender || fold_name(from) == "me") {
     return make_tag('s', sender ? sender->id : caller);
@@ -294,7 +301,8 @@ class SearchIndex::IndexFile {
   IndexFile(const std::string& path, std::size_t shard_bytes)
       : db_(open_exclusive(path)), shards_(*db_, shard_bytes) {
     db_->exec(kIndexTables);
-    truncate_wal();  // The previous process run may have ended between a purge and its checkpoint.
+    // The previous process run may have ended right after a purge, and left deleted words in SQLite's WAL.
+    truncate_wal();
   }
 
   // Loads the index's progress. Returns false if the index must be rebuilt, because it has another version or
@@ -335,11 +343,12 @@ class SearchIndex::IndexFile {
     return may_clear && next_account_to_clear() ? Progress::cleaning_up : Progress::complete;
   }
 
-  // Updates the entries of those hits that have lost a file, and returns whether any entry changed. This
-  // covers deletions whose event is still to come, and the state formats before 4, which have no such event.
+  // Reindexes those hits that have a deleted file, so that search no longer finds the file's name, and
+  // returns whether the index changed. Normally the event of the file's deletion updates the index. But that
+  // event may still be to come, and the state formats before 4 have no such event.
   bool drop_deleted_file_names(Store& store, const std::vector<SearchHit>& hits) {
     if (store.state_row.applied < progress_.events) {
-      return false;  // A failed commit has rolled the state back, so its texts may be outdated.
+      return false;  // A failed commit has rolled the state back, so the state is older than the index.
     }
     SQLite::Transaction transaction(*db_);
     bool has_changed = false;
@@ -423,7 +432,8 @@ class SearchIndex::IndexFile {
     if (const auto* const deleted = std::get_if<EventRecord::DeletedPayload>(&record.payload)) {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     } else if (std::holds_alternative<EventRecord::AccountDeletedPayload>(record.payload)) {
-      // The audit log usually reports this deletion too, but state format 1 has no audit log.
+      // The index also finds deleted accounts in the audit log, but state format 1 has no audit log, so it
+      // must handle this event too.
       note_deleted_account(record.author);
     } else if (const auto* const changed = std::get_if<EventRecord::MessagePayload>(&record.payload);
                changed != nullptr && changes_content(changed->change)) {
@@ -438,9 +448,9 @@ class SearchIndex::IndexFile {
     return sql_.first<AccountToClear>("SELECT account, below FROM deleted_account");
   }
 
-  // Removes one batch of the messages that became unreadable when an account was deleted. No event lists
-  // these messages. They are among the account's direct messages, which the index finds by their participant
-  // tag.
+  // Removes from the index one batch of the messages that became unreadable when an account was deleted. No
+  // event lists these messages, so the function searches for the tag that marks all of the account's direct
+  // messages, and checks each match.
   void clear_deleted_account(Store& store) {
     const auto next = next_account_to_clear();
     if (!next) {
@@ -459,7 +469,8 @@ class SearchIndex::IndexFile {
     }
   }
 
-  // Updates the index entry of a message from the state, if there is an entry. Returns whether it changed.
+  // If the message is in the index, rewrites its index entry to match the message's current row, or erases
+  // the entry if the message is no longer searchable. Returns whether the index changed.
   bool update(Store& store, MessageId id) {
     const auto indexed = shards_.words_of(id);
     if (!indexed) {
@@ -482,7 +493,7 @@ class SearchIndex::IndexFile {
     }
   }
 
-  // Old frames of the WAL contain deleted words until the file is truncated.
+  // Empties SQLite's WAL, whose old frames still contain deleted words.
   void truncate_wal() { db_->exec("PRAGMA wal_checkpoint(TRUNCATE)"); }
 
   static constexpr StateFormat kAnyFormat = StateFormat::first;
@@ -528,13 +539,15 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
                                                                                                : discard();
   } catch (const StateException& exception) {
     error = exception.error;
-    file_.reset();  // Its list of shards may describe a transaction that was rolled back.
+    // Close the index, because its list of shards in memory may reflect a transaction that was rolled back.
+    file_.reset();
   }
   return std::unexpected(
       base::refused(base::Code::unavailable, "SEARCH_FAILED", "This node cannot search now: " + error.what));
 }
 
-// Opens the index if necessary, replaces it if it does not fit the state, and then runs `work`.
+// Opens the index if necessary, and then runs `work`. If load_progress() finds that the index cannot be
+// brought up to date with the state, first replaces it with an empty index.
 template <class T>
 base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
   return catching_errors<T>([&]() -> base::Result<T> {
@@ -587,8 +600,9 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   below = *last == 0 ? below : std::min(below, MessageId(*last));
   const std::int32_t max_hits = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
   Page<SearchHit> hits;
-  // Adds the visible matches of an FTS5 query to `hits`, and lowers `below` as it goes. Returns true if it
-  // stopped early, because the page is full or `max_rows` candidates have been checked.
+  // Adds the matches of an FTS5 query that the caller may see to `hits`, newest first. Lowers `below`, the
+  // exclusive upper bound on message ids, as it goes, so that the next query or page continues from there.
+  // Returns true if it stopped early, because the page is full or `max_rows` candidates have been checked.
   const auto collect_hits = [&](const std::string& fts_query, std::size_t max_rows) {
     bool has_more = false;
     file_->for_each_match(fts_query, above, below, [&](MessageId id) {

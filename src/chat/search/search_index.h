@@ -26,7 +26,8 @@ struct SearchHit {
 
 class SearchIndex {
  public:
-  // Purging a shard of this size takes about 0.4 s, and a search visits up to 60 shards per million messages.
+  // The size limit of a shard. It is a compromise: purging a shard of this size takes about 0.4 s, and a
+  // search visits up to 60 shards per million messages.
   static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
 
   // If `path` is empty, the index is kept in memory.
@@ -45,8 +46,9 @@ class SearchIndex {
 
   // Whether the file still contains words that advance() has removed from the search results.
   [[nodiscard]] bool needs_purge() const;
-  // Erases such words from one shard (see search_shards.h) and from the WAL. Successive calls make one pass
-  // over the shards. Returns whether the pass has more shards to purge.
+  // Erases the words that advance() has removed from the search results, from one shard (see search_shards.h)
+  // and from SQLite's WAL. Successive calls make one pass over the shards. Returns whether the pass has more
+  // shards to purge.
   [[nodiscard]] base::Result<bool> purge_step();
 
   // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.

@@ -63,8 +63,9 @@ QueryTerm take_term(std::string_view& rest) {
   return term;
 }
 
-// Removes the value of a filter from `rest`. A value between two ASCII quotation marks is taken literally,
-// except for the escapes \" and \\, so it can be any name. Every other value is an ordinary term.
+// Removes the value of a filter such as `from:` from `rest`, and returns it. A value between two ASCII
+// quotation marks is taken literally, except for the escapes \" and \\, so it can be any name. Every other
+// value is parsed like a search term, by take_term().
 std::string take_filter_value(std::string_view& rest) {
   skip_spaces(rest);  // Allows "from: ann".
   std::string value;

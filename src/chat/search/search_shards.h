@@ -36,9 +36,9 @@ class SearchShards {
   SearchShards(const SearchShards&) = delete;
   SearchShards& operator=(const SearchShards&) = delete;
 
-  // The entry's id must be higher than all ids in the index.
+  // Adds a message to the index. Its id must be higher than all ids in the index.
   void append(const SearchEntry& entry);
-  // The index must contain an entry with the same id.
+  // Replaces the index's entry that has the same id, which must exist.
   void replace(const SearchEntry& entry);
   void erase(MessageId id);
   // Returns nullopt if the message is not in the index.
@@ -49,8 +49,10 @@ class SearchShards {
                       const std::function<bool(MessageId)>& take);
 
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
+  // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
-  // Rewrites the shard that starts at `first`. Returns the highest id in that shard, and at least `first`.
+  // Purges the shard that starts at `first`, by rewriting it. Returns the highest message id in that shard,
+  // or `first` if that is higher.
   MessageId purge(MessageId first);
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();

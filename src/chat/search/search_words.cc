@@ -65,8 +65,9 @@ CodePoint ascii_digit(CodePoint digit) {
   return '0' + (digit - first) % 10;
 }
 
-// Signs such as ™, № and ½ decompose into letters or digits that must not join the neighbouring word.
-// Superscript and subscript digits do join it, so that "h2o" finds "H₂O".
+// Whether `c` is a sign such as ™, № or ½, which decomposes into letters or digits that must not join the
+// neighbouring word. Superscript and subscript digits do not count. They should join the word, so that "h2o"
+// finds "H₂O".
 bool is_abbreviation_sign(CodePoint c) {
   const utf8proc_property_t& property = *utf8proc_get_property(c);
   if (property.category == UTF8PROC_CATEGORY_NO) {
@@ -81,7 +82,9 @@ bool is_abbreviation_sign(CodePoint c) {
   return decode_utf8(sign, kFoldingOptions).size() > 1;
 }
 
-// Adds the word boundaries that normalization would lose.
+// Puts spaces around each zero-width space and each sign that abbreviates several characters, such as ™.
+// Normalization removes the former and expands the latter, which would otherwise join them to the
+// neighbouring words.
 std::string with_explicit_boundaries(std::string_view text) {
   std::string spaced;
   for (const CodePoint c : decode_utf8(text)) {
@@ -115,13 +118,15 @@ CodePoints normalized_for_search(std::string_view text) {
       chars.push_back(c);
     }
   }
-  // Composing restores Korean syllables and voiced kana, whose parts must not match on their own.
+  // Compose the characters again. Decomposition has split Korean syllables and voiced Japanese kana into
+  // parts, and a search must not match such a part on its own.
   const auto count = utf8proc_normalize_utf32(chars.data(), std::ssize(chars), UTF8PROC_COMPOSE);
   chars.resize(count < 0 ? 0 : static_cast<std::size_t>(count));
   return chars;
 }
 
-// Letters, marks and digits. Unicode counts U+02B9 to U+02BF as letters, but people type them as apostrophes.
+// Whether `c` can be part of a word: a letter, a mark or a digit. U+02B9 to U+02BF are excluded. Unicode
+// counts them as letters, but people type them as apostrophes.
 bool is_word_char(CodePoint c) {
   const auto category = utf8proc_category(c);
   return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO &&
@@ -183,8 +188,9 @@ bool is_simple_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && c != '+' && c != '#'; });
 }
 
-// Gives the same result as the general rules, without their Unicode lookups. Those lookups would add about a
-// sixth to the instructions that a send executes.
+// Splits plain ASCII text into search words. The result is the same as from the general Unicode rules, but
+// this avoids their lookups, which would add about a sixth to the instructions that sending a message
+// executes.
 std::string simple_ascii_words(std::string_view text) {
   std::string words;
   words.reserve(text.size());

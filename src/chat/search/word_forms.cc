@@ -84,9 +84,10 @@ bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) 
 
 }  // namespace
 
-// Combines each possible root with each ending, and keeps the combinations to which Snowball gives the same
-// stem as to `word`. Comparing stems excludes unrelated words, such as "news" for "new". Using only kEndings
-// excludes words that share a stem but not a meaning, such as "universe" and "university".
+// To find the other forms, this strips each possible ending from `word`, and appends each of kEndings to the
+// resulting roots. It keeps the combinations to which the Snowball stemmer gives the same stem as to `word`.
+// Comparing stems excludes unrelated words, such as "news" for "new". Using only kEndings excludes words that
+// share a stem but not a meaning, such as "universe" and "university".
 std::set<std::string> word_forms(std::string_view word) {
   std::set<std::string> forms = {std::string(word)};
   if (!std::ranges::all_of(word, [](char c) { return c >= 'a' && c <= 'z'; })) {

@@ -33,8 +33,9 @@ constexpr std::size_t kWalHeaderBytes = 32;
 constexpr std::size_t kFrameHeaderBytes = 24;
 constexpr std::size_t kFrameBytes = kFrameHeaderBytes + PageChecksums::kPageBytes;
 constexpr std::size_t kSaltOffset = 16;
-constexpr std::size_t kWalIndexHeaderBytes =
-    96;  // Two copies of the header; see "The WAL-Index File Format".
+// The WAL index begins with two copies of its header. See "The WAL-Index File Format" in SQLite's
+// documentation.
+constexpr std::size_t kWalIndexHeaderBytes = 96;
 constexpr std::size_t kFrameSaltOffset = 8;
 constexpr std::size_t kMaxUnsyncedBytes = 512UL * 1024;
 constexpr std::size_t kAllPages = std::numeric_limits<std::size_t>::max();
@@ -48,7 +49,7 @@ std::uint32_t read_big_endian(std::string_view bytes, std::size_t at) {
   return value;
 }
 
-// SQLite increments the salt each time that it restarts the WAL.
+// Returns the salt from the header of SQLite's WAL. SQLite increments it each time that it restarts the WAL.
 std::uint32_t salt_of(std::string_view wal_header) { return read_big_endian(wal_header, kSaltOffset); }
 
 std::string checksum_file_header(std::uint32_t salt) {
@@ -62,7 +63,8 @@ std::string checksum_file_header(std::uint32_t salt) {
 struct DatabaseChecksums {
   PageChecksums pages;
   PageChecksums frames;
-  std::atomic<std::uint32_t> salt = 0;       // Of the current WAL; zero if there is no WAL.
+  // The salt in the header of SQLite's current WAL, or zero if there is no WAL.
+  std::atomic<std::uint32_t> salt = 0;
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_checked = false;
   std::atomic<bool> is_damaged = false;
@@ -97,8 +99,8 @@ struct ChecksumVfs::State {
   void load(const std::string& path, DatabaseChecksums& database) const;
   [[nodiscard]] int save(const std::string& path, DatabaseChecksums& database) const;
   [[nodiscard]] int try_to_save(const std::string& path, DatabaseChecksums& database) const;
-  // Discards all page checksums and empties the checksum file. If the file kept its blocks, the next save()
-  // would write a valid header and so make the outdated blocks valid again.
+  // Discards all page checksums and empties the checksum file. If the outdated checksums stayed in the file,
+  // the next save() would write a valid header in front of them, and so make them count as current again.
   [[nodiscard]] int discard_checksums(const std::string& path, DatabaseChecksums& database) const;
 
   struct Callbacks;
@@ -120,8 +122,10 @@ struct ChecksumVfs::State::Callbacks {
     Kind kind;
     std::string path;  // The database's path, also if this file is its WAL.
     std::shared_ptr<DatabaseChecksums> database;
-    bool syncs_incrementally = false;  // True for the connection that runs background checkpoints.
-    std::size_t unsynced_bytes = 0;    // Counted only if syncs_incrementally is set.
+    // If true, the file is synced from time to time while it is being written (sync_if_due()). Set for the
+    // connection that runs background checkpoints.
+    bool syncs_incrementally = false;
+    std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
   };
   struct Slot {
     sqlite3_file base;
@@ -261,7 +265,8 @@ struct ChecksumVfs::State::Callbacks {
     if (open.kind != Kind::database) {
       return real(file)->pMethods->xSync(real(file), flags);
     }
-    // Clear the flag before the sync, so that frames written during the sync still count as new.
+    // Clear `has_new_frames` before the sync, so that it is set again if frames are written to SQLite's WAL
+    // during the sync.
     const bool had_new_frames = open.database->has_new_frames.exchange(false);
     const int code = real(file)->pMethods->xSync(real(file), flags);
     if (code != SQLITE_OK) {
@@ -360,9 +365,11 @@ std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::get_or_load(const std::st
   return database;
 }
 
-// Loads the checksum file if it was saved for the current WAL or for the one before. In both cases, only the
-// pages in the current WAL can have changed since the file was saved. Their checksums are discarded, because
-// it is unknown which of those pages have already reached the database on disk.
+// Loads the checksum file if it is recent enough. The file's header holds the salt of SQLite's WAL at the
+// time of saving, and SQLite increments that salt whenever it restarts its WAL. If the saved salt is the
+// current or the previous one, only the pages in the current WAL can have changed since the file was saved.
+// Their checksums are discarded, because it is unknown which of those pages have already reached the database
+// on disk.
 void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& database) const {
   const auto wal = VfsFile::open(*real, path + std::string(kWalSuffix));
   const std::string wal_header = wal ? wal->read(0, kWalHeaderBytes) : "";
@@ -384,8 +391,9 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
     }
   }
   if (!header.empty()) {
-    // The stored checksums cannot be used, so discard them. An error is harmless: if the checksum file cannot
-    // be emptied, it cannot get a valid header either, so its outdated checksums are never loaded.
+    // The stored checksums are outdated, so empty the checksum file. An error can be ignored: the file's
+    // header does not match the current WAL, and a file that cannot be emptied cannot be given a matching
+    // header either. Its checksums are therefore never loaded.
     [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }

@@ -22,7 +22,8 @@ class PageChecksums {
   // returns true.
   [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
   void invalidate(std::size_t first, std::size_t count);
-  // Whether the checksum of `bytes` equals that of any page.
+  // Whether the checksum of `bytes` equals that of any page of this file. ChecksumVfs uses this to recognize
+  // a database page that another process has copied from SQLite's WAL, and that is therefore not damaged.
   [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
   // Replaces all checksums with those in `blocks`, the concatenated blocks from take_dirty_blocks(). The

@@ -117,7 +117,9 @@ std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) 
     throw StateException{
         {.what = "cannot enable SQLite's WAL on this file system; the journal mode is " + mode}};
   }
-  if (options.disk) {  // Must happen before the first query.
+  // Make SQLite reread its WAL, so that the next checkpoint also copies the frames that a failed sync may
+  // have lost. This must happen before the first query.
+  if (options.disk) {
     options.disk->reset_wal_index(sqlite3_db_filename(db->getHandle(), nullptr));
   }
   disable_automatic_checkpoints(*db);

@@ -40,7 +40,8 @@ struct SqliteFailure {
 // checkpoints. Creates the file if it is missing, and sets its mode to 0600.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options);
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options);
-// Opens a second read-write connection, which may only run checkpoints while the writer stays open.
+// Opens a second read-write connection. It must be used for nothing but checkpoints, and only while the
+// connection from open_for_writing() stays open.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_checkpoint(const StateOptions& options);
 // Opens, read-only, a complete file that no other connection has open. Takes no lock and creates no auxiliary
 // file. Throws if the file has a WAL.

@@ -18,7 +18,8 @@ std::size_t aligned_elements_for(int size_bytes) {
 
 VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
     : path_(std::move(path)), file_storage_(aligned_elements_for(vfs.szOsFile)) {
-  path_.push_back('\0');  // A VFS may look for URI parameters after the name's terminating NUL.
+  // End the name with two NULs, because a VFS may look for URI parameters after the first one.
+  path_.push_back('\0');
 }
 
 std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMissing if_missing) {
@@ -28,7 +29,8 @@ std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMis
     return nullptr;
   }
   std::unique_ptr<VfsFile> opened(new VfsFile(vfs, std::move(path)));
-  // Open the file as a WAL, because a VFS takes no locks on that kind of file.
+  // Open the file with the flag for SQLite's WAL files, whatever it contains, because a VFS takes no locks on
+  // that kind of file.
   int flags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL | (if_missing == IfMissing::create ? SQLITE_OPEN_CREATE : 0);
   const int code = vfs.xOpen(&vfs, opened->path_.c_str(), opened->file(), flags, &flags);

@@ -5,8 +5,8 @@
 namespace parley::chat {
 namespace {
 
-constexpr int kRegistrationSetting = 1;  // In table `setting`.
-constexpr int kChatNameSetting = 1;      // In table `text_setting`.
+constexpr int kRegistrationSetting = 1;  // The id of its row in table `setting`.
+constexpr int kChatNameSetting = 1;      // The id of its row in table `text_setting`.
 
 }  // namespace
 
@@ -50,7 +50,8 @@ std::expected<std::optional<LinkRow>, Verdict> AccessTable::check_registration(
 }
 
 Standing AccessTable::standing(AccountId account) {
-  // In format 1 the oldest account counts as the admin. The upgrade to format 2 stores the same choice.
+  // Format 1 stores no standings, so the oldest account counts as the admin. The upgrade to format 2 stores
+  // that same account as the admin.
   if (!sql_.has_tables()) {
     StatementRun oldest(oldest_account_);
     return oldest.step() && oldest.id<AccountId>(0) == account ? Standing::admin : Standing::member;

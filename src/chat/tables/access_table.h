@@ -57,7 +57,7 @@ class AccessTable {
   void use_link(const LinkRow& link);
   void erase_link(LinkId id);
   // Erases the links that the account created and the links that reset its password. Call this when the
-  // account's password or status changes, because a link must not outlast either.
+  // account's password or status changes, because links from before such a change must no longer work.
   void erase_links_of(AccountId account);
   // Erases at most `limit` expired links, and returns their number.
   std::size_t erase_expired(std::int64_t now_ms, std::size_t limit);
@@ -70,7 +70,8 @@ class AccessTable {
   std::size_t erase_device(const SessionHash& session);
 
  private:
-  // Erases the lists of rooms whose links no longer exist.
+  // An invitation link can list the rooms that the new account joins. Erases those lists for the links that
+  // no longer exist.
   void erase_unused_room_lists();
 
   Statements sql_;

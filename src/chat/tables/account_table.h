@@ -46,7 +46,7 @@ class AccountTable {
   void erase_deletion(AccountId id);
   // Returns the unfinished clean-up with the lowest account id.
   [[nodiscard]] std::optional<AccountDeletion> next_deletion();
-  // Whether any clean-up is unfinished. The result is cached.
+  // Whether the clean-up after any deleted account is unfinished. The result is cached.
   [[nodiscard]] bool has_deletions();
 
   // Returns up to `limit` accounts that are not deleted, in name order. Each name is >= `from` and > `after`.

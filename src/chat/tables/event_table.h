@@ -20,8 +20,8 @@ namespace parley::chat {
 // The stored form of one command's event. expand_event() turns a record into several Events if different
 // accounts must see different content.
 struct EventRecord {
-  // The messages of one sender that were marked as read. `sender` is none for messages that their sender no
-  // longer sees.
+  // The messages of one sender that were marked as read. `sender` is none if the sender has deleted its own
+  // copy of the messages, or if its account is deleted.
   struct SenderGroup {
     AccountId sender;
     std::vector<MessageId> ids;
@@ -66,7 +66,7 @@ class EventTable {
  public:
   explicit EventTable(SQLite::Database& db);
 
-  // Returns the size in bytes of the record's encoded payload.
+  // Stores the event, and returns the size in bytes of its encoded payload.
   [[nodiscard]] std::int64_t insert(const EventRecord& record);
   struct Dropped {
     Position position;

@@ -59,8 +59,9 @@ std::optional<std::int64_t> FileTable::first_expiry_ms() {
 }
 
 std::size_t FileTable::erase_expired(std::int64_t now_ms, std::size_t budget) {
-  constexpr std::size_t kRowsPerExpiredFile =
-      4;  // Marking the file, two rows of `space`, and erasing the file.
+  // Apart from its chunks, an expired file costs four row changes: its own row is marked as deleted and then
+  // erased, and the totals of its owner and of the cluster in table `space` are updated.
+  constexpr std::size_t kRowsPerExpiredFile = 4;
   std::size_t rows = 0;
   while (rows + kRowsPerExpiredFile < budget && first_expiry_ms().value_or(INT64_MAX) <= now_ms) {
     const FileRow row = *sql_.first<FileRow>("SELECT * FROM file WHERE uses = 0 ORDER BY expires_ms, id");
@@ -110,7 +111,8 @@ std::vector<base::ReferencedBlob> FileTable::blobs_in_bucket(unsigned bucket) {
 }
 
 std::vector<FileId> FileTable::files_with_blob(const base::BlobHash& hash, std::size_t limit) {
-  // Grouping in the order of the index drops a file's repeated chunks without sorting.
+  // A file can contain the same chunk several times. GROUP BY returns such a file only once, and needs no
+  // sort because its columns are in the order of the index.
   return sql_.all<FileId>("SELECT file FROM chunk WHERE hash = ? GROUP BY size_bytes, stored, file LIMIT ?",
                           to_sql_blob(hash.bytes), limit);
 }

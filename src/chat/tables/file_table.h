@@ -46,7 +46,8 @@ class FileTable {
   void insert(const FileRow& row);
   // Writes only `unstored_bytes`, `uses` and `expires_ms`.
   void update(const FileRow& row);
-  // Marks the file as deleted and frees its space at once. A later Sweep erases its rows (rule 9).
+  // Marks the file as deleted, and at once subtracts its size from the space that its owner uses. A later
+  // Sweep erases its rows (rule 9).
   void mark_deleted(const FileRow& row);
   // Returns the cluster time at which the next unused file expires. The result is cached.
   [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
@@ -74,7 +75,8 @@ class FileTable {
   std::size_t release_uses(FileHolder holder, std::int64_t now_ms);
   [[nodiscard]] std::vector<File> used_by(FileHolder holder);
   [[nodiscard]] FileId picture_of(FileHolder holder);
-  // Returns the holders in ascending order, also after the file was deleted.
+  // Returns the messages, accounts and rooms that use the file, in id order. They are still listed after the
+  // file has been deleted.
   [[nodiscard]] std::vector<FileHolder> holders_of(FileId file);
   // Returns the messages with attachments, newest first. If `conversation` is none, searches all
   // conversations.

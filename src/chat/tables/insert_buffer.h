@@ -19,7 +19,8 @@
 
 namespace parley::chat {
 
-// Flushing this many rows takes about a millisecond, which delays the responses to the following commands.
+// The buffer is flushed when it has this many rows. That takes about a millisecond, and a larger flush would
+// delay the responses to the following commands for longer.
 inline constexpr std::size_t kMaxBufferedRows = 256;
 
 // `Row::columns()` must return a tuple of the values of all columns, in the table's column order.

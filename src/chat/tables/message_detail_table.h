@@ -21,7 +21,7 @@ struct MessageDetailRow {
   // The conversation in which the message is pinned, or none if it is not pinned. In the table, -1 marks the
   // details of an erased message (see mark_orphaned()).
   ConversationId pinned_in;
-  std::string mentioned;  // Encoded by StoredMentions::encode(), or empty.
+  std::string mentioned;  // The message's mentions as encoded by StoredMentions::encode(), or empty.
 };
 
 struct ReactionRow {
@@ -45,8 +45,9 @@ class MessageDetailTable {
   void put(const MessageDetailRow& row);
   // Erases the details with the edit history and the reactions. Returns the number of rows deleted.
   std::size_t erase(MessageId message);
-  // Marks the details of an erased message as orphaned. A message can have hundreds of reactions, so a later
-  // Sweep erases the details (rule 9). Returns the number of rows changed.
+  // Marks the details of an erased message as orphaned, so that a later Sweep erases them. They are not
+  // erased at once, because a message can have hundreds of reactions (rule 9). Returns the number of rows
+  // changed.
   std::size_t mark_orphaned(MessageId message);
   // Returns a message whose details are orphaned, or none if there is no such message. The result is cached.
   [[nodiscard]] MessageId first_orphaned();
@@ -60,7 +61,7 @@ class MessageDetailTable {
   void insert_caption(MessageId message);
   [[nodiscard]] bool has_caption(MessageId message);
 
-  // Both functions return the oldest row first.
+  // The next two functions return a message's edit history and its reactions, each with the oldest row first.
   [[nodiscard]] std::vector<EarlierText> earlier_texts(MessageId message);
   [[nodiscard]] std::vector<ReactionRow> reactions(MessageId message);
   void insert_earlier_text(MessageId message, Position replaced_at, const EarlierText& text);

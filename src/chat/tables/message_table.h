@@ -37,8 +37,8 @@ class ConversationTable {
   [[nodiscard]] std::optional<ConversationId> find(const AccountPair& pair);
   // Returns nullopt if `id` is not a direct conversation.
   [[nodiscard]] std::optional<AccountPair> members(ConversationId id);
-  // Returns up to `limit` of the account's direct conversations, ordered by peer id and starting after
-  // `after_peer`.
+  // Returns up to `limit` of the account's direct conversations, ordered by the id of the other account. Only
+  // ids above `after_peer` are included.
   [[nodiscard]] std::vector<DirectConversationRow> of_account(AccountId account, AccountId after_peer,
                                                               std::size_t limit);
 
@@ -97,7 +97,8 @@ class MessageTable {
 
   [[nodiscard]] std::optional<MessageLocation> location(MessageId id);
   [[nodiscard]] std::optional<MessageRow> find(MessageId id);
-  // Return the lane's lowest id above `bound` and its highest id below `bound`, respectively.
+  // first_above() returns the lane's lowest message id above `bound`. last_below() returns its highest id
+  // below `bound`.
   [[nodiscard]] std::optional<MessageId> first_above(ConversationId conversation, Lane lane, MessageId bound);
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
   [[nodiscard]] std::vector<MessageId> oldest_in_lane(ConversationId conversation, Lane lane,

@@ -24,7 +24,7 @@ class RecordTable {
   [[nodiscard]] std::optional<ClusterRecord> find(const std::string& name) {
     return sql_.first<ClusterRecord>("SELECT name, value, version FROM record WHERE name = ?", name);
   }
-  // Returns the records in order of name.
+  // Returns the records whose names start with `prefix`, in order of name.
   [[nodiscard]] std::vector<ClusterRecord> with_prefix(const std::string& prefix) {
     const std::string end = prefix + '\x7f';  // This character sorts after all that a name can contain.
     return sql_.all<ClusterRecord>(

@@ -11,7 +11,7 @@
 namespace parley::chat {
 namespace {
 
-// The columns of table `room`, without the key.
+// The columns of the table `room`, except for the last one, `key`, which holds the normalized name.
 struct RoomRow {
   RoomId id;
   std::string name;
@@ -150,7 +150,8 @@ void RoomTable::insert_memberships(RoomId room, const std::vector<RoomMembership
     added.push_back({membership.account, membership.joined_at, membership.visible_after});
   }
   add_to_member_count(room, std::ssize(memberships));
-  // Earlier events share the cached list, so the list is replaced and never modified.
+  // Events that were created earlier still point to the cached member list, so build a new list instead of
+  // modifying that one.
   if (const RoomMemberList* const cached = member_lists_.find(room)) {
     std::ranges::sort(added, {}, &RoomMember::account);
     std::vector<RoomMember> members;

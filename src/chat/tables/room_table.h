@@ -43,7 +43,8 @@ class RoomTable {
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
   // Inserts the room and, for a group, its list of accounts.
   void insert(const Room& room, const std::string& key);
-  // Writes the name, the topic, `by_invitation` and `is_archived`, and the key if one is given.
+  // Writes the name, the topic, `by_invitation` and `is_archived`. If `key` is given, it replaces the
+  // normalized name by which the room is looked up.
   void update(const Room& room, const std::optional<std::string>& key);
 
   [[nodiscard]] std::optional<RoomMembership> find_membership(RoomId room, AccountId account);
@@ -55,13 +56,15 @@ class RoomTable {
   [[nodiscard]] std::vector<RoomMembership> first_by_rank(RoomId room, std::size_t limit);
   // Like first_by_rank(), but skips the members whose accounts are disabled or deleted.
   [[nodiscard]] std::vector<RoomMembership> first_active_by_rank(RoomId room, std::size_t limit);
-  // Inserting and erasing update the cached member list, so that a large room is not read again (rule 9).
+  // The next two methods also update the in-memory cache of the room's members. Discarding the cached list
+  // instead would make a later command read all members of a large room again (rule 9).
   void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);
   void erase_memberships(RoomId room, std::vector<AccountId> accounts);
   void update_membership(const RoomMembership& membership);
 
-  // An addition records that another member put `account` into a room. The record is kept until the account
-  // reads, mutes or leaves that room.
+  // An addition records that another member put `account` into a room. Additions are counted to limit how
+  // many rooms one member can add an account to. The record is kept until the account reads, mutes or leaves
+  // that room.
   void insert_addition(AccountId account, RoomId room, AccountId added_by);
   void erase_addition(AccountId account, RoomId room);
   [[nodiscard]] std::size_t count_additions(AccountId account, AccountId added_by);
@@ -70,9 +73,11 @@ class RoomTable {
   void set_default(RoomId room, bool is_default);
   // Returns the group of exactly these accounts, which must be in id order, or none.
   [[nodiscard]] RoomId find_group(const std::vector<AccountId>& accounts);
-  // Keeps the room's current key as a former name, unless it equals `new_key`. Call this before update().
+  // Keeps the room's current key (its normalized name) as a former name, unless it equals `new_key`. Call
+  // this before update().
   void keep_former_name(RoomId room, const std::string& new_key, Position position);
-  // Returns the rooms that have had this key, starting with the room that was renamed last.
+  // Returns the rooms that formerly had the normalized name `key`, starting with the room that was renamed
+  // last.
   [[nodiscard]] std::vector<RoomId> find_by_former_key(const std::string& key);
 
  private:

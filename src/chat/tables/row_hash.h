@@ -120,7 +120,8 @@ class RowHash {
   }
 
  private:
-  static constexpr int kLaneColumn = 2;  // In the `message` table, after id and conversation.
+  // The zero-based index of the `lane` column in the `message` table. It follows `id` and `conversation`.
+  static constexpr int kLaneColumn = 2;
   static constexpr std::size_t kBlockBytes = 16;
   // Mixing constants. Each is odd and has half of its bits set.
   static constexpr std::uint64_t kMix1 = 0xa0761d6478bd642f;
@@ -160,8 +161,9 @@ struct RowHashHints {
   std::span<const std::uint64_t> deltas;
 };
 
-// Executes `run` with `hints` published in `active_hints`, where the StateHasher reads them. The statement
-// must change its rows in the order of the hints. If it throws, the rollback that follows clears the hints.
+// Executes a statement whose effect on the state hash is already known (see RowHashHints). While `run`
+// executes, `hints` is published in `active_hints`, where the StateHasher reads it. The statement must change
+// its rows in the order of the hints. If it throws, the rollback that follows clears the hints.
 inline void execute_with_hints(StatementRun& run, RowHashHints& active_hints, const RowHashHints& hints) {
   active_hints = hints;
   run.execute();

@@ -449,7 +449,8 @@ CREATE TABLE caption (message INTEGER PRIMARY KEY) STRICT;
 INSERT INTO task SELECT 12, (SELECT max(message) FROM detail), 0, 0 WHERE EXISTS (SELECT 1 FROM mention);
 )sql";
 
-// Records are never deleted, and their ids count up from 1, so the highest id is the number of records.
+// The table of state format 6, which holds the cluster records. They are never deleted, and their ids count
+// up from 1, so the highest id is the number of records.
 constexpr const char* kFormat6Tables = R"sql(
 CREATE TABLE record (
   id INTEGER PRIMARY KEY,

@@ -17,10 +17,12 @@ void prepare_schema(SQLite::Database& db);
 // the command that needs the new format.
 void raise_format(SQLite::Database& db, StateFormat from, StateFormat to);
 
-// Checks a file for reading. Throws StateException unless the file holds a state in a supported format.
+// Checks that a file that is opened only for reading holds a state in a supported format. Throws
+// StateException otherwise.
 void require_schema(SQLite::Database& db);
 
-// Returns false for a file that has only been written by releases without the state hash.
+// Returns whether the file has the columns that store the state hash. It lacks them if it has only been
+// written by releases without that hash.
 [[nodiscard]] bool has_hash_columns(SQLite::Database& db);
 
 }  // namespace parley::chat

@@ -21,7 +21,8 @@ std::optional<AccountRow> Store::find_including_deleted(const AccountRef& target
 }
 
 std::int64_t server_time_unix_ms(const StateRow& row) {
-  // Add a millisecond, because a new id from the same millisecond could sort before the highest forgotten id.
+  // Return a time at least one millisecond after that of the highest forgotten request id. A new request id
+  // from the same millisecond could sort before that id, and would then count as forgotten too.
   const std::int64_t after_forgotten =
       row.highest_forgotten_id.is_none() ? 0 : row.highest_forgotten_id.unix_ms() + 1;
   return std::max(row.timestamp.wall_unix_ms, after_forgotten);

@@ -99,7 +99,8 @@ struct Store {
     return is_alive(id) && access.standing(id) != Standing::disabled;
   }
 
-  // Also works for a deleted account. Returns an empty string if the account never existed.
+  // Returns the account's name, even if the account was deleted. Returns an empty string if the account never
+  // existed.
   [[nodiscard]] std::string name_of(AccountId id);
   // Returns the account that `target` refers to, or nullopt if it does not exist or was deleted.
   [[nodiscard]] std::optional<AccountRow> find(const AccountRef& target);

@@ -152,9 +152,10 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
   if (std::holds_alternative<CreateAccount>(command)) {
     result.account = AccountId(stored.position.value());
     rebuild_account(result, stored, accounts);
-    // Each attempt of a CreateAccount carries a new token, and only the first attempt's token has a session.
-    // If the stored session is this command's, the same attempt was proposed twice and can succeed again.
-    // Otherwise the node must still open a session for the client, which this verdict signals.
+    // The client may have retried its CreateAccount. Each attempt carries a new token, but only the first
+    // attempt's token has a session.
+    // - If the stored session is this command's, the same attempt was proposed twice, and succeeds again.
+    // - Otherwise the node must still open a session for the client, which this verdict signals.
     if (stored.session != session_prefix_of(command)) {
       result.verdict = Verdict::created_by_earlier_attempt;
     }
@@ -236,8 +237,8 @@ const base::RequestId& ResultTable::highest_written() {
   return *highest_written_;
 }
 
-// Request ids begin with a timestamp, so a new id is usually higher than all ids in SQLite and needs no
-// query.
+// Returns the stored result of the request, if there is one. Request ids begin with a timestamp, so a new id
+// is usually higher than all ids in SQLite and needs no query.
 std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
   if (pending_id_suffixes_.test(id_suffix(id))) {
     for (const Row& row : pending_.rows()) {
@@ -279,8 +280,9 @@ void ResultTable::erase(const Key& key) {
   StatementRun(erase_, to_sql_blob(key.id.bytes), key.owner.key).execute();
 }
 
-// Flushes the buffer only if a buffered row could be among the lowest. A full table deletes an old result for
-// each new one, and flushing each time would defeat the batching.
+// Returns the keys of the `limit` stored results with the lowest request ids. It flushes the buffered rows to
+// SQLite only if one of them could be among those. A full table deletes an old result for each new one, and
+// flushing each time would defeat the batching.
 std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {

@@ -62,13 +62,15 @@ class ResultTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<StoredResult> find(const base::RequestId& id, ResultOwner owner);
-  // Like find(), but also accepts a result with the same session prefix. This finds the result for a caller
-  // whose session has ended, and whose account is therefore unknown.
+  // Like find(), but also accepts a result that was stored for the same session, which `session` identifies
+  // by the first half of its hash. This finds the result for a caller whose session has ended, and whose
+  // account is therefore unknown.
   [[nodiscard]] std::optional<StoredResult> find_by_owner_or_session(const base::RequestId& id,
                                                                      ResultOwner owner,
                                                                      const SessionPrefix& session);
   void insert(const base::RequestId& id, StoredResult row);
-  // `key` must come from lowest(limit), which ensures that its row is no longer buffered.
+  // Erases a row from SQLite. `key` must come from lowest(limit), because that function first writes any
+  // buffered rows that it returns.
   void erase(const Key& key);
   // Returns the `limit` keys with the lowest request ids, in ascending order.
   [[nodiscard]] std::vector<Key> lowest(std::size_t limit);

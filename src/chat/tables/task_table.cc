@@ -4,7 +4,9 @@ namespace parley::chat {
 
 std::optional<Task> TaskTable::first() {
   if (!sql_.has_tables()) {
-    return std::nullopt;  // Not cached, because raising the format may insert a task.
+    // The state's format has no task table yet. Do not cache this result, because raising the format may
+    // insert a task.
+    return std::nullopt;
   }
   if (!first_) {
     const auto urgent =

@@ -13,20 +13,28 @@ namespace parley::chat {
 // The numbers are stored in the state. Urgent tasks (see kFirstUrgentTask) run before all others. Apart from
 // that, tasks run in the order of these numbers.
 enum class TaskKind : std::uint8_t {
-  ensure_owners = 1,          // Gives each room of an account an owner who is not disabled.
+  // Runs after an account was disabled or enabled, and ensures that each of that account's rooms has an owner
+  // who is not disabled.
+  ensure_owners = 1,
   delete_unsent_files = 2,    // Deletes an account's files that no message or picture uses.
   delete_all_files = 3,       // Deletes all files of an account.
-  announce_deleted_file = 4,  // Records an event for each message or picture that used a file.
-  review_accounts = 5,        // Runs once after the upgrade to format 4.
+  announce_deleted_file = 4,  // Records an event for each message, room or account that used a deleted file.
+  // Runs once after the upgrade to format 4, and queues the clean-up tasks of all disabled and deleted
+  // accounts.
+  review_accounts = 5,
+
   // The following kinds exist from state format 5 on.
-  announce_owner = 6,      // Records the event for the owner that a room got when its last owner left.
+
+  // Records an event about a room's new owner, who was appointed when its last owner left.
+  announce_owner = 6,
   join_pending_rooms = 7,  // Adds new accounts to the default rooms and to the rooms of their invitations.
   fill_default_room = 8,   // Adds all accounts to a new default room.
   clear_departures = 9,    // Deletes the activity items and follows of accounts that have left a room.
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
-  // From format 6 on. Not work in itself: it reserves the next Sweep for deferred changes.
+  // This kind exists from format 6 on. It does no work itself, and only reserves the next Sweep for deferred
+  // changes.
   reserve_for_deferred_changes = 13,
 };
 
@@ -37,9 +45,10 @@ inline constexpr TaskKind kLastUrgentTask = TaskKind::fill_default_room;
 
 struct Task {
   TaskKind kind{};
-  std::uint64_t subject = 0;  // The id of the account, file, room or message, or 0.
-  std::uint64_t cursor = 0;   // The id of the last room, file, holder, account or message that was handled.
-  AccountId actor;            // The author of the task's events. None stands for the operator.
+  // The id of the account, file, room or message that the task works on, or 0 if it has none.
+  std::uint64_t subject = 0;
+  std::uint64_t cursor = 0;  // The id of the last room, file, holder, account or message that was handled.
+  AccountId actor;           // The author of the task's events. None stands for the operator.
 };
 
 class TaskTable {

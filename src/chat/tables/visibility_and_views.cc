@@ -26,8 +26,8 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
   return room;
 }
 
-// Returns the quote of a message, or only its id if the viewer may not read the message. In a room that
-// allows previews, non-members may read it too.
+// Returns the quote of message `id`. If the viewer may not read that message, the quote has only the id. A
+// viewer who is not a member of the message's room may read it if the room allows previews.
 Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
   const bool is_shown = row && (viewer.is_none() || can_see(store, viewer, row->location) ||
@@ -184,8 +184,12 @@ bool is_in_conversation(Store& store, AccountId account, ConversationId conversa
   return pair ? pair->has(account) : store.rooms.find_membership(conversation, account).has_value();
 }
 
-// Few conversations have thread-only replies, so reading their lanes blindly would double the cost of most
-// lists. The seek for the highest lane avoids that, and usually saves seeks in other empty lanes as well.
+// Returns the lanes that a list must read: `lanes` themselves, their counterparts for thread-only replies, or
+// both, as `replies` selects.
+//
+// Each returned lane costs the caller an index lookup, and few conversations have thread-only replies. To
+// keep those lanes from doubling the cost of most lists, one lookup finds the conversation's highest
+// non-empty lane, and all lanes above it are left out. That usually removes other empty lanes as well.
 std::vector<Lane> select_lanes(Store& store, ConversationId conversation, std::vector<Lane> lanes,
                                ThreadReplies replies) {
   if (replies == ThreadReplies::hidden) {

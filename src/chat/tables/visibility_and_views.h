@@ -15,9 +15,9 @@ namespace parley::chat {
 [[nodiscard]] bool allows_preview(Store& store, RoomId room);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
-// Returns the lanes of a direct conversation that a list must read. `lanes` must not have kLaneThreadOnly
-// set. Depending on `replies`, the result has these lanes, their counterparts for thread-only replies, or
-// both. It may omit empty lanes.
+// Returns the lanes of a direct conversation that must be read to list its messages. `lanes` must not have
+// kLaneThreadOnly set. Depending on `replies`, the result has these lanes, their counterparts for thread-only
+// replies, or both. It may omit empty lanes.
 [[nodiscard]] std::vector<Lane> select_lanes(Store& store, ConversationId conversation,
                                              std::vector<Lane> lanes,
                                              ThreadReplies replies = ThreadReplies::included);
@@ -31,25 +31,27 @@ namespace parley::chat {
                                                                         AccountId account);
 // Whether the room does not exist, or is a private room of which `account` is not a member.
 [[nodiscard]] bool is_room_hidden_from(Store& store, RoomId room, AccountId account);
-// An admin who is a member of the room has the rights of an owner, except in a group.
+// Whether the member is an owner of the room, or has the same rights. An admin who is a member has them,
+// except in a group.
 [[nodiscard]] bool has_owner_rights(Store& store, const RoomMembership& membership);
 
 // Returns the message as `viewer` sees it. The request id is included only if `viewer` is the author. Pass
 // none as `viewer` to get the unfiltered message for an event.
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
-// Like to_message(), but saves a query by omitting the message's details.
+// Like to_message(), but saves a query by omitting the MessageDetails (quote, reactions, files and so on).
 [[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);
 // Sets the fields `mentioned` and `mentions_here` of `details` from the stored mentions.
 void set_mentions(MessageDetails& details, const StoredMentions& mentions);
-// If the message is no longer available, the returned quote has only its id.
+// Returns the quote that a reply to this message shows. If the message is no longer available, the quote has
+// only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);
 [[nodiscard]] Quote quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
 // Addresses `event` to the accounts that can see the message. Returns false if no account can see it.
 [[nodiscard]] bool set_event_audience(Event& event, Store& store, const MessageLocation& location);
-// Converts a stored record to events, whose audiences do not overlap. If `only` is set, events that are not
-// for that account may be omitted.
+// Converts a stored event record to one or more events. No account is in the audience of more than one of
+// them. If `only` is set, events that are not for that account may be omitted.
 [[nodiscard]] std::vector<SharedEvent> expand_event(const EventRecord& record, Store& store,
                                                     AccountId only = {});
 

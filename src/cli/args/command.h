@@ -23,7 +23,7 @@ using CommandHandler = std::function<ExitCode(CliContext&)>;
 
 inline void set_handler(Command& command, CommandHandler handler) { command.handler = std::move(handler); }
 
-// `command` must have been given a handler by set_handler().
+// Returns the command's handler, which must have been set with set_handler().
 [[nodiscard]] inline const CommandHandler& handler_of(const Command& command) {
   return std::any_cast<const CommandHandler&>(command.handler);
 }

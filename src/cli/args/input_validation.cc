@@ -35,8 +35,9 @@ std::unexpected<base::Error> password_not_utf8_error() {
                        "the password is not UTF-8; save it as UTF-8");
 }
 
-// True if text that is valid UTF-8 is probably in another encoding. Bytes 0 to 6 indicate UTF-16 without a
-// byte-order mark, and ESC $ indicates ISO-2022-JP. Neither occurs in typed text.
+// Returns true if `text`, although valid as UTF-8, is probably in another encoding. Bytes with the values 0
+// to 6 indicate UTF-16 without a byte-order mark, and ESC $ indicates ISO-2022-JP. Neither occurs in typed
+// text.
 bool looks_like_other_encoding(std::string_view text) {
   constexpr char kMaxUtf16HighByte = 6;
   return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kMaxUtf16HighByte; }) ||
@@ -51,8 +52,9 @@ bool is_name_char(char c) {
 
 // Returns the content of standard input without its final line break.
 base::Result<std::string> read_body_from_stdin() {
-  // Read enough that any longer input also exceeds the limit after conversion. The worst case is a CR LF in
-  // UTF-16, whose four bytes become one.
+  // Read at most about four times the limit on a body. Longer input is certain to exceed the limit even after
+  // it has been converted to UTF-8 with LF line breaks. That conversion shrinks a CR LF in UTF-16 the most,
+  // from four bytes to one.
   std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
   const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
   if (std::ferror(stdin) != 0) {
@@ -81,8 +83,8 @@ base::Result<std::string> body_from_arguments(const std::vector<std::string>& wo
   if (body.ends_with('\r')) {
     body.pop_back();
   }
-  // The shell drops the NUL bytes of UTF-16 text, so such text cannot be decoded reliably. It is returned
-  // unchanged, and check_body() rejects it.
+  // Text that is not UTF-8 is returned unchanged, and check_body() rejects it. UTF-16 cannot be decoded
+  // reliably here, because the shell drops its NUL bytes.
   return base::is_utf8(body) ? base::normalize_text(body) : body;
 }
 

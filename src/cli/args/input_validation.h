@@ -22,7 +22,8 @@ namespace parley::cli {
 // which would be hard to type again.
 [[nodiscard]] base::Result<void> check_new_password(std::string_view password);
 
-// Several times the length of a real token, and far below the size limit of an HTTP header.
+// The longest session token that the CLI accepts. It is several times the length of a real token, and far
+// below the size limit of an HTTP header.
 inline constexpr std::size_t kMaxTokenBytes = 256;
 // True if the token can be sent in an HTTP header. A damaged profile may contain a token that cannot.
 [[nodiscard]] bool can_be_sent_as_token(std::string_view token);

@@ -9,7 +9,7 @@
 
 namespace parley::cli {
 
-// Both times are counted from midnight. The end may be earlier than the start.
+// Both times are counted from midnight. If the end is earlier than the start, the period spans midnight.
 struct DailyPeriod {
   std::uint32_t start_minute = 0;
   std::uint32_t end_minute = 0;

@@ -11,10 +11,10 @@ namespace {
 // The number of temporary accounts that the clients share. It is small because each account costs the nodes
 // two password hashes, and sharing accounts does not affect the results.
 constexpr std::size_t kBenchAccounts = 4;
-// The deletion gives up after all servers have refused connections for this long.
+// The deletion of the temporary accounts gives up after all servers have refused connections for this long.
 constexpr std::chrono::milliseconds kCleanupUnreachableTimeout{1'000};
-// Signals are ignored for this long after the deletion starts. By then the user has seen the progress line,
-// so a further Ctrl-C is deliberate.
+// Signals are ignored for this long after the deletion of the temporary accounts starts. By then the user has
+// seen the progress line, so a further Ctrl-C is deliberate.
 constexpr std::chrono::milliseconds kIgnoreSignalsFor{2'000};
 
 client::ClientOptions without_session(client::ClientOptions options) {

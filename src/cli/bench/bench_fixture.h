@@ -27,7 +27,8 @@ class BenchFixture {
   // expired or the user interrupted the deletion.
   [[nodiscard]] std::vector<load::LeftoverAccount> tear_down(std::chrono::milliseconds timeout);
 
-  // Options for the servers that the user named. After set_up(), they hold the first account's token.
+  // The options for connecting to the servers that the user named. After set_up(), they hold the token of the
+  // first benchmark account.
   [[nodiscard]] const client::ClientOptions& client_options() const { return client_options_; }
   [[nodiscard]] std::vector<load::Account> accounts() const { return accounts_.all(); }
   // The advertised client addresses of all nodes of the cluster.

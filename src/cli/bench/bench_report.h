@@ -22,10 +22,11 @@ struct WatchReport {
   std::uint64_t events = 0;
   std::uint64_t missing = 0;
   std::uint64_t duplicated = 0;
-  std::uint64_t foreign = 0;            // Events of a conversation between two other accounts.
+  // Events that a watcher received although its account is not in the conversation.
+  std::uint64_t foreign = 0;
   std::uint64_t resyncs = 0;            // How often a watcher was notified that it had missed events.
   std::uint64_t connection_losses = 0;  // How often a watcher lost its node and had to reconnect.
-  // Watchers without a node at the end. They may account for the missing events.
+  // The watchers that were not connected to any node when the run ended. They may explain the missing events.
   std::size_t disconnected = 0;
   std::string last_connection_error;
   load::Histogram latency_to_each;  // The time from the start of a send to its event at each watcher.

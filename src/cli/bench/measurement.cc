@@ -23,7 +23,8 @@ constexpr std::size_t kDefaultClients = 64;
 constexpr std::size_t kMaxInFlight = 4'096;
 constexpr milliseconds kTimeSlice{50};
 constexpr milliseconds kMetricsTimeout{5'000};
-// Gaps from this length on are kept, because a change of leader may have caused them.
+// Gaps between acknowledgements are recorded if they are at least this long, because a change of leader may
+// have caused them.
 constexpr milliseconds kMinRecordedGap{5};
 constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
 // How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also
@@ -41,7 +42,7 @@ class LiveProgress {
  public:
   explicit LiveProgress(steady_clock::time_point began) : since_(began) {}
 
-  // Returns the new text, or nullopt if less than a second has passed since the last one.
+  // Returns the text for the progress line, or nullopt if the line was updated less than a second ago.
   std::optional<std::string> next(const load::LoadStats& figures, steady_clock::time_point now) {
     const std::chrono::duration<double> elapsed = now - since_;
     if (elapsed < std::chrono::seconds(1)) {

@@ -39,7 +39,8 @@ class Measurement {
 
   [[nodiscard]] load::LoadOptions load_options() const;
   [[nodiscard]] bool is_interrupted() const;
-  // Fills the conversations before a benchmark with reads, so that almost every read returns a full page.
+  // Sends messages to the conversations before a benchmark that includes reads, so that almost every read
+  // returns a full page.
   [[nodiscard]] std::optional<base::Error> prefill_conversations() const;
   [[nodiscard]] std::optional<base::Error> open_watches();
   // Runs the load until `end` or an interrupt, in short time slices, and calls `after_slice` after each.
@@ -56,8 +57,9 @@ class Measurement {
   const BenchFixture& fixture_;
   Progress& progress_;
   std::unique_ptr<load::WatcherPool> watchers_;
-  std::size_t connection_losses_before_ =
-      0;  // How often watches had lost their node before the measured interval began.
+  // The number of connections that watches lost before the measured interval began. The report subtracts it
+  // from the total.
+  std::size_t connection_losses_before_ = 0;
 };
 
 }  // namespace parley::cli

@@ -7,7 +7,8 @@
 namespace parley::cli {
 namespace {
 
-// The thresholds allow for rounding: 9.996 must become "10.0" and not "10.00".
+// Formats `value` with three significant digits. The thresholds allow for rounding: 9.996 must become "10.0"
+// and not "10.00".
 std::string format_three_digits(double value) {
   const int decimals = value < 9.995 ? 2 : value < 99.95 ? 1 : 0;
   return fmt::format("{:.{}f}", value, decimals);

@@ -29,8 +29,9 @@ void OutageDetector::add(const std::vector<load::Gap>& gaps) {
   gaps_.insert(gaps_.end(), gaps.begin(), gaps.end());
 }
 
-// Turns the pending change of leader into an outage whose gap is the longest one near the change. The shorter
-// gaps near the change are dropped, as parts of the same outage.
+// Returns the outage that belongs to the change of leader in `change_`, and clears `change_`. Of the gaps
+// that overlap the change, give or take kLeaderReportLag, the longest becomes the outage's gap. The others
+// are dropped, because they are parts of the same outage.
 Outage OutageDetector::take_change() {
   Outage outage{.gap = {.from = change_->to, .to = change_->to},
                 .leader_before = change_->leader_before,
@@ -62,7 +63,9 @@ std::vector<Outage> OutageDetector::take_completed(const std::optional<load::Lea
   leader_ = latest;
   if (change_) {
     if (change_->to + kSettleTime > latest->requested_at || open_gap.length() >= min_gap_) {
-      return outages;  // The gap that belongs to this change may not have ended yet.
+      // The gap that belongs to the change of leader may not have ended yet, so a later call reports the
+      // outage.
+      return outages;
     }
     outages.push_back(take_change());
   }

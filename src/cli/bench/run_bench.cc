@@ -85,7 +85,8 @@ ExitCode run_bench(CliContext& context, const BenchOptions& options) {
     print_diagnostic(
         "only one server is known, so all sends will fail while it is down; list all nodes with --servers");
   }
-  // Block these signals until the accounts are deleted. This includes SIGPIPE from a closed output pipe.
+  // Block these signals until the benchmark's temporary accounts are deleted, so that no signal leaves them
+  // behind. This includes SIGPIPE from a closed output pipe.
   const SignalFd blocked_signals({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
   BenchFixture fixture(context);
   std::optional<base::Error> failure;
@@ -101,7 +102,8 @@ ExitCode run_bench(CliContext& context, const BenchOptions& options) {
       failure = report ? find_failure(*report) : std::optional(report.error());
     }
   }
-  // Allow extra time, because each deletion checks a password, which is slow on a busy cluster.
+  // Allow extra time, because deleting each temporary account checks its password, which is slow on a busy
+  // cluster.
   if (const auto leftover = fixture.tear_down(3 * context.timeout()); !leftover.empty()) {
     report_leftover_accounts(context, leftover, !failure);
   }

@@ -9,7 +9,8 @@
 namespace parley::cli {
 namespace {
 
-// Longer than the default timeout of a command, so that a short outage does not lose a typed message.
+// How long a send is retried. This is longer than the default timeout of a command, so that a short outage
+// does not lose a typed message.
 constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace
@@ -69,7 +70,8 @@ void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) 
   v1::SendMessageRequest request;
   request.set_room_id(parties_.room_id);
   request.set_recipient(parties_.room_id == 0 ? parties_.peer : "");
-  // Never send to another account that took over the name (rule 17).
+  // Also send the recipient's id, so that the message cannot go to a different account that has taken over
+  // the recipient's name (rule 17).
   request.set_recipient_id(parties_.peer_id);
   request.set_body(body);
   client::CallOptions call{.timeout = kSendTimeout, .stop = stop};

@@ -10,7 +10,8 @@
 
 namespace parley::cli {
 
-// An account's settings for the conversation and the thread of one message.
+// The notification settings of an account that apply to one message: those for its conversation and for its
+// thread.
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;
@@ -25,7 +26,8 @@ struct NotificationSettings {
 // True if `name` is an IANA name in this machine's time zone database.
 [[nodiscard]] bool is_known_time_zone(const std::string& name);
 
-// True if `now` is within the quiet hours. Uses the local time if their time zone is empty or unknown.
+// True if `now` is within the quiet hours. Uses this machine's time zone if the time zone in `hours` is empty
+// or unknown.
 [[nodiscard]] bool is_quiet_time(const v1::QuietHours& hours, std::time_t now);
 
 }  // namespace parley::cli

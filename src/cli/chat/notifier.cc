@@ -43,7 +43,8 @@ void Notifier::on_event(const v1::WatchResponse& event) {
     rooms_.erase(event.seat_changed().room_id());
   } else if (event.has_room_changed()) {
     rooms_.erase(event.room_changed().room().id());
-    // The event may mean that the account left the room, which discards its preferences for that room.
+    // Reload the preferences too. The event may mean that the account has left the room, and leaving discards
+    // the account's preferences for that room.
     are_preferences_current_ = false;
   }
 }
@@ -79,8 +80,8 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
     settings.is_group = room->group();
     settings.is_muted = room->seat().muted();
   }
-  // Read the thread for every reply instead of caching it, because a reply can make the account a follower
-  // without a separate event.
+  // Ask the node for every reply whether this account follows the thread. The answer cannot be cached,
+  // because a reply can make the account a follower without a separate event.
   if (message.details().thread_id() != 0) {
     v1::GetThreadRequest request;
     request.set_thread_id(message.details().thread_id());

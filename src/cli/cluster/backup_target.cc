@@ -83,7 +83,8 @@ std::expected<void, std::string> BackupTarget::finish() {
   if (file_) {
     return file_->commit();
   }
-  // The stream may be redirected to a file. For pipes and sockets, fsync() fails with EINVAL.
+  // Sync the stream, because it may be redirected to a file. Ignore EINVAL, which fsync() returns for a pipe
+  // or a socket.
   if (::fsync(stream_.fd()) != 0 && errno != EINVAL) {
     return base::file_error("write", path_);
   }

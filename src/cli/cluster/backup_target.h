@@ -20,11 +20,12 @@ class BackupTarget {
   [[nodiscard]] static std::expected<BackupTarget, std::string> open(const std::string& path);
 
   [[nodiscard]] bool is_stream() const { return stream_.fd() >= 0; }
-  // If true, nothing else may be printed to standard output.
+  // Returns true if the backup is written to standard output. The caller must then print nothing else there.
   [[nodiscard]] bool is_standard_output() const { return is_standard_output_; }
 
-  // Call once before write(). Creates a file's temporary copy, which the destructor removes unless finish()
-  // succeeded. This is separate from open() so that the caller can first start to handle signals.
+  // Call this once before write(). If the target is a file, creates the temporary file that the backup is
+  // written to, which the destructor removes unless finish() succeeded. This is separate from open() so that
+  // the caller can first start to handle signals.
   [[nodiscard]] std::expected<void, std::string> begin();
   // Blocks while the reader of a stream is busy.
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);

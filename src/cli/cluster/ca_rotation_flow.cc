@@ -21,11 +21,14 @@ using RotationClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRotationPollInterval{100};
 constexpr std::chrono::seconds kRotationProbeTimeout{2};
-// How long a start is retried, because the members need a moment to settle after a removal or an election.
+// How long the request to start a rotation is retried, because the members need a moment to settle after a
+// removal or an election.
 constexpr std::chrono::seconds kRotationStartRetries{3};
-constexpr std::chrono::seconds kRotationAdviceAfter{5};  // Time without progress.
+constexpr std::chrono::seconds kRotationAdviceAfter{
+    5};  // Advice is printed after this long without progress.
 
-// Connects anew for each call, because the local node may restart during a rotation.
+// Calls the local node through its admin socket. Connects anew for each call, because that node may restart
+// during a rotation.
 template <class Response>
 base::Result<Response> call_rotating_node(const std::string& data, const google::protobuf::Message& request,
                                           const client::AdminCallOptions& call) {
@@ -126,7 +129,8 @@ class RotationReporter {
   RotationClock::time_point advise_at_;
 };
 
-// Returns the rotation once it is no longer in progress.
+// Starts a CA rotation unless `only_waits` is set, and shows its progress. Returns its final state once it is
+// no longer in progress.
 base::Result<v1::CaRotation> follow_rotation(CliContext& context, const std::string& data, bool only_waits) {
   const auto give_up_at = RotationClock::now() + context.timeout();
   Progress progress("rotating the CA");
@@ -183,7 +187,8 @@ ExitCode report_rotation_failure(const base::Error& error, bool as_json) {
   return error.outcome == base::Outcome::unknown ? ExitCode::unknown : exit_code_of(error);
 }
 
-// Fails if the local node cannot rotate the CA once the node `id` is gone, or does not respond in time.
+// Checks, before node `id` is removed, that the local node can rotate the CA afterwards. Fails if the local
+// node refuses the query about rotations, does not respond in time, or is itself node `id`.
 base::Result<void> check_rotation_after_removal(const std::string& data, std::uint32_t id,
                                                 std::chrono::milliseconds timeout) {
   if (const auto rotation = query_rotation(data, {.timeout = kRotationProbeTimeout});
@@ -246,7 +251,8 @@ ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
   if (choice == CaChoice::keep) {
     return remove();
   }
-  // This check comes first, because the local node exits if it is the one that is removed.
+  // Check that a rotation is possible before the node is removed. The check goes through the local node,
+  // which exits if it is the one that is removed.
   const auto possible = check_rotation_after_removal(
       data, id, choice == CaChoice::rotate ? context.timeout() : kRotationProbeTimeout);
   if (choice == CaChoice::rotate && !possible) {

@@ -10,15 +10,18 @@
 
 namespace parley::cli {
 
-// `data` is the value of --data. If `only_waits` is true, no rotation is started.
+// Starts a CA rotation and waits for it to finish. If `only_waits` is true, it starts none, and only waits
+// for a rotation that is in progress. `data` is the value of --data, the local node's data folder.
 [[nodiscard]] ExitCode rotate_ca(CliContext& context, const std::string& data, bool only_waits);
 
 // What the operator has chosen to do about the CA when a node is removed.
 enum class CaChoice : std::uint8_t { undecided, rotate, keep };
 
-// Calls `remove`, which removes the node `id`, and then rotates the CA if `choice` says so. For an undecided
-// operator, it asks on a terminal, and otherwise prints a hint. Only CaChoice::rotate can change the exit
-// code.
+// Calls `remove`, which removes the node `id`, and then acts on `choice`:
+// - rotate: rotates the CA. A failed rotation makes the command fail.
+// - keep: does nothing more.
+// - undecided: asks the operator whether to rotate the CA, or prints a hint if there is no terminal. The exit
+//   code is that of the removal, even if the rotation fails.
 [[nodiscard]] ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
                                                  std::uint32_t id, CaChoice choice,
                                                  const std::function<ExitCode()>& remove);

@@ -16,15 +16,18 @@ namespace parley::cli {
 // The status that each node reported about itself, by node id.
 using StatusByNode = std::map<std::uint32_t, v1::GetStatusResponse>;
 
-// Queries all addresses in `options.servers` and all client addresses listed in `first`, in parallel on one
-// thread each. Returns `first` together with the responses that arrive within `max_wait`. Responses from
-// another cluster are ignored.
+// Queries the status at all addresses in `options.servers`, and at all client addresses listed in `first`,
+// which is the response of the node that was queried first. The queries run in parallel on one thread each.
+// Returns `first` together with the responses that arrive within `max_wait`. Responses from another cluster
+// are ignored.
 [[nodiscard]] StatusByNode query_all_nodes(const v1::GetStatusResponse& first,
                                            const client::ClientOptions& options,
                                            std::chrono::milliseconds max_wait, const std::stop_token& stop);
 
-// Returns a table with a row for every node that is listed in `first` or has an entry in `statuses`. A node
-// without an entry is described from the leader's status if `were_all_queried`, and otherwise from `first`.
+// Returns the lines of the cluster status table. `first` is the response of the node that was queried first.
+// The table has a row for every node that is listed in `first` or has an entry in `statuses`. If
+// `were_all_queried`, a node without an entry did not respond, and its row is based on the leader's status.
+// Otherwise its row is based on `first`.
 [[nodiscard]] std::vector<std::string> format_status_table(const v1::GetStatusResponse& first,
                                                            const StatusByNode& statuses,
                                                            bool were_all_queried);

@@ -76,7 +76,8 @@ void print_backup_table(const std::vector<ListedBackup>& backups) {
   }
 }
 
-// Also names the repositories that `backups` does not come from, such as the folders on other machines.
+// Prints the state of the scheduled backups: any warning or failure, and the running or next backup. First it
+// names each repository whose newest backup is missing from `backups`, such as a folder on another machine.
 void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<ListedBackup>& backups) {
   for (const v1::BackupPlace& place : schedule.places()) {
     if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {
@@ -209,7 +210,8 @@ ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
   for (const std::string& verified : *names) {
     problems[verified] = find_backup_problem(*repository, verified, *verification);
   }
-  // The request fails with read-only credentials, which must not hide the result.
+  // If there is damage, request a full check, so that the next backup replaces the damaged blobs. The request
+  // writes to the repository, so it fails with read-only credentials. The result is reported in either case.
   const bool is_repair_requested = !verification->damaged_backups.empty() && repository->request_full_check();
   progress.end();
   return report_verification(context, *repository, problems, *verification, is_repair_requested);

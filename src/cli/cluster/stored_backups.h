@@ -14,14 +14,15 @@ namespace parley::cli {
 struct StoredBackups {
   backup_repository::RepositorySettings settings;
   std::string outgoing_proxy;
-  // What the local node reports, if it runs and uses the same location.
+  // The status of the scheduled backups, as the node on this machine reports it. Absent unless that node is
+  // running and uses the same backup location.
   std::optional<v1::BackupStatus> schedule;
 };
 
 [[nodiscard]] ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored);
 
-// Verifies the backup `name`, or all backups if `name` is empty. If it finds damage, it asks the next backup
-// to repair the repository.
+// Verifies the backup `name`, or all backups if `name` is empty. If it finds damage, it writes a request for
+// a full check into the repository, so that the next backup replaces the damaged blobs.
 [[nodiscard]] ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
                                              const std::string& name);
 

@@ -12,10 +12,11 @@
 namespace parley::cli {
 namespace {
 
-// Each command that changes the profile declares its Progress before its ReservedProfileFile. Signals are
-// therefore still handled while the temporary file exists, and a late signal cannot leave that file behind.
-// The command also saves the profile before it prints anything, because printing can block or fail if the
-// output has no reader.
+// Every command here that changes the profile follows two rules:
+// - It declares its Progress, which handles signals, before its ReservedProfileFile, which owns a temporary
+//   file. The Progress is then destroyed last, so a signal cannot end the process and leave that file behind.
+// - It saves the profile before it prints anything, because printing can block or fail if the output has no
+//   reader.
 
 // Saves the new session in the profile if the write succeeded. Otherwise does nothing.
 template <class Response>
@@ -42,9 +43,10 @@ bool is_wrong_password(const client::WriteOutcome<Response>& outcome) {
   return refused != nullptr && refused->error.code == base::Code::unauthenticated;
 }
 
-// Calls `write` with the password. If the cluster rejects the password, tries once more with the unstripped
-// input line (see Password::raw_line). There is no second attempt if the user gave a request id, because one
-// request id must not be used for two different requests.
+// Calls `write` with the password. If the cluster rejects the password, tries once more with the input line
+// as it was read, including a byte order mark or a trailing CR. Earlier releases made those characters part
+// of the password. There is no second attempt if the user gave a request id, because one request id must not
+// be used for two different requests.
 template <class Write>
 auto with_password_fallback(const Password& password, const std::string& request_id, const Write& write) {
   auto outcome = write(password.text);

@@ -85,8 +85,9 @@ backup::Status write_piece(BackupTarget& target, Progress& progress, std::string
   if (!target.is_stream()) {
     return target.write(bytes);
   }
-  // Write through print_above(), during which a signal terminates the process at once. A write to a stream
-  // can block indefinitely, and leaves no temporary file to clean up.
+  // A write to a stream can block indefinitely, so a signal must be able to end the process during it. That
+  // is safe, because a stream leaves no temporary file to clean up. The write therefore runs inside
+  // print_above(), during which a signal terminates the process at once.
   backup::Status written;
   progress.print_above([&] { written = target.write(bytes); });
   return written;
@@ -140,8 +141,8 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
   if (is_stale) {
     warn_of_stale_backup(context);
   }
-  // Cron mails whatever appears on standard error, so a streamed backup reports success only on request or to
-  // a terminal.
+  // If the backup goes to standard output, the summary has to go to standard error. Cron mails whatever
+  // appears there, so the summary is then printed only with --json or to a terminal.
   const auto print_summary = context.json() ? print_stderr : print_if_terminal;
   return report_backup(context, target->is_standard_output() ? "-" : args.file, *contents,
                        fmt::format(R"(,"stale":{})", is_stale),

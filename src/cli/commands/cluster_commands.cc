@@ -112,8 +112,9 @@ ExitCode transfer_leadership(CliContext& context, const ClusterArgs& args) {
       });
 }
 
-// True if the node has not finished checking its files and is known to be running. A node whose disk hangs
-// may not respond about its files, but it counts as running if it responded to the state comparison.
+// Returns true if the node is running and has not finished checking its files. A node counts as running if it
+// responded either to the file check (`node`) or to the comparison of state hashes (`states`). The second
+// case covers a node whose disk hangs, which may not respond to the file check.
 bool is_still_checking_files(const v1::NodeFiles& node, const v1::VerifyNodesResponse& states) {
   return !node.finished() && std::ranges::any_of(states.nodes(), [&node](const v1::ComparedNode& state) {
     return state.node_id() == node.node_id() && (!node.silent() || state.likeness() != v1::LIKENESS_SILENT);
@@ -145,8 +146,8 @@ base::Result<v1::VerifyFilesResponse> verify_files(client::AdminClient& admin,
     if (const std::string current_progress = busy->SerializeAsString();
         std::exchange(last_progress, current_progress) != current_progress) {
       last_progress_at = Clock::now();
-      // The node's disk hangs, or the node cannot read its state.
     } else if (Clock::now() - last_progress_at > 3 * call.timeout) {
+      // Such a long time without progress means that the node's disk hangs, or that it cannot read its state.
       return std::unexpected(base::refused(
           base::Code::unavailable, "FILES_NOT_READ",
           fmt::format("node {} has stopped making progress in checking its files; check its disk and its log",

@@ -85,8 +85,8 @@ std::optional<bool> has_admin(client::AdminClient& node, std::chrono::millisecon
   return found;
 }
 
-// Returns the local node's findings about certificate orders, backups and the like. A node of an older
-// release runs no such tasks.
+// Returns the local node's findings about its background tasks, such as ordering certificates and making
+// backups. A node of an older release runs no such tasks, and so has no findings.
 std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
   const auto response =
       node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), {.timeout = context.timeout(), .stop = {}});

@@ -67,8 +67,9 @@ health::NodeObservation probe_member(const v1::Node& node, const v1::GetStatusRe
   return observation;
 }
 
-// A node of an older release has no CheckRestart, so the command probes the members itself. Such a node makes
-// no scheduled backups and takes no part in a CA rotation.
+// A node of an older release does not implement the CheckRestart call, so the command probes the members
+// itself. It need not check for a running scheduled backup or CA rotation, because such a node takes part in
+// neither.
 base::Result<RestartAnswer> check_older_node(client::AdminClient& admin,
                                              const client::AdminCallOptions& call) {
   const auto status = admin.status(call);
@@ -89,8 +90,9 @@ base::Result<RestartAnswer> check_older_node(client::AdminClient& admin,
                                                                : health::check_restart(situation)};
 }
 
-// Returns nullopt if `data` is not the folder of a node that this user may ask. Connects anew on each call,
-// because the node may stop or start while the command waits.
+// Asks the node with the data folder `data` whether it may restart. Returns nullopt if `data` is not a node's
+// folder, or if this user may not use the node's admin socket. Connects anew on each call, because the node
+// may stop or start while the command waits.
 std::optional<base::Result<RestartAnswer>> ask_local_node(const std::string& data,
                                                           const std::stop_token& stop) {
   auto admin = client::AdminClient::connect(data);
@@ -205,7 +207,8 @@ ExitCode run_may_restart(CliContext& context, const MayRestartArgs& args) {
   }
   progress.end();
   if (!answer) {
-    // The attempt to connect prints why the folder cannot be used.
+    // No node could be reached through the admin socket in `data`. Connect once more with
+    // connect_to_local_node(), because that function prints why the connection fails.
     const auto admin = connect_to_local_node(context, data);
     return admin
                ? context.fail(base::refused(base::Code::unavailable, "NO_NODE", "the node has just started"))

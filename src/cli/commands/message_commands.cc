@@ -37,8 +37,10 @@ struct SendOptions {
   std::string request_id;
 };
 
-// Returns the room's id if `name` starts with '#' or names a group, or zero if it is a valid account name.
-// Otherwise, or if the lookup fails, prints the error and returns the exit code.
+// Looks up the conversation that the user has named on the command line:
+// - If `name` starts with '#' or names a group, returns the room's id.
+// - If `name` is a valid account name, returns zero, which stands for a direct conversation.
+// - If `name` is invalid or the lookup fails, prints the error and returns the exit code.
 std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, const std::string& name,
                                                        bool stale) {
   if (name.starts_with('#')) {
@@ -114,7 +116,8 @@ std::string check_file_options(const SendOptions& options) {
   if (options.file_name && options.files.size() != 1) {
     return "--name needs exactly one --file";
   }
-  // The shell expands `--file *.pdf` so that all names but the first become the message's text.
+  // Detect `--file *.pdf`. After the shell has expanded the pattern, only the first name belongs to --file,
+  // and the other names would be sent as the message's text.
   const auto is_other_file = [&options](const std::string& word) {
     std::error_code ignored;
     return std::filesystem::is_regular_file(word, ignored) && std::ranges::count(options.files, word) == 0;
@@ -192,8 +195,8 @@ struct ListOptions {
   bool previews = false;
 };
 
-// Returns true if pages must be fetched newest first. A limit also requires that order, because it selects
-// the newest messages, unless the list starts at a date.
+// Returns true if pages must be fetched newest first. That is the case if the user asked for that order. It
+// is also the case for a limit without a start date, because such a limit selects the newest messages.
 bool fetches_newest_first(const ListOptions& options) {
   return options.newest_first || (options.limit != 0 && !options.since);
 }

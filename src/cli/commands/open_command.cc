@@ -108,8 +108,8 @@ bool open_in_browser(std::string url) {
   const int failed = ::posix_spawnp(&pid, word.c_str(), &file_actions, &attributes, argv.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&file_actions);
-  // On some desktops xdg-open keeps running as the browser, so it counts as successful if it does not fail
-  // soon.
+  // On some desktops xdg-open does not exit, because it becomes the browser process. So wait only briefly,
+  // and assume success if it has not failed by then.
   int status = 0;
   for (int attempt = 0; failed == 0 && attempt < kBrowserPolls; ++attempt) {
     if (::waitpid(pid, &status, WNOHANG) == pid) {

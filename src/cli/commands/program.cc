@@ -98,8 +98,9 @@ ExitCode report_usage_error(const args::ParsedCommandLine& parsed, bool as_json)
   return ExitCode::usage;
 }
 
-// An operator's commands talk to the node's local socket and need no login. They must also work from cron or
-// as the service's user, where there is no readable HOME.
+// Decides whether the command needs the user's profile. An operator's commands do not: they use the node's
+// local socket and need no login. They must also work from cron or as the service's user, where there is no
+// readable HOME.
 ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   const auto data = parsed.option_values.find("--data");
   const bool has_data = data != parsed.option_values.end() && !data->second.empty();

@@ -27,7 +27,8 @@ struct BackupsArgs {
   SettingValues overrides;  // The settings that the command line gives. An empty value means "not given".
 };
 
-// Reads the node's settings file. The default file is optional.
+// Reads the settings file that the command line names, or else the default one. If the default file is
+// missing or unreadable, returns empty settings instead of an error.
 std::expected<SettingValues, std::string> read_backup_settings_file(const BackupsArgs& args) {
   const std::string path = args.config_file.empty() ? default_settings_file() : args.config_file;
   if (args.config_file.empty() && ::access(path.c_str(), R_OK) != 0) {
@@ -87,7 +88,8 @@ ExitCode list_or_verify_backups(CliContext& context, const BackupsArgs& args, co
                                  : list_stored_backups(context, stored);
 }
 
-// Polls until the attempt has ended. A running backup may take any time, but it must begin soon.
+// Polls until backup attempt number `attempt` has ended. A running backup may take any time, but the wait
+// fails if no node is making a backup for two minutes.
 base::Result<v1::BackupStatus> wait_for_backup(client::AdminClient& admin,
                                                const client::AdminCallOptions& call, std::uint64_t attempt,
                                                Progress& progress) {

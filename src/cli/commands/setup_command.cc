@@ -37,7 +37,8 @@ bool ask_operator(const CliContext& context, const std::string& question, const 
   return false;
 }
 
-// For "-", reads lines until they form a whole join line, so that a line with line breaks can be pasted.
+// Parses the join line in `words`. If the only word is "-", reads it from standard input instead, and keeps
+// reading until the join line is complete, so that the pasted text may contain line breaks.
 std::expected<setup::JoinLine, std::string> read_join_line(const std::vector<std::string>& words) {
   if (words != std::vector<std::string>{"-"}) {
     return setup::parse_join_line(fmt::format("{}", fmt::join(words, " ")));
@@ -56,7 +57,7 @@ std::expected<setup::JoinLine, std::string> read_join_line(const std::vector<std
   return setup::parse_join_line(pasted);
 }
 
-// Asks for what neither the flags nor the machine's settings say.
+// Asks the operator for the values that neither the flags nor the machine's settings provide.
 base::Result<void> ask_missing(const CliContext& context, const SetupArgs& args,
                                const setup::Machine& machine, setup::Request& request) {
   const auto accept_domain = [&request](const std::string& answer) -> ParseStatus {
@@ -111,7 +112,8 @@ void print_setup_summary(const setup::Summary& summary, bool omits_qr_code) {
   print_line(summary.admin_link);
 }
 
-// The messages of this command can have several lines, and say themselves what to do next.
+// Prints an error of this command. Its message can have several lines and already says what to do next, so it
+// is printed without a further hint.
 ExitCode report_setup_error(const CliContext& context, const base::Error& error) {
   print_stderr(context.json() ? to_json(error) : "parley: " + base::escape_multiline(error.message, "  "));
   return error.outcome == base::Outcome::unknown ? ExitCode::unknown : exit_code_of(error);
@@ -121,7 +123,7 @@ base::Result<setup::Summary> run_with_progress(CliContext& context, const setup:
                                                const setup::Machine& machine) {
   // A closed output, as after a dropped SSH connection, must not end the process between two steps.
   std::signal(SIGPIPE, SIG_IGN);
-  // A second Ctrl-C must not end the process while it reverses its changes.
+  // The first Ctrl-C makes setup undo its changes. A second Ctrl-C must not end the process during that.
   Progress progress("checking this machine", {.second_signal_terminates = false});
   const auto begin_step = [&](const std::string& text) {
     progress.set_text("working");

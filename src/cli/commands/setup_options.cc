@@ -25,7 +25,8 @@ std::expected<std::string, std::string> parse_setting_text(const std::string& va
   return std::string(base::trimmed(value));
 }
 
-// The node runs in another working directory, so paths are made absolute. A URL is left as it is.
+// Parses a location, which is a path or a URL. A path is made absolute, because the node runs in another
+// working directory. A URL is left as it is.
 std::expected<std::string, std::string> parse_location(const std::string& value) {
   auto text = parse_setting_text(value);
   if (!text || text->contains("://")) {

@@ -10,9 +10,12 @@
 namespace parley::cli {
 
 struct SetupArgs {
-  // Complete except for `join` and `restore`, which may need an answer from the operator.
+  // The options are parsed directly into this request, except for `request.join` and `request.restore`. The
+  // command fills in those two later, from the fields below and from the operator's answers to its questions.
   setup::Request request;
-  std::vector<std::string> join_words;  // A wrapped line arrives as several words.
+  // The value of --join. It is a list, because a value that was wrapped when the operator copied it arrives
+  // as several words.
+  std::vector<std::string> join_words;
   setup::RestoreRequest restore;
   bool is_rehearsal = false;
   bool omits_qr_code = false;

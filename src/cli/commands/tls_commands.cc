@@ -98,7 +98,8 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
   if (!stored) {
     return fail_tls(context, stored.error(), failure);
   }
-  // The membership record makes a node without data join this cluster even if --join is forgotten.
+  // Write a membership record, so that a node without data joins this cluster even if the operator forgets
+  // --join.
   const auto recorded = base::write_membership_record(base::membership_record_path(args.folder),
                                                       {{.id = {}, .peer_address = args.peer}});
   if (!recorded) {

@@ -121,7 +121,8 @@ class WatchPrinter final : public client::WatchHandler {
 // Prints events until --count is reached or a signal arrives, and then returns nullopt. Returns an error if
 // the watch fails or does not connect within the timeout.
 std::optional<base::Error> print_events(CliContext& context, const WatchOptions& options) {
-  const SignalFd signals;  // Block the signals before the client starts its threads.
+  // Block the signals before the client starts its threads, so that those threads inherit the signal mask.
+  const SignalFd signals;
   Mailbox mailbox;
   WatchPrinter printer(context, mailbox, options);
   const client::Watch stream(context.client(),

@@ -65,10 +65,11 @@ class CliContext {
 
   // Returns true if the profile has a usable token. Otherwise prints an error and returns false.
   [[nodiscard]] bool require_login() const;
-  // Checks that the profile folder is writable. Call this before prompting the user for a password.
+  // Checks that the profile folder is writable. Call this before prompting for a password, so that the user
+  // does not type one for a login that cannot be saved.
   [[nodiscard]] base::Result<void> check_profile_writable() const;
-  // Reserves disk space for the updated profile. Call this before the write, so that a full disk makes the
-  // command fail without any effect.
+  // Reserves disk space for the updated profile. Call this before sending the write to the cluster, so that a
+  // full local disk makes the command fail without any effect.
   [[nodiscard]] base::Result<ReservedProfileFile> reserve_profile_file() const;
   // Saves a new session in the profile, together with the current servers and TLS settings.
   [[nodiscard]] base::Result<void> save_login(ReservedProfileFile& profile_file, const v1::Account& account,

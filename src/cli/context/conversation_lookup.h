@@ -22,7 +22,8 @@ namespace parley::cli {
 [[nodiscard]] base::Result<std::vector<std::uint64_t>> find_account_ids(
     CliContext& context, const std::vector<std::string>& names);
 
-// Returns the joined group that `name` stands for. Fails with GROUP_NOT_FOUND instead of creating the group.
+// Returns the group that consists of the user and the accounts in `name`, such as "bob,cy". If there is no
+// such group, fails with GROUP_NOT_FOUND instead of creating it.
 [[nodiscard]] base::Result<v1::Room> find_group(CliContext& context, std::string_view name,
                                                 bool stale = false);
 

@@ -40,8 +40,9 @@ std::string format_setting(const std::string& key, const std::string& value) {
   return fmt::format("{} = \"{}\"", key, escaped);
 }
 
-// Returns the comment at the end of a line that sets a key, with a leading space. A # inside the value does
-// not begin a comment, so the comment is the first tail of the line without which the line is still valid.
+// Returns the comment at the end of a line that sets a key, with a leading space. A # inside a quoted value
+// does not begin a comment. The comment therefore begins at the first # for which the text before it parses
+// as a valid setting.
 std::string trailing_comment(const std::string& line) {
   for (std::size_t at = line.find('#'); at != std::string::npos; at = line.find('#', at + 1)) {
     if (parse_node_settings(line.substr(0, at))) {

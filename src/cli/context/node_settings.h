@@ -18,7 +18,7 @@ using SettingValues = std::map<std::string, std::string>;
 // The new value of each key. nullopt removes the key.
 using SettingChanges = std::map<std::string, std::optional<std::string>>;
 
-// The error names the line that is not valid TOML.
+// Parses the text of a settings file. The error names the line that is not valid TOML.
 [[nodiscard]] std::expected<SettingValues, std::string> parse_node_settings(std::string_view text);
 
 // Returns `text` with the changes applied, and keeps all other lines as they are. A new key is placed below
@@ -29,11 +29,12 @@ using SettingChanges = std::map<std::string, std::optional<std::string>>;
 // Returns the value of `key`, or an empty string if the key is not set.
 [[nodiscard]] std::string value_of(const SettingValues& settings, const std::string& key);
 
-// Returns the settings file that the environment variable PARLEYD_CONFIG names, or else the package's.
+// Returns the path of the node's settings file: the value of the environment variable PARLEYD_CONFIG if it is
+// set, and otherwise the path at which the Debian package installs that file.
 [[nodiscard]] std::string default_settings_file();
 
 // Returns the data folder that default_settings_file() names, if a node has run in that folder. Otherwise
-// returns an empty string. The package's settings count only for root.
+// returns an empty string. The Debian package's settings file is used only if the process runs as root.
 [[nodiscard]] std::string find_installed_data_folder();
 
 }  // namespace parley::cli

@@ -60,8 +60,9 @@ base::Result<Password> parse_password(std::string line) {
 class EchoGuard {
  public:
   explicit EchoGuard(int terminal) : terminal_(terminal) {
-    // A background process stops here until it is in the foreground. Otherwise the next line would save the
-    // shell's terminal mode as the one to restore.
+    // In a background process, tcflush() suspends the process until it is in the foreground. This must happen
+    // before tcgetattr(): until then the terminal is in the shell's line-editing mode, which is the wrong
+    // mode to save and restore.
     ::tcflush(terminal_, TCIFLUSH);
     ::tcgetattr(terminal_, &old_mode_);
     disable_echo();
@@ -137,7 +138,8 @@ std::optional<std::string> prompt_without_echo(int terminal, const std::string& 
       line.clear();
       write_to_terminal(terminal, "\r" + prompt);
     } else if (fds[1].revents != 0) {
-      const bool has_more = read_available(terminal, line);  // After Ctrl-D, input arrives without a newline.
+      // The line may arrive in several parts, because Ctrl-D delivers the input so far without a newline.
+      const bool has_more = read_available(terminal, line);
       if (line.ends_with('\n')) {
         line.pop_back();
         return line;

@@ -23,7 +23,8 @@ constexpr std::size_t kMaxResponse_bytes = 16'384;
 
 enum class ProbeState : std::uint8_t { pending, failed, running, ready };
 
-// One non-blocking GET /readyz request to one of the IP addresses of a candidate.
+// One non-blocking GET /readyz request. It goes to one IP address of a candidate, which is an HTTP address
+// that may serve the web app.
 class Probe {
  public:
   Probe(std::size_t candidate_index, const base::WebAddress& candidate, const addrinfo& address)

@@ -26,7 +26,8 @@ class AckTimes {
  public:
   void add(Time time);
 
-  // Returns the acknowledgement counts of the last `count` columns that are complete at `now`, oldest first.
+  // Returns how many acknowledgements fall into each of the strip chart's last `count` columns, oldest first.
+  // A column covers kColumnDuration, and is included only if it has ended by `now`.
   [[nodiscard]] std::vector<std::uint32_t> columns(Time now, std::size_t count) const;
   // Returns the longest gap between acknowledgements that overlaps the interval from `from` to `to`. A gap
   // may start before `from`, but is measured only up to `to`.

@@ -1,5 +1,6 @@
-// The actions that the user or the script can take on the demo's cluster, such as killing, freezing or adding
-// a node. ActionRunner chooses the target node, performs the action and describes it for the timeline.
+// The actions that the user or the demo's own script can take on the demo's cluster, such as killing,
+// freezing or adding a node. ActionRunner chooses the target node, performs the action, and describes it in a
+// TimelineEvent for display.
 //
 // Used only on the main thread.
 #pragma once
@@ -33,7 +34,7 @@ enum class Action : std::uint8_t {
 [[nodiscard]] std::optional<Action> action_for_key(char key);
 [[nodiscard]] std::string name_of(Action action);
 
-// One entry of the timeline.
+// Something that happened to the demo's cluster, such as an action of the user or a change of the voters.
 struct TimelineEvent {
   Time time{};
   std::string text;  // For example "killed node 3, the leader".

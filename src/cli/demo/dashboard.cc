@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t kMargin = 2;
 constexpr std::size_t kMaxChartColumns = 100;
 constexpr std::size_t kMaxChartRows = 6;
-constexpr std::size_t kMinFlexibleRows = 4;  // Two rows of bars and two rows of the timeline.
+// The fewest rows for the parts whose height varies: two for the bars and two for the timeline.
+constexpr std::size_t kMinFlexibleRows = 4;
 
 Style style_of(ProcessState state) {
   switch (state) {
@@ -32,8 +33,8 @@ Style style_of(ProcessState state) {
   }
 }
 
-// A frozen or killed node has no status and shows "-". A node that was cut off may still claim to be the
-// leader of an old term, and shows "(leader)".
+// Returns the text of a node's role column. A frozen or killed node has no status and shows "-". A node that
+// was cut off may still claim to be the leader of an old term, and shows "(leader)".
 std::string role_label(const NodeRow& row) {
   if (row.status && row.status->role == Role::leader) {
     return row.is_leader ? "LEADER" : "(leader)";
@@ -133,7 +134,8 @@ void add_counts(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
                    {"   " + base::escape_line(dashboard.last_message), Style::dim}});
 }
 
-// Appends the hint, or else the list of keys in as many columns as fit into `width`.
+// Appends the dashboard's bottom lines: `dashboard.hint` if there is one, and otherwise the list of keys in
+// as many columns as fit into `width`.
 void add_keys(const Dashboard& dashboard, std::size_t width, std::vector<StyledLine>& lines) {
   if (!dashboard.hint.empty()) {
     lines.push_back({{"  " + dashboard.hint, Style::accent}});

@@ -28,7 +28,7 @@ struct NodeRow {
 };
 
 struct ChartMark {
-  std::int64_t column = 0;  // A column number from column_of().
+  std::int64_t column = 0;  // The number of a chart column. See column_of() in ack_times.h.
   std::string text;
   bool is_fault = false;
 };
@@ -36,7 +36,7 @@ struct ChartMark {
 struct TimelineLine {
   std::chrono::milliseconds elapsed{};  // The time from the start of the demo to the event.
   std::string text;
-  // For a fault, the longest gap between acknowledgements around it.
+  // If the event is a fault, the longest time around that fault during which no write was acknowledged.
   std::optional<std::chrono::milliseconds> longest_gap;
 };
 
@@ -44,8 +44,10 @@ struct Dashboard {
   std::string title;
   std::chrono::seconds elapsed{};
   std::vector<NodeRow> rows;
-  std::vector<std::uint32_t> columns;      // Acknowledged writes per chart column, oldest first.
-  std::int64_t newest_column = 0;          // The column_of() number of the last element of `columns`.
+  std::vector<std::uint32_t> columns;  // Acknowledged writes per chart column, oldest first.
+  // The number of the chart column that the last element of `columns` belongs to. See column_of() in
+  // ack_times.h.
+  std::int64_t newest_column = 0;
   std::uint32_t expected_per_column = 10;  // The expected count per column while there is no fault.
   std::vector<ChartMark> marks;
   WriteCounts counts;

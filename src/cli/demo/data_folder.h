@@ -14,7 +14,8 @@ namespace parley::demo {
 
 class DataFolder {
  public:
-  // Creates a temporary folder if `named` is empty. An error is a message for the user.
+  // Opens the folder `named`, or creates a temporary folder if `named` is empty. On failure, returns a
+  // message for the user.
   [[nodiscard]] static std::expected<DataFolder, std::string> open(const std::filesystem::path& named);
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }

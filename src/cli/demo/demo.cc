@@ -362,7 +362,8 @@ std::pair<std::string, bool> Demo::banner() const {
   return {fmt::format("open the web app and log in as ann or bob, password: {}", kPassword), false};
 }
 
-// Returns the text that replaces the list of keys. An empty string shows the list, and a space hides it.
+// Returns the hint that the dashboard shows in place of its list of keyboard commands. For an empty string,
+// the dashboard shows that list. For a single space, it shows nothing.
 std::string Demo::hint() const {
   if (!script_ || phase_ != Phase::running) {
     return phase_ == Phase::running ? "" : " ";
@@ -450,7 +451,9 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const LocalClus
 }  // namespace
 
 ExitCode run_demo(const DemoOptions& options) {
-  const cli::SignalFd signals;  // Block the signals before any thread starts.
+  // SignalFd blocks the signals that it receives. It is created before any thread starts, so that every
+  // thread inherits the signal mask.
+  const cli::SignalFd signals;
   std::optional<Script> script;
   // Keys are read only while the dashboard is shown. Without the dashboard, the script must drive the demo.
   const bool is_auto = options.is_auto || options.json || !Screen::is_supported();

@@ -30,8 +30,8 @@ constexpr int kFirstPeerPort = 7701;
 constexpr int kFirstHttpPort = 8080;
 
 // Returns the offset from the default ports, a multiple of 100, at which the ports of a full-sized cluster
-// are all free. `./dev run` does the same. Each cluster takes a whole block of 100 ports: the port of another
-// cluster's dead node is also free, but that cluster's running nodes still connect to it.
+// are all free. `./dev run` does the same. It is not enough to pick single free ports, because such a port
+// may belong to a stopped node of another cluster, whose running nodes still connect to it.
 int find_port_offset() {
   constexpr int kNodesPerBlock = 9;  // The largest possible cluster.
   for (int offset = 0; offset < 50'000; offset += 100) {

@@ -20,7 +20,9 @@ namespace parley::demo {
 namespace {
 
 constexpr std::size_t kBuffer_bytes = 65'536;
-constexpr int kPollInterval_ms = 100;  // How often links that are cut are checked for abandonment.
+// How often the proxy checks whether a node has closed a connection that it opened while it was cut off from
+// the target node.
+constexpr int kPollInterval_ms = 100;
 
 std::size_t index(int node) { return static_cast<std::size_t>(node - 1); }
 
@@ -172,7 +174,8 @@ bool PeerProxies::pump(Link& link, const std::array<short, 2>& ready) const {
   return true;
 }
 
-// True if the connection was opened during a cut and the dialer has closed it since.
+// True if the connection was opened while its two nodes were cut off from each other, so that it never
+// reached its target, and the dialling node has closed it since.
 bool PeerProxies::is_abandoned(const Link& link) {
   pollfd file{.fd = link.sockets[0], .events = POLLRDHUP, .revents = 0};
   return link.sockets[1] < 0 && ::poll(&file, 1, 0) == 1;
@@ -217,8 +220,8 @@ void PeerProxies::run(const std::stop_token& stop) {
     ::eventfd_read(wake_fd_, &ignored);
     std::size_t at = first_link;
     for (auto link = links_.begin(); link != links_.end(); at += 2) {
-      // Check the cut again, because it may have begun during poll(). The ready data then stays in the
-      // socket.
+      // Check again whether the two nodes are cut off from each other, because that may have happened during
+      // poll(). Any data that is ready then stays in the socket.
       if (is_cut(*link) || pump(*link, {fds[at].revents, fds[at + 1].revents})) {
         ++link;
       } else {

@@ -17,7 +17,7 @@ namespace parley::demo {
 
 class Screen {
  public:
-  // Requires is_supported().
+  // May be constructed only if is_supported() returns true.
   Screen();
   ~Screen();
   Screen(const Screen&) = delete;

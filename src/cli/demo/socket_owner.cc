@@ -79,9 +79,9 @@ std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   return is_gone ? std::optional(0U) : std::nullopt;
 }
 
-// The fallback for inode_from_netlink(). It scans the kernel's list of all sockets, which is slow if there
-// are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address rem_address st
-// tx:rx tr:tm retrnsmt uid timeout inode ...".
+// Finds the socket's inode if inode_from_netlink() cannot. It scans the kernel's list of all sockets, which
+// is slow if there are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address
+// rem_address st tx:rx tr:tm retrnsmt uid timeout inode ...".
 std::optional<std::string> inode_from_proc(const Endpoints& endpoints) {
   const std::string local_end = fmt::format(":{:04X}", ntohs(endpoints.other.sin_port));
   const std::string remote_end = fmt::format(":{:04X}", ntohs(endpoints.own.sin_port));

@@ -40,7 +40,8 @@ using Statuses = std::vector<std::optional<NodeStatus>>;
 
 // Returns the node that claims to be leader in the highest term, or zero if no node does.
 [[nodiscard]] int leader_of(const Statuses& statuses);
-// Returns the members as that leader reports them. The result is empty if there is no leader.
+// Returns the members as reported by the node that leader_of() returns. The result is empty if there is no
+// leader.
 [[nodiscard]] Members members_of(const Statuses& statuses);
 
 class StatusPoller {

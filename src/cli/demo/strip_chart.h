@@ -8,8 +8,9 @@
 
 namespace parley::demo {
 
-// Returns `rows` lines, top first, with one character per count. A row has a resolution of eighths, and a
-// nonzero count fills at least one eighth. A count of `top` (at least 1) or more fills all rows.
+// Draws one bar, one character wide, for each count, and returns the `rows` lines, top first. Bar heights are
+// in eighths of a row, and a nonzero count gets at least one eighth. A count of `top` (at least 1) or more
+// fills all rows.
 [[nodiscard]] std::vector<std::string> draw_bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
                                                  std::size_t rows);
 

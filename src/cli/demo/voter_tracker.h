@@ -1,5 +1,5 @@
 // VoterTracker follows which of the demo's nodes are voters, based on the leader's status, and describes each
-// change for the timeline. It does no I/O.
+// change for the demo's list of events. It does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,8 @@ class VoterTracker {
 
   struct Change {
     std::string text;  // For example "node 4 has caught up: it votes".
-    std::string mark;  // The label above the chart. May be empty.
+    std::string
+        mark;  // A short label that the demo shows above its chart, at the time of the change. May be empty.
   };
   // Takes the leader's latest list of members, and returns the promotions and demotions since the last call.
   [[nodiscard]] std::vector<Change> update(const Members& members);

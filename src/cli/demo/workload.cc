@@ -20,7 +20,8 @@ constexpr milliseconds kListTimeout{30'000};
 constexpr milliseconds kDeliveryTimeout{10'000};
 // A frozen node never responds. After this time the client tries the next node with the same request id.
 constexpr milliseconds kAttemptTimeout{400};
-constexpr int kSendersPerUser = 4;  // Each thread has one write in progress at a time.
+// The number of sending threads for each user. Each thread has one write in progress at a time.
+constexpr int kSendersPerUser = 4;
 constexpr std::int32_t kPageSize = 500;
 
 constexpr std::array<const char*, 12> kDialogue = {
@@ -83,7 +84,7 @@ class Workload::Receiver final : public client::WatchHandler {
  private:
   Workload& workload_;
   const Speaker recipient_;
-  // The watch's thread may call on_event() before watch_ is fully constructed.
+  // Whether watch_ is fully constructed. The watch's thread may call on_event() before that.
   std::atomic<bool> is_constructed_ = false;
   client::Watch watch_;  // Declared last, because its thread uses the other fields.
 };

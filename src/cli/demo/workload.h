@@ -56,8 +56,8 @@ class Workload {
   [[nodiscard]] Stats stats(Time now, std::size_t columns) const;
   [[nodiscard]] std::chrono::milliseconds longest_gap(Time from, Time to) const;
 
-  // Stops sending, waits until the outcome of every write is known, and checks the messages of each of
-  // `nodes` against the record. Fails if a node's messages cannot be listed.
+  // Stops sending, and waits until the outcome of every write is known. Then checks that the messages stored
+  // at each of `nodes` match those outcomes. Fails if a node's messages cannot be listed.
   [[nodiscard]] std::expected<Verdict, std::string> verify(const std::vector<base::Address>& nodes,
                                                            const std::stop_token& stop);
 

@@ -81,7 +81,8 @@ void WriteHistory::check_node(std::size_t node, const std::vector<StoredMessage>
   std::vector<std::size_t> copies(writes_.size(), 0);
   std::vector<std::uint64_t> ids(writes_.size(), 0);
   for (const StoredMessage& message : stored) {
-    // Ignore messages that a person typed into the web app while logged in as one of the two users.
+    // Count only the messages whose number and sender match one of the demo's writes. Any other message was
+    // typed into the web app by a person who is logged in as one of the demo's two users.
     if (message.number < writes_.size() && writes_[message.number].sender == message.sender) {
       ++copies[message.number];
       ids[message.number] = message.id;

@@ -22,12 +22,13 @@ struct WriteCounts {
   std::size_t sent = 0;
   std::size_t acknowledged = 0;
   std::size_t refused = 0;
-  std::size_t resolved = 0;   // Writes whose outcome was unknown at first, and which a retry settled.
-  std::size_t pending = 0;    // Writes that are in progress or whose outcome is still unknown.
-  std::size_t delivered = 0;  // Messages that the recipient's watch delivered, acknowledged or not.
+  std::size_t resolved = 0;  // Writes whose outcome was unknown at first, and which a retry settled.
+  std::size_t pending = 0;   // Writes that are in progress or whose outcome is still unknown.
+  // Messages that the recipient's watch delivered, even if the sender got no acknowledgement.
+  std::size_t delivered = 0;
 };
 
-// A message of this run that a node returned when its messages were listed.
+// A message that this demo run sent, as a node returned it in a listing of its stored messages.
 struct StoredMessage {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;
@@ -63,7 +64,8 @@ class WriteHistory {
   [[nodiscard]] const WriteCounts& counts() const { return counts_; }
   [[nodiscard]] bool all_acknowledged_are_delivered() const;
 
-  // `stored` holds, for each node in order, all messages of this run that the node returned.
+  // Compares the recorded writes with the messages that the nodes store. `stored` has one list per node, with
+  // all messages of this run that the node returned.
   [[nodiscard]] Verdict check(const std::vector<std::vector<StoredMessage>>& stored) const;
 
  private:

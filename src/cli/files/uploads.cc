@@ -11,9 +11,10 @@
 namespace parley::cli {
 namespace {
 
-// Converts the write's request id into the request id of its file number `file_index`. The function is its
-// own inverse. It changes the last seven bytes, so the result does not collide with ids that a script makes
-// by counting up.
+// Converts the write's request id into the request id of its file number `file_index`. Applying the function
+// to a file's id gives the write's id back, which upload_one() relies on when the client generated the file's
+// id. It changes the last seven bytes, so the result does not collide with ids that a script makes by
+// counting up.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {
@@ -55,8 +56,9 @@ base::Result<void> upload_one(CliContext& context, const LocalFile& local, const
                                      progress.set_text(format_transfer_progress(file, offset_bytes));
                                      return local.read(offset_bytes, size_bytes);
                                    });
-  // NOT_FOUND means that the file was deleted. An earlier attempt may have sent it before that, so continue
-  // and let the write report the outcome.
+  // NOT_FOUND means that the file has been deleted in the cluster. If this command is a retry, its earlier
+  // run may have completed the upload and the write before that deletion. So continue, and let the write
+  // report the outcome.
   return !done && done.error().code == base::Code::not_found ? base::Result<void>() : done;
 }
 
@@ -67,7 +69,8 @@ std::expected<std::vector<LocalFile>, ExitCode> open_upload_files(RpcHelper& rpc
   if (!limits) {
     return std::unexpected(limits.error());
   }
-  // A retry is not checked against the current limit, because the first attempt may have passed a higher one.
+  // Do not check a retry against the chat's current limit on file size. An admin may have lowered that limit
+  // since the first attempt, which may have succeeded.
   const std::uint64_t limit_bytes = args.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
   for (const std::string& path : args.paths) {
@@ -100,7 +103,8 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
            : context.interrupt_signal() != 0 ? ExitCode::unavailable
                                              : code;
   }
-  // This retry failed before its write, so the outcome of the first attempt is still unknown.
+  // A request id on the command line means that the user is retrying an earlier command. This run failed
+  // before it sent the write, so the outcome of the earlier command is still unknown.
   if (code == ExitCode::unavailable && !args.request_id.empty()) {
     return context.report_unknown_outcome(
         {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload did not finish"),
@@ -114,7 +118,7 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
       if (context.client()
               .write<v1::DeleteFileResponse>(request, {.timeout = std::chrono::milliseconds(900)})
               .index() != 0) {
-        break;  // The cluster deletes unsent files after a day anyway.
+        break;  // Give up at the first failure. The cluster deletes unsent files after a day anyway.
       }
     }
   }

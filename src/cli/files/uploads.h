@@ -18,8 +18,9 @@ struct UploadArgs {
   std::string request_id;           // The value of --request-id. Empty if the user gave none.
   bool is_picture = false;          // The file is the picture of an account or a room.
 };
-// The uploaded files, and the request id that the write must use. The uploads' request ids are derived from
-// the write's, so a retry with the same --request-id gets the same file ids.
+// The ids of the uploaded files, and the request id for the write that will use them, such as a SendMessage.
+// The request ids of the uploads are derived from that id, so a retry with the same --request-id gets the
+// same file ids.
 struct UploadedFiles {
   std::vector<std::uint64_t> ids;
   std::string request_id;

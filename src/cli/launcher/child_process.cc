@@ -36,7 +36,8 @@ void ChildProcess::kill_and_wait() {
   }
 }
 
-// Does nothing once the child has been reaped, because its process id may have been reused.
+// Sends the signal to the child. Does nothing once the child has been reaped, because its process id may have
+// been reused.
 void ChildProcess::send_signal(int signal) const {
   if (pid_ > 0 && !status_) {
     ::kill(pid_, signal);

@@ -8,7 +8,8 @@
 namespace parley::launcher {
 
 struct PortCheck {
-  bool on_all_interfaces = false;  // Otherwise the port has to be free only on 127.0.0.1.
+  // If true, the port must be free on all interfaces, and not only on 127.0.0.1.
+  bool on_all_interfaces = false;
   bool ignores_time_wait = false;  // Connections that were closed recently do not make the port busy.
 };
 
@@ -17,7 +18,8 @@ struct PortCheck {
 // A range of ports that several programs share, divided into blocks. The range should lie below the kernel's
 // ephemeral ports, which serve outgoing connections and binds to port 0.
 struct PortRange {
-  std::string_view name;  // Part of the name of the lock files.
+  std::string_view
+      name;  // The name of the range. It is part of the names of the lock files that reserve the blocks.
   unsigned first_port = 0;
   unsigned ports_per_block = 0;
   unsigned blocks = 0;

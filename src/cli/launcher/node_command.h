@@ -20,7 +20,7 @@ struct NodeSettings {
   std::filesystem::path program;     // The path of parleyd.
   std::filesystem::path cluster_folder;
   int node = 0;
-  base::Address client;  // These three are the addresses on which the node listens.
+  base::Address client;  // `client`, `peer` and `http` are the addresses on which the node listens.
   base::Address peer;
   base::Address http;
   // If true, the node joins a running cluster through `peers`. Otherwise it bootstraps a cluster of `peers`,

@@ -24,8 +24,9 @@ namespace {
   if (group == ProcessGroup::separate) {
     ::setpgid(0, 0);
   }
-  // Start the child as a terminal would. This program may block signals, and a shell makes background jobs
-  // ignore SIGINT.
+  // Give the child default signal handling, as if it had been started from a terminal. It would otherwise
+  // inherit any signals that this program blocks, and an ignored SIGINT if a shell started this program as a
+  // background job.
   ::signal(SIGINT, SIG_DFL);
   sigset_t none;
   ::sigemptyset(&none);

@@ -21,7 +21,8 @@ enum class ExitCode : std::uint8_t {
 // Returns an error about the command line or the local environment, rather than one from a node.
 [[nodiscard]] base::Error usage_error(std::string message);
 
-// Returns the exit code for a usage error, a failed read or a refused write. Not for unknown outcomes.
+// Returns the exit code for a usage error, a failed read or a refused write. Do not use this for a write
+// whose outcome is unknown, which must exit with ExitCode::unknown.
 [[nodiscard]] ExitCode exit_code_of(const base::Error& error);
 
 }  // namespace parley::cli

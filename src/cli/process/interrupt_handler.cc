@@ -31,7 +31,8 @@ InterruptHandler::InterruptHandler(InterruptOptions options)
 InterruptHandler::~InterruptHandler() {
   shutdown_.post([] {});
   thread_.join();
-  // A pending signal would terminate the process as soon as it is unblocked, before the outcome is printed.
+  // Consume the pending signals. Otherwise one would terminate the process as soon as it is unblocked, before
+  // the command's outcome is printed.
   handle_pending_signals();
 }
 

@@ -4,7 +4,8 @@
 
 namespace parley::cli {
 
-// Call once at startup. gRPC keeps logging if the environment variable GRPC_VERBOSITY is set.
+// Turns off the logging of gRPC and protobuf, except that gRPC keeps logging if the environment variable
+// GRPC_VERBOSITY is set. Call this once at startup.
 void silence_libraries();
 
 }  // namespace parley::cli

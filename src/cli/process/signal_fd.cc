@@ -12,8 +12,9 @@ sigset_t without_ignored_signals(std::initializer_list<int> wanted) {
   sigset_t set;
   ::sigemptyset(&set);
   for (const int signal : wanted) {
-    // A signal that nohup or a shell has set to be ignored must stay ignored. Blocking such a signal would
-    // make the kernel queue it for the signalfd.
+    // Leave out a signal that nohup or a shell has set to be ignored, because it must stay ignored. SignalFd
+    // blocks the signals in this set, and the kernel delivers a blocked signal to the signalfd even if it is
+    // ignored.
     struct sigaction current{};
     ::sigaction(signal, nullptr, &current);
     if (current.sa_handler != SIG_IGN) {

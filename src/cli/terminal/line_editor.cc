@@ -31,7 +31,8 @@ LineEditor*& current_editor() {
 // Handles Enter. The input line is erased from the screen, because the caller prints its result instead.
 int on_enter(int count, int key) {
   current_editor()->capture_line(rl_line_buffer);
-  // This deletion can be undone, so readline can restore the line if it was a history entry.
+  // Clear the line with rl_delete_text(), which readline can undo. If the line was recalled from the history,
+  // readline uses that undo to keep the history entry intact.
   rl_delete_text(0, rl_end);
   rl_point = 0;
   return rl_newline(count, key);
@@ -81,8 +82,8 @@ LineEditor::LineEditor(std::string prompt, OnLine on_line)
   current_editor() = this;
   rl_catch_signals = 0;
   rl_catch_sigwinch = 0;
-  // A background process stops here until it is in the foreground. Otherwise readline would save the shell's
-  // terminal mode as the one to restore.
+  // In a background process, tcdrain() suspends the process until it is in the foreground. Otherwise readline
+  // would save the shell's terminal mode as the one to restore.
   ::tcdrain(STDIN_FILENO);
   rl_initialize();
   // Override these settings of the user's inputrc, which may be meant for other programs or another locale.
@@ -117,7 +118,8 @@ void LineEditor::line_handler(char* line) {
   LineEditor& editor = *current_editor();
   std::optional<std::string> text;
   if (line != nullptr) {
-    // The line was submitted by a key other than Enter, so readline has moved the cursor down one row.
+    // If on_enter() has not captured the line, another key submitted it, and readline has then moved the
+    // cursor down one row.
     if (!editor.captured_line_) {
       ++editor.rows_above_;
       editor.capture_line(line);

@@ -32,8 +32,8 @@ class LineEditor {
   void on_continue();
   // Prints `text` above the input line, and redraws the input line unchanged.
   void print_above(std::string_view text);
-  // Erases the input line from the screen and stores `line` for the OnLine callback. Public only for the
-  // readline function that is bound to Enter.
+  // Erases the input line from the screen and stores `line` for the OnLine callback. This method is public
+  // only so that the function that readline runs for the Enter key can call it.
   void capture_line(std::string line);
 
  private:

@@ -16,7 +16,8 @@ namespace parley::cli {
 [[nodiscard]] std::string format_annotations(const v1::Message& message);
 // Returns only the annotations for attached files, such as " (file 17, report.pdf, 2 MB)".
 [[nodiscard]] std::string format_file_annotations(const v1::Message& message);
-// Like format_message(), but also accepts the placeholder for a thread's first message that the room hides.
+// Formats a thread's first message, like format_message(). In a room that hides its past, the server may
+// return only a placeholder for that message, which this function also accepts.
 [[nodiscard]] std::string format_thread_start(const v1::Message& message);
 // Formats an activity item. The text shows the item's kind, whether it is unread, and its message.
 [[nodiscard]] std::string format_activity_item(const v1::ActivityItem& item);

@@ -20,7 +20,7 @@ namespace parley::cli {
 
 class Progress {
  public:
-  // The line first appears after one second, in the form "`text` ... 3 s".
+  // The status line first appears after one second, in the form "`text` ... 3 s".
   explicit Progress(std::string text, InterruptOptions options = {});
   ~Progress();  // Calls end().
   Progress(const Progress&) = delete;
@@ -29,8 +29,8 @@ class Progress {
   void set_text(std::string text);
   // Prints a line to standard error, above the status line.
   void print_notice(const std::string& line);
-  // Clears the status line and calls `print`. Because printing can block, a signal that arrives before or
-  // during the call terminates the process at once.
+  // Clears the status line and calls `print`. A signal that arrives before or during the call terminates the
+  // process at once, so that the user can interrupt the program even if printing blocks.
   void print_above(const std::function<void()>& print);
   [[nodiscard]] const InterruptHandler& interrupt_handler() const { return *interrupt_handler_; }
   // Removes the status line permanently and restores the previous signal handling. Call before printing the

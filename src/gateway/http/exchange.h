@@ -37,7 +37,9 @@ struct StreamEnd {
 // Everything that a connection needs to send a streaming response.
 struct StreamStart {
   Response head;
-  std::shared_ptr<service::Outbox> outbox;  // Must call Exchange::wake(); see open_outbox().
+  // The outbox must call Exchange::wake() whenever it gets a message. An outbox that open_outbox() created
+  // does so.
+  std::shared_ptr<service::Outbox> outbox;
   // Encodes a message as an HTTP chunk. Unused if the outbox has its own encoder.
   std::function<SharedBytes(std::string)> encode;
   std::function<StreamEnd(const base::Error&)> encode_end;
@@ -48,7 +50,7 @@ class Exchange {
  public:
   virtual ~Exchange() = default;
 
-  // Identifies the connection when work is queued for it.
+  // Returns the id under which this connection's work is queued in the EventLoop and the WorkerPool.
   [[nodiscard]] virtual ClientId client() const = 0;
   // Returns true if the request came through the admin socket.
   [[nodiscard]] virtual bool is_operator() const = 0;

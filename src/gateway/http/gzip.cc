@@ -22,7 +22,8 @@ std::expected<std::string, GunzipError> gunzip(std::string_view compressed, std:
   std::size_t used_bytes = 0;
   while (true) {
     if (used_bytes == inflated.size()) {
-      // One byte beyond the limit shows that the limit is exceeded.
+      // Grow the buffer, to at most one byte more than the limit. If that extra byte is filled, the data
+      // exceeds the limit.
       inflated.resize(std::min(std::max(kFirstBufferBytes, 2 * used_bytes), max_bytes + 1));
     }
     stream.next_out = reinterpret_cast<Bytef*>(inflated.data() + used_bytes);

@@ -32,7 +32,9 @@ class Http1Parser {
     std::optional<std::size_t> body_bytes;  // The Content-Length, if the request is rejected as too large.
   };
   struct Progress {
-    std::size_t consumed_bytes = 0;  // The caller must pass the remaining bytes again, with more appended.
+    // How many of the bytes feed() has parsed. The caller must pass the rest again, followed by the bytes
+    // that arrive next.
+    std::size_t consumed_bytes = 0;
     bool is_done = false;
     std::optional<Rejection> rejection;
   };

@@ -18,7 +18,8 @@ enum class Verb : std::uint8_t { get, head, post, options, other };
 enum class HttpVersion : std::uint8_t { http_1_0, http_1_1, http_2 };
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
-using Fields = std::vector<std::pair<std::string_view, std::string>>;  // Names must be string constants.
+// The headers or trailers of a response. Their names are not copied, so they must be string constants.
+using Fields = std::vector<std::pair<std::string_view, std::string>>;
 
 struct Request {
   Verb verb = Verb::other;
@@ -69,14 +70,14 @@ struct HeaderView {
   std::string_view name;
   std::string_view value;
 };
-// Returns the response's own headers plus, for browsers, the Date and security headers. `date` comes from
-// http_date(). The result points into both arguments.
+// Returns the response's own headers. If `response.has_browser_headers` is set, adds the Date header and the
+// security headers. `date` comes from http_date(). The result points into both arguments.
 [[nodiscard]] std::vector<HeaderView> all_response_headers(const Response& response, std::string_view date);
 [[nodiscard]] std::string http_date();
 
 // How an HTTP/1.1 client finds the end of the body.
 enum class Framing : std::uint8_t {
-  content_length,  // Content-Length.
+  content_length,  // The Content-Length header gives the size of the body.
   chunked,         // Chunked transfer encoding, for a stream.
   until_close,     // The connection closes. For a stream over HTTP/1.0, which has no chunked encoding.
 };

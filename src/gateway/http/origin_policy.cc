@@ -47,12 +47,13 @@ bool is_verified_same_origin(const Request& request) {
          (origin.starts_with("https://") || address->host_port.is_loopback());
 }
 
-// Returns true if a GET or HEAD request is to be served despite an unknown Host. Such a request changes
-// nothing, and the web app's files are public. It is normally rejected only to show the operator early that
-// --advertise-http is missing. That hint is useless in two cases:
-// - A browser came over TLS. It then sends Sec-Fetch-Site.
-// - A proxy put its own name into Host. It then sends X-Forwarded-For or uses HTTP/1.0, which no browser
-//   does.
+// Returns true if a GET or HEAD request is to be served although its Host is not one of the cluster's
+// addresses. Serving it is always safe, because it changes nothing and the web app's files are public. Such a
+// request is normally rejected only so that the operator notices early that --advertise-http is missing. In
+// two cases an unknown Host does not keep the web app from working, so there is nothing to point out:
+// - The browser uses TLS, which shows in the header Sec-Fetch-Site.
+// - A proxy has put its own name into Host. A proxy sends X-Forwarded-For or uses HTTP/1.0, and no browser
+// does either.
 bool may_skip_host_check(const Request& request) {
   return request.version == HttpVersion::http_1_0 || request.has_header("x-forwarded-for") ||
          request.has_header("sec-fetch-site");

@@ -43,7 +43,8 @@ class OriginPolicy {
 
   const std::vector<base::WebAddress> own_addresses_;
   std::vector<std::string> members_;
-  std::set<std::string, std::less<>> hosts_;    // In lower case, without the port.
+  // The cluster's host names, in lower case and without the port. is_allowed_host() accepts these.
+  std::set<std::string, std::less<>> hosts_;
   std::set<std::string, std::less<>> origins_;  // In the form "http://host:port".
   std::string connect_sources_;
 };

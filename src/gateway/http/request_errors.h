@@ -16,7 +16,8 @@ namespace parley::gateway {
 [[nodiscard]] base::Error too_many_uploads();
 [[nodiscard]] base::Error too_many_connections();
 [[nodiscard]] base::Error tls_only();
-// For the limits on streams that need no token. `stream_kind` names the kind of stream in the message.
+// The error for exceeding a limit on the streams that can be opened without a token. `stream_kind` names the
+// kind of stream in the error message.
 [[nodiscard]] base::Error too_many_streams(const std::string& stream_kind);
 
 }  // namespace parley::gateway

@@ -79,7 +79,9 @@ void StreamFeed::add(OutputQueue& out, SharedBytes chunk, service::ResponseCharg
 void StreamFeed::on_wake(bool is_blocked, Time now) {
   start_.outbox->acknowledge_wake();
   if (is_blocked && !cut_off_deadline_ && start_.outbox->is_cut_off()) {
-    cut_off_deadline_ = now + limits_.cut_off_grace;  // Even the final error cannot be written now.
+    // The stream has been ended because its client reads too slowly, and the connection is too full even for
+    // the final error. Give the client a limited time to read that error.
+    cut_off_deadline_ = now + limits_.cut_off_grace;
   }
 }
 

@@ -19,8 +19,8 @@ class StreamFeed {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // Messages are always encoded as HTTP/1.1 chunks. Unless `is_chunked` is true, the feed strips that
-  // framing.
+  // The messages in the outbox are already framed as HTTP/1.1 chunks, whichever protocol the connection uses.
+  // Unless `is_chunked` is true, the feed strips that framing.
   StreamFeed(StreamStart start, bool is_chunked, const GatewayLimits& limits,
              service::ResponseBudget& response_budget)
       : start_(std::move(start)),
@@ -43,7 +43,8 @@ class StreamFeed {
 
   // Called when the outbox has new content. `is_blocked` is true if the client is not accepting data now.
   void on_wake(bool is_blocked, Time now);
-  // The connection calls these when it cannot write more for now, and when it has written all output.
+  // The connection calls on_blocked() when it cannot write more for now, and on_drained() when it has written
+  // all output.
   void on_blocked(Time now);
   void on_drained() { cut_off_deadline_.reset(); }
 

@@ -68,7 +68,8 @@ class OutboundGrpcWire final : public PeerWire, public std::enable_shared_from_t
   void send(std::string frame) override;
   [[nodiscard]] bool is_full() const override { return queued_bytes_ >= kFullGrpcWireBytes; }
   void allow_large_frames() override {}
-  void refuse(const std::string& /*reason*/) override { close(); }  // A gRPC client cannot send a status.
+  // The reason is not sent, because this end is the gRPC client, and only a server can send a status.
+  void refuse(const std::string& /*reason*/) override { close(); }
   void close() override;
 
  private:

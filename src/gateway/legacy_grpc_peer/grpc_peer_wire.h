@@ -20,8 +20,8 @@ namespace parley::gateway {
 
 inline constexpr std::string_view kPeerStreamPath = "/parley.internal.v1.PeerService/Stream";
 
-// A gRPC stream that an old node has opened to this node's HTTP/2 server. The HTTP/2 stream and the wire's
-// owner share ownership of this object.
+// A gRPC stream that a node of release 0.1.1 or 0.1.2 has opened to this node's HTTP/2 server. The HTTP/2
+// stream and the wire's owner share ownership of this object.
 class InboundGrpcWire final : public PeerWire, public MessageReceiver {
  public:
   explicit InboundGrpcWire(std::shared_ptr<service::Outbox> out) : out_(std::move(out)) {}
@@ -30,7 +30,8 @@ class InboundGrpcWire final : public PeerWire, public MessageReceiver {
 
   // PeerWire
   void send(std::string frame) override { (void)out_->send(std::move(frame)); }
-  [[nodiscard]] bool is_full() const override { return false; }  // Only Hellos are sent on this wire.
+  // The peer dialled this wire, so this node sends only Hellos on it, which cannot fill it.
+  [[nodiscard]] bool is_full() const override { return false; }
   void allow_large_frames() override { allows_large_frames_ = true; }
   void refuse(const std::string& reason) override;
   void close() override;

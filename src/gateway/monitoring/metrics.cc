@@ -27,7 +27,8 @@ using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-// The buckets range from the latency of a single node to well beyond the duration of a leader change.
+// The buckets range from the latency of a call in a single-node cluster to well beyond the duration of a
+// leader change.
 const prometheus::Histogram::BucketBoundaries kDurationBuckets_s = {
     0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
@@ -284,7 +285,9 @@ void Metrics::record_call(const service::MethodInfo& method, base::Code code,
   const auto id = service::find_method(method.service, method.name);
   auto& cached = families_->methods.at(id->value() - 1);
   auto& request = cached.requests.at(static_cast<std::size_t>(code));
-  if (request == nullptr) {  // The race is harmless, because Add() returns the same counter to both threads.
+  // Two threads may both find the pointer null. That is harmless, because Add() returns the same counter to
+  // both.
+  if (request == nullptr) {
     request = &families_->requests.Add(
         {{"method", std::string(method.name)}, {"code", std::string(connect_code_name(code))}});
   }

@@ -1,6 +1,6 @@
-// SharedResponseCache lets all scrapers of /metrics share one response body while the budget for unread
-// responses is exhausted. It keeps each body for one second. Clients that never read therefore hold one body
-// per second between them, however many clients there are. Not thread-safe.
+// SharedResponseCache lets all scrapers of /metrics share one response body while the response budget is
+// exhausted. A new body is stored at most once a second. So however many clients request /metrics and never
+// read the response, the memory that they occupy grows by only one body per second. Not thread-safe.
 #pragma once
 
 #include <chrono>

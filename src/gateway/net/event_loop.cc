@@ -25,8 +25,9 @@ constexpr std::chrono::microseconds kTaskSlice{500};
 
 }  // namespace
 
-// The eventfd with which other threads wake the loop. Asio's own post() signals while it holds a lock. If the
-// loop then woke on the same CPU core, it would immediately block on that lock.
+// The eventfd with which other threads wake the loop. Asio's own post() is not used for this, because it
+// signals while it holds a lock. If the loop then woke on the same CPU core, it would immediately block on
+// that lock.
 struct EventLoop::Wakeup {
   boost::asio::posix::stream_descriptor event;
   eventfd_t counter = 0;
@@ -50,7 +51,9 @@ void EventLoop::post(Task task) {
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
-      return;  // `task` is destroyed after the lock is released.
+      // Drop the task. Its destructor may post another task, which is safe because `task` is destroyed only
+      // after the lock is released.
+      return;
     }
     tasks_.push_back(std::move(task));
     if (tasks_.size() > 1) {
@@ -69,7 +72,9 @@ void EventLoop::post_for(ClientId client, TaskKind kind, Task task) {
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
-      return;  // `task` is destroyed after the lock is released.
+      // Drop the task. Its destructor may post another task, which is safe because `task` is destroyed only
+      // after the lock is released.
+      return;
     }
     client_queues_.at(std::to_underlying(kind)).push(client, std::move(task));
     must_wake = std::exchange(may_be_asleep_, false);
@@ -166,7 +171,9 @@ void EventLoop::run_slice(TaskKind kind, std::chrono::microseconds length) {
     const auto began = now;
     yield_at_ = began + kTaskSlice;
     task();
-    task = nullptr;  // The task's destructor may post, so the lock must not be held.
+    // Destroy the task before locking again, because its destructor may post another task, which takes the
+    // lock.
+    task = nullptr;
     now = std::chrono::steady_clock::now();
     lock.lock();
     queue.finish(now - began);

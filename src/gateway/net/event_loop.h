@@ -28,8 +28,8 @@ class io_context;  // NOLINT(readability-identifier-naming): Asio's name
 
 namespace parley::gateway {
 
-// Work for clients has two queues with a slice each, so that an event for thousands of watchers does not
-// delay calls, and a flood of calls does not delay events.
+// Work for clients has two queues, and each gets its own time slice in every loop iteration. So an event for
+// thousands of watchers does not delay calls, and a flood of calls does not delay events.
 enum class TaskKind : std::uint8_t { requests, streams };
 
 class EventLoop : public service::Executor {
@@ -49,8 +49,9 @@ class EventLoop : public service::Executor {
   // stopped, the task is destroyed immediately without running.
   void post(Task task) override;
 
-  // Queues work for a client. The tasks of one client and kind run in order, and clients share the time slice
-  // of each kind evenly. Tasks that are still queued when the loop stops are destroyed without running.
+  // Queues work for a client. Each loop iteration spends a short time slice on each TaskKind, and the clients
+  // share that slice evenly. The tasks of one client and kind run in order. Tasks that are still queued when
+  // the loop stops are destroyed without running.
   void post_for(ClientId client, TaskKind kind, Task task);
   // Returns true when the running task of a client should post the rest of its work and return. This and the
   // next three methods are for the network thread only.
@@ -83,7 +84,8 @@ class EventLoop : public service::Executor {
   void run_thread();
   void wait_for_wakeup();
   void run_posted_tasks();
-  // Returns false if work for clients is queued. Otherwise the next post_for() will wake the loop.
+  // Returns false if work for clients is queued, so that the loop must not sleep. Otherwise returns true, and
+  // makes the next post_for() wake the loop.
   [[nodiscard]] bool prepare_to_sleep();
   void run_slice(TaskKind kind, std::chrono::microseconds length);
   void run_deferred_tasks();

@@ -20,7 +20,7 @@
 
 namespace parley::gateway {
 
-// The unit of fairness: one connection.
+// Identifies one connection. The queue shares the thread's time evenly among these ids.
 using ClientId = base::StrongId<struct ClientIdTag>;
 
 template <class Job>
@@ -59,8 +59,9 @@ class FairQueue {
     const ClientId id = std::exchange(running_, ClientId());
     Client& client = clients_.at(id);
     client.virtual_time += elapsed;
-    // Advance the queue's own virtual time, at which new clients start, by one client's share of the job.
-    // Otherwise an endless series of new clients could starve a client that has used some time.
+    // Advance the queue's own virtual time, at which new clients start, by the job's duration divided by the
+    // number of active clients. If it stood still, an endless series of new clients would always rank ahead
+    // of a client that has used some time, and starve it.
     virtual_time_ += elapsed / static_cast<std::int64_t>(ready_.size() + 1);
     if (!client.jobs.empty()) {
       ready_.emplace(client.virtual_time, next_ticket_++, id);
@@ -72,9 +73,11 @@ class FairQueue {
 
   struct Client {
     std::list<Job> jobs;
-    std::chrono::nanoseconds virtual_time{0};  // The virtual time at which the client's next job is due.
+    // The thread time that has been charged to this client. The client with the lowest value runs next.
+    std::chrono::nanoseconds virtual_time{0};
   };
-  // The virtual time, a ticket that orders equal times by arrival, and the client.
+  // An entry in the queue of clients that have a job to run; the smallest entry runs next. It holds the
+  // client's virtual time, a sequence number that orders equal times by arrival, and the client's id.
   using Ready = std::tuple<std::chrono::nanoseconds, std::uint64_t, ClientId>;
 
   void forget_idle_clients() {
@@ -87,8 +90,9 @@ class FairQueue {
   std::unordered_map<ClientId, Client> clients_;
   std::priority_queue<Ready, std::vector<Ready>, std::greater<>> ready_;
   ClientId running_;
-  // The time that a client would have used if it had always had a job. A client that returns from idleness
-  // starts no earlier than this, so it cannot save up credit.
+  // The thread time that a client would have used by now if it had always had a job waiting. When an idle
+  // client submits a job, its own virtual time is raised to at least this value, so that it cannot save up
+  // credit while idle.
   std::chrono::nanoseconds virtual_time_{0};
   std::uint64_t next_ticket_ = 0;
   std::size_t sweep_at_size_ = kSmallestSweepSize;

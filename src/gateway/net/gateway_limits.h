@@ -24,12 +24,14 @@ struct GatewayLimits {
   std::chrono::milliseconds header_timeout{10'000};  // From the first to the last byte of the headers.
   std::chrono::milliseconds body_timeout{30'000};    // For receiving the whole body.
   std::chrono::milliseconds idle_timeout{75'000};    // Between two requests.
-  std::chrono::milliseconds write_timeout{30'000};   // For a blocked write to make any progress.
+  // How long a write to the socket may stay blocked without any progress.
+  std::chrono::milliseconds write_timeout{30'000};
   // The time that a client has to read a whole response, or the rest of a stream that has ended.
   std::chrono::milliseconds response_timeout{60'000};
   // When a stream is ended because its client reads too slowly, the client has this long to read the error.
   std::chrono::milliseconds cut_off_grace{5'000};
-  std::chrono::milliseconds linger{2'000};  // For the client to read the last response before the close.
+  // How long a closing connection stays open, so that the client can read the last response.
+  std::chrono::milliseconds linger{2'000};
   // An HTTP/2 client that sends nothing for `ping_after` gets a PING. The connection is closed if the client
   // still sends nothing within `ping_timeout`.
   std::chrono::milliseconds ping_after{20'000};

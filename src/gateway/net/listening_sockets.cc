@@ -25,7 +25,8 @@ struct OpenedAcceptors {
 std::vector<tcp::endpoint> resolve_endpoints(asio::io_context& context, const base::Address& address,
                                              boost::system::error_code& error) {
   if (address.host == "localhost") {
-    // Browsers try both loopback addresses, regardless of /etc/hosts.
+    // Listen on both the IPv4 and the IPv6 loopback address, because browsers try both, regardless of
+    // /etc/hosts.
     return {tcp::endpoint(asio::ip::address_v4::loopback(), address.port),
             tcp::endpoint(asio::ip::address_v6::loopback(), address.port)};
   }
@@ -46,7 +47,7 @@ boost::system::error_code try_to_listen(tcp::acceptor& acceptor, const tcp::endp
   if (!error) {
     acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   }
-  if (!error && endpoint.address().is_v6()) {  // A socket on [::] also accepts IPv4.
+  if (!error && endpoint.address().is_v6()) {  // Let a socket on [::] also accept IPv4.
     acceptor.set_option(asio::ip::v6_only(!endpoint.address().is_unspecified()), error);
   }
   if (!error) {

@@ -135,7 +135,9 @@ bool Socket::shutdown_send() {
 }
 
 void Socket::close() {
-  tls_.reset();  // The TLS stream holds the descriptor number, which the next socket may reuse.
+  // Destroy the TLS stream too. It holds a copy of the descriptor number, which another socket may reuse once
+  // this one is closed.
+  tls_.reset();
   boost::system::error_code ignored;
   descriptor_->file.close(ignored);
 }

@@ -38,8 +38,9 @@ class Socket {
   // written.
   [[nodiscard]] base::IoResult write(std::span<const std::string_view> pieces);
 
-  // The state of the bytes that write() has accepted. TLS overhead is counted as queued, so the figures are
-  // approximate. A rise in `acknowledged_bytes` still means that the other end received data.
+  // How many of the bytes that write() has accepted have reached the other end, and how many are still on
+  // their way. TLS overhead is counted as queued, so the figures are approximate. A rise in
+  // `acknowledged_bytes` still means that the other end received data.
   struct Delivery {
     std::int64_t acknowledged_bytes = 0;
     std::int64_t queued_bytes = 0;  // Still in the kernel: unsent, or sent and not acknowledged.

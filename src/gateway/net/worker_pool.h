@@ -35,11 +35,11 @@ class WorkerPool {
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
-  // Returns the size of the largest job in the class that takes a job of `work_bytes`.
+  // Returns the upper size limit of the size class (see kSizeClasses) to which a job of `work_bytes` belongs.
   [[nodiscard]] static std::size_t class_limit(std::size_t work_bytes);
 
-  // Returns false if the client, or the size class as a whole, has too much waiting. `held_bytes` is the
-  // memory that the task holds while it waits.
+  // Queues a task. Returns false instead if the limit on waiting work has been reached, either for this
+  // client or for the task's whole size class. `held_bytes` is the memory that the task holds while it waits.
   [[nodiscard]] bool try_submit(ClientId client, std::size_t work_bytes, std::size_t held_bytes, Task task);
   // Queues a task regardless of the limits. For a task that must not be rejected, and whose memory is limited
   // elsewhere.

@@ -46,7 +46,7 @@ class InboundPeerConnection final : public PeerWire::Owner {
   // Closes the connection if the peer has not sent an acceptable Hello by now.
   void on_handshake_timeout();
 
-  // PeerWire::Owner
+  // The following methods implement PeerWire::Owner.
   void on_frame(std::string_view frame) override;
   void on_partial_frame() override;
   void on_writable() override {}
@@ -61,7 +61,7 @@ class InboundPeerConnection final : public PeerWire::Owner {
   InboundProblemLog& log_;
   const std::function<void()> on_closed_;
   std::shared_ptr<PeerWire> wire_;
-  std::string peer_ca_;                       // Empty without TLS.
+  std::string peer_ca_;  // The fingerprint of the CA that signed the peer's certificate. Empty without TLS.
   std::optional<node::PeerIdentity> sender_;  // The peer, as named by its first Hello. Nullopt until then.
 };
 

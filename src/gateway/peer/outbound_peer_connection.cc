@@ -130,14 +130,15 @@ std::shared_ptr<OutboundPeerConnection> OutboundPeerConnection::create_replaceme
 
 void OutboundPeerConnection::take_over() {
   role_ = Role::active;
-  send_hello();  // This node's Hello may have changed during the handshake.
+  send_hello();  // Send the Hello again, in case it has changed since this connection's handshake.
   send_queued();
 }
 
 void OutboundPeerConnection::finish() {
   role_ = Role::finishing;
   wire_->finish();
-  // The link sends nothing until this connection has ended, so the wait must be limited.
+  // End the connection after a timeout if it has not closed by then, because the link sends nothing until
+  // this connection has ended.
   context_.loop->post_after(context_.options.handshake_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
       self->end({});

@@ -42,13 +42,14 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // Returns true if this node's certificate is not from its current CA, or if the peer's is from a retired
   // CA.
   [[nodiscard]] bool has_outdated_certificates() const;
-  // Returns a new attempt at the same address, which sends no queued messages before take_over().
+  // Returns a new connection attempt to the same address, which is meant to replace this connection. The
+  // replacement sends no queued messages until take_over() is called on it.
   [[nodiscard]] std::shared_ptr<OutboundPeerConnection> create_replacement() const;
   void take_over();
   // Stops sending, and ends the connection once the peer has read what was sent.
   void finish();
 
-  // PeerWire::Owner
+  // These methods implement PeerWire::Owner.
   void on_frame(std::string_view frame) override;
   void on_writable() override { send_queued(); }
   void on_end(const WireEndReason& end) override;
@@ -70,13 +71,15 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   const std::string address_;
   const std::string host_;
   const std::uint16_t port_;
-  std::unique_ptr<Socket> connecting_;  // Held here until the wire takes it over.
+  std::unique_ptr<Socket> connecting_;  // The socket, until `wire_` is created and takes it over.
   std::shared_ptr<PeerWire> wire_;
   bool uses_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
-  bool uses_tls_;           // A node that also allows plaintext uses TLS only if the peer requires TLS.
+  // Whether this attempt uses TLS. If this node allows plaintext, it uses TLS only when the peer requires it.
+  bool uses_tls_;
   bool is_established_ = false;
   Role role_ = Role::active;
-  // The fingerprints of the CAs that issued the two certificates. Empty while unknown, and without TLS.
+  // The fingerprints of the CAs that issued this node's certificate and the peer's certificate. They are
+  // empty until they are known, and stay empty without TLS.
   std::string own_ca_;
   std::string peer_ca_;
 };

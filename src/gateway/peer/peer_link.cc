@@ -132,7 +132,8 @@ bool PeerLink::renew_connection() {
 
 void PeerLink::on_replacement_established() { connection_->finish(); }
 
-// The old connection must not stay, because its other end may be a machine that has only the old CA's key.
+// Closes the old connection although no new one could replace it. The old connection uses outdated
+// certificates, so its other end may be a machine that has only the key of the CA that is being rotated out.
 void PeerLink::on_replacement_failed() {
   replacement_.reset();
   connection_->abort();
@@ -263,13 +264,14 @@ void PeerLink::on_connection_ended(bool was_established, bool timed_out, const s
   }
   if (!refusal.empty()) {
     if (id_.is_none()) {
-      // The node's status shows a rejection by a peer with a known id. For a --join address, only the log can
-      // show the rejection.
+      // Log the rejection, because this link dials a --join address whose node id is not known. The node's
+      // status shows only the rejections from peers with a known node id.
       const std::string& address = addresses_[address_index_ % addresses_.size()];
       if (context_.hello.has_cluster_id()) {
         context_.warn_once(fmt::format("{} refused to admit this node: {}", address, refusal));
       } else {
-        // The first attempt of every join is rejected. The node's status warns if the wait goes on.
+        // Log this as information and not as a warning, because a joining node is always rejected until the
+        // leader has added it. The node's status shows a warning if the wait goes on.
         context_.log_once({.text = fmt::format("waiting to join the cluster at {}: {}", address, refusal),
                            .level = PeerLogLine::Level::info});
       }

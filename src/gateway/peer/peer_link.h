@@ -26,15 +26,17 @@ class PeerQueue {
   explicit PeerQueue(const PeerTransportOptions& options)
       : max_messages_(options.max_queued_messages), max_size_bytes_(options.max_queued_size_bytes) {}
 
-  // Returns false, and drops the message, if the link is down or the queue is full.
+  // Appends a message to the queue. Returns false, and drops the message, if the link is down or the queue is
+  // full.
   [[nodiscard]] bool push(node::PeerMessage message);
   // Returns true if messages are waiting and the caller must wake the network thread. After that, returns
   // false until take_frame() has found the queue empty.
   [[nodiscard]] bool needs_wake();
-  // Removes and returns the oldest messages that fit into one frame. The result is empty if the queue is
-  // empty, and needs_wake() then reports the next message.
+  // Removes and returns the oldest messages that fit into one frame. If the queue is empty, the result is
+  // empty too, and needs_wake() returns true again once another message has been pushed.
   [[nodiscard]] std::vector<node::PeerMessage> take_frame();
-  // Setting the link down drops the waiting messages, and makes push() fail until the link is up again.
+  // Records whether the link is up. Setting it down drops the waiting messages, and makes push() fail until
+  // the link is up again.
   void set_up(bool is_up);
 
  private:
@@ -124,10 +126,13 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::shared_ptr<OutboundPeerConnection> replacement_;  // Set only while `connection_` is being replaced.
   // The peer that was reported to on_link_up(). Nullopt while the link is down.
   std::optional<node::PeerIdentity> connected_peer_;
-  base::NodeId last_responder_;  // The node that responded last. Needed only if the link has no id.
+  // The node whose Hello this link received last. A link to a --join address has no node id, and uses this to
+  // avoid dialling a node that is already connected through another link.
+  base::NodeId last_responder_;
   // When the peer's Hello arrived on the current connection.
   std::optional<std::chrono::steady_clock::time_point> established_at_;
-  // True if the one immediate reconnect of rule 10 has been used, and no connection has become stable since.
+  // After losing a connection, the link may redial once without backoff (rule 10). This is true if it has
+  // done so, and no connection has become stable since.
   bool has_used_immediate_reconnect_ = false;
   bool is_closed_ = false;
   bool is_backing_off_ = false;

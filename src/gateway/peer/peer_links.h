@@ -33,8 +33,8 @@ class PeerLinks {
   [[nodiscard]] bool renew_connections();
   void close();
 
-  // Makes `link` the link that carries messages to `peer`. Returns false if `link` has no configured id and
-  // another link to that peer is already up.
+  // Makes `link` the link that carries messages to `peer`. Returns false if `link` was configured with only
+  // an address, as for --join, and another link to that peer is already up.
   [[nodiscard]] bool claim(const PeerLink& link, base::NodeId peer);
   [[nodiscard]] bool is_up(base::NodeId peer) const;
 
@@ -48,7 +48,8 @@ class PeerLinks {
 
   void set_links_by_id(std::vector<node::PeerAddresses> peers);
   void set_links_by_address(std::vector<node::PeerAddresses> peers);
-  // Removes and returns the link without a configured id that is connected to node `id`, or returns null.
+  // Removes and returns the link that was configured with only an address and is connected to node `id`.
+  // Returns null if there is no such link.
   [[nodiscard]] LinkPtr take_link_by_address(base::NodeId id);
   void rebuild_queue_map();
 

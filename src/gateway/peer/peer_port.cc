@@ -16,7 +16,8 @@ constexpr std::size_t kPeerPortResponseBudgetBytes = 16UL * 1024 * 1024;
 // This limit is far above the number of nodes in a cluster, because connections that have not passed
 // admission count too.
 constexpr std::size_t kMaxInboundConnections = 1'000;
-constexpr std::size_t kMaxQueuedHellos = 1'024;  // Hellos that may wait unread on one gRPC peer stream.
+// The most Hellos that may wait on one gRPC peer stream for the peer to read them.
+constexpr std::size_t kMaxQueuedHellos = 1'024;
 
 base::Error peer_port_error() {
   return base::refused(base::Code::unimplemented, "PEER_PORT",
@@ -39,7 +40,8 @@ PeerPort::PeerPort(PeerContext& context)
 PeerPort::~PeerPort() = default;
 
 void PeerPort::accept_peer(std::unique_ptr<Socket> socket, std::string_view first_bytes) {
-  // The CA may have been retired during the handshake.
+  // Reject the peer if its certificate comes from a retired CA. A CA rotation may have retired that CA while
+  // the TLS handshake was in progress.
   std::string peer_ca = socket->tls() != nullptr ? socket->tls()->peer_ca_fingerprint() : std::string();
   const auto peer = context_.is_retired_ca(peer_ca) ? nullptr : add_connection();
   if (!peer) {

@@ -32,8 +32,8 @@ class PeerPort final : public RequestHandler {
   void close_connections_of_retired_ca();
   void close();
 
-  // RequestHandler. These accept the gRPC peer stream of releases 0.1.1 and 0.1.2, and reject all other HTTP
-  // requests.
+  // The following methods implement RequestHandler. They accept the gRPC peer stream of releases 0.1.1 and
+  // 0.1.2, and reject all other HTTP requests.
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
   [[nodiscard]] std::shared_ptr<MessageReceiver> open_message_stream(
       const std::shared_ptr<Exchange>& exchange, const Request& head) override;

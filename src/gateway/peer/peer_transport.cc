@@ -25,9 +25,9 @@ std::string sanitize_for_log(std::string text) {
 
 }  // namespace
 
-// The Hello of a node that asks to join is logged as information, not as a warning. Every join begins with a
-// rejected Hello, which this node forwards to the leader. If the join then fails, the joining node logs the
-// warning.
+// Returns the log line for a Hello that this node has rejected. The line is a warning, unless the peer is
+// asking to join. Every join begins with a rejected Hello, which this node forwards to the leader, so that
+// case is only information. If the join then fails, the joining node logs a warning itself.
 PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::string& address,
                                             const std::string& reason) const {
   const bool is_join = hello.has_cluster_id() && !peer.has_cluster_id() && peer.self.id != hello.self.id;
@@ -124,8 +124,8 @@ void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
   state_->context.loop->post([state = state_.get()] { state->peer_port->start(); });
 }
 
-// When this returns, all tasks that were posted earlier have run, and none of the transport's tasks is
-// queued.
+// Closes all peer connections and the peer port. When this returns, every task that was posted to the event
+// loop earlier has run, and the loop holds no further task of this transport.
 void PeerTransport::stop() {
   if (std::exchange(state_->stopped, true) || !state_->started) {
     return;

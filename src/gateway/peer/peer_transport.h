@@ -53,8 +53,9 @@ class PeerTransport : public node::Transport {
   [[nodiscard]] std::uint16_t port() const;
 
   // Applies a change of the keyring's CAs to the open connections. Closes those whose other end has a
-  // certificate from a CA that is no longer trusted. Replaces outgoing connections without losing a message.
-  // Returns true if no connection is left to replace; call it again until then. Waits for the network thread.
+  // certificate from a CA that is no longer trusted. Replaces each outgoing connection that uses outdated
+  // certificates with a new one, without losing a message. Returns true if no connection is left to replace;
+  // call it again until then. Waits for the network thread.
   [[nodiscard]] bool renew_connections();
 
   void start(node::Hello hello, node::PeerHandler& handler) override;

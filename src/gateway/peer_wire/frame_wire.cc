@@ -13,8 +13,8 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kFrameHeaderBytes = 5;  // Four bytes of content length and one byte for the kind.
-constexpr std::size_t kFullWireBytes =
-    1024UL * 1024;  // Unsent bytes at which the wire reports that it is full.
+// The wire reports that it is full once this many bytes are waiting to be sent.
+constexpr std::size_t kFullWireBytes = 1024UL * 1024;
 // The largest input buffer that is kept once it is empty. Under load, frames often span several reads, so a
 // buffer of ordinary size is worth reusing.
 constexpr std::size_t kMaxRetainedInputBytes = 1024UL * 1024;
@@ -39,7 +39,8 @@ void append_frame(std::string& out, std::uint8_t kind, std::string_view content)
   out.append(content);
 }
 
-// An HTTP/2 server begins with a SETTINGS frame. The fourth byte of a frame is its type, and SETTINGS is 4.
+// Returns true if `bytes` look like the SETTINGS frame with which an HTTP/2 server begins. The fourth byte of
+// an HTTP/2 frame is its type, and the type of SETTINGS is 4.
 bool is_http2_settings(std::string_view bytes) { return bytes.size() >= 4 && bytes[0] == 0 && bytes[3] == 4; }
 
 }  // namespace
@@ -68,8 +69,9 @@ void FrameWire::start(std::string_view first_bytes) {
 
 void FrameWire::queue_frame(std::uint8_t kind, std::string_view content) {
   if (close_after_flush_) {
-    return;  // A write after the shutdown would fail, and end the connection before the other end has read
-             // it.
+    // The wire is closing, so drop the frame. Writing to a socket that has been shut down would fail, and
+    // would end the connection before the other end has read the last frame.
+    return;
   }
   append_frame(out_, kind, content);
   schedule_flush();
@@ -226,7 +228,8 @@ std::optional<std::size_t> FrameWire::parse_preface(std::string_view bytes) {
     return has_preface_ ? size_bytes : 0;
   }
   if (bytes.size() < 4) {
-    return 0;  // Too few bytes to identify the other protocol.
+    // The other end does not speak the peer protocol. Wait for more bytes, to find out what it speaks.
+    return 0;
   }
   end({.is_client_port = bytes.starts_with("HTTP/"), .needs_grpc = is_http2_settings(bytes)});
   return std::nullopt;
@@ -305,7 +308,8 @@ void FrameWire::end(const WireEndReason& end) {
 std::string tls_required_reply() {
   std::string bytes(kPeerPreface);
   append_frame(bytes, kTlsRequiredFrame, {});
-  append_frame(bytes, kRefusalFrame, kTlsRequiredReason);  // For releases that do not know kTlsRequiredFrame.
+  // Older releases do not know kTlsRequiredFrame, so send an ordinary refusal too.
+  append_frame(bytes, kRefusalFrame, kTlsRequiredReason);
   return bytes;
 }
 

@@ -25,8 +25,9 @@ namespace parley::gateway {
 inline constexpr std::string_view kPeerPreface = "PARLEY NODE 1\r\n";
 
 struct KeepaliveOptions {
-  std::chrono::milliseconds ping_after{2'000};    // Time without input before a ping is sent.
-  std::chrono::milliseconds ping_timeout{3'000};  // Further time before the connection is closed.
+  std::chrono::milliseconds ping_after{2'000};  // Time without input before a ping is sent.
+  // Time without input after that ping before the connection is closed.
+  std::chrono::milliseconds ping_timeout{3'000};
 };
 
 // Decides when to ping the other end of a connection, and when to consider it dead. The owner calls tick()
@@ -70,7 +71,7 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   // `first_bytes` holds any input that the caller has already read from the socket.
   void start(std::string_view first_bytes = {});
 
-  // PeerWire
+  // The following methods implement PeerWire.
   void send(std::string frame) override;
   [[nodiscard]] bool is_full() const override;
   void allow_large_frames() override { allows_large_frames_ = true; }
@@ -109,7 +110,8 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   bool was_full_ = false;
   bool close_after_flush_ = false;
   bool allows_large_frames_ = false;
-  // True if more than pings and pongs arrived since the last unsolicited pong. See on_keepalive_tick().
+  // True if other data than pings and pongs has arrived recently. on_keepalive_tick() then sends an
+  // unsolicited pong and clears this flag, in case the peer's ping is stuck behind that data.
   bool has_received_data_ = false;
 };
 

@@ -48,8 +48,8 @@ class PeerWire {
   // on_end().
   virtual void refuse(const std::string& reason) = 0;
   // Sends the queued frames and then ends the connection. The owner must send no more frames. on_end()
-  // follows when the other end has read everything. Only FrameWire implements this, because only it uses TLS
-  // between nodes.
+  // follows when the other end has read everything. This is used to replace a connection whose TLS
+  // certificates are outdated. Only FrameWire implements it, because no other wire uses TLS.
   virtual void finish() {}
   // Closes the connection. The owner receives no further callbacks, not even on_end().
   virtual void close() = 0;

@@ -113,8 +113,9 @@ Response Dialect::unary_response(const RpcMethod& method, service::EncodedRespon
   } else if (protocol_ == Protocol::grpc_web) {
     response.body += grpc_web_trailers(grpc_ok_trailers());
   }
-  // JSON can be six times as large as protobuf, so the charge against the response budget is raised. The
-  // response to a write is sent even if that exceeds the budget, because the write has already happened.
+  // The response budget was charged for the response's size in protobuf. JSON can be six times as large, so
+  // raise the charge to the real size. The response to a write is sent even if that exceeds the budget,
+  // because the write has already happened.
   if (!response.charge.raise_to(response.body.size()) && !method.is_write) {
     return unary_error(service::overloaded());
   }
@@ -127,8 +128,9 @@ Response Dialect::unary_error(const base::Error& error) const {
   }
   StreamEnd end = stream_end(error);
   if (protocol_ == Protocol::grpc && error.code == base::Code::unimplemented) {
-    // The cause may be an unsupported compression. Clients look for grpc-accept-encoding only in headers that
-    // are sent separately from the trailers, so this response has both.
+    // The server also returns UNIMPLEMENTED if the request uses an unsupported compression, and lists the
+    // supported ones in grpc-accept-encoding. Clients do not look for that header in gRPC's "Trailers-Only"
+    // form, so this response sends its headers and its trailers separately.
     Response response = stream_head();
     response.trailers = std::move(end.trailers);
     return response;

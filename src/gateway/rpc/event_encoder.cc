@@ -7,7 +7,8 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kCachedChunks = 32;
-constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;  // Only pieces of a backup are larger.
+// Larger messages are not cached. The only streamed messages that are so large are the pieces of a backup.
+constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;
 
 struct ChargedChunk {
   SharedBytes chunk;

@@ -28,7 +28,9 @@ class EventEncoder {
     Codec codec = Codec::json;
     std::string message;
     SharedBytes chunk;
-    std::weak_ptr<const std::string> charged;  // `chunk` with its budget charge, while any stream holds it.
+    // A second handle to the bytes of `chunk`, which keeps them charged to the response budget. It expires
+    // when no stream holds it any more.
+    std::weak_ptr<const std::string> charged;
   };
 
   [[nodiscard]] static SharedBytes share(Entry& entry, service::ResponseBudget* budget);

@@ -32,8 +32,9 @@ inline constexpr std::size_t kEnvelopeHeaderBytes = 5;
 // Returns the message length from an envelope's header. `envelope` must hold at least the five header bytes.
 [[nodiscard]] std::size_t envelope_message_bytes(std::string_view envelope);
 inline constexpr char kCompressedFlag = 0x01;
-// Returns the one message of a request. `has_gzip_header` says whether the request's headers announce gzip;
-// the envelope's flag then says whether this message uses it.
+// Extracts the message from a request body that holds exactly one envelope. `has_gzip_header` says whether
+// the request's headers announce gzip. If they do, the envelope's flag says whether this message is
+// compressed.
 [[nodiscard]] base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool has_gzip_header);
 
 [[nodiscard]] std::string base64(std::string_view bytes);  // Without padding.

@@ -14,18 +14,19 @@
 namespace parley::gateway {
 namespace {
 
-// Estimates the cost of parsing `json`, in WorkerPool's work bytes. The parser's time depends on the number
-// of values far more than on their size, so the values are counted by their punctuation. Punctuation inside
-// strings is counted too, which only overestimates the work.
+// Estimates the cost of parsing `json` in "work bytes", WorkerPool's unit: the time to parse one byte of
+// protobuf. The parser's time depends on the number of values far more than on their size, so the values are
+// counted by their punctuation. Punctuation inside strings is counted too, which only overestimates the work.
 std::size_t json_work_bytes(std::string_view json) {
   constexpr std::size_t kWorkBytesPerValue = 32;
   const auto values = std::ranges::count_if(json, [](char c) { return c == ',' || c == '[' || c == '{'; });
   return json.size() + kWorkBytesPerValue * static_cast<std::size_t>(values);
 }
 
-// Queues the job in the WorkerPool's size class for the message's size, or for `min_work_bytes` if that is
-// larger. The real work shows only once the message is inflated and scanned. If it turns out to be too much
-// for that class, the job is submitted again to the next class.
+// Queues a job that decodes the message. WorkerPool has a separate queue for each class of job sizes. The
+// class is chosen by the message's size, or by `min_work_bytes` if that is larger. The real cost is known
+// only once the message is inflated and scanned. If that cost is too high for the class, the job is submitted
+// again to the next larger class.
 void submit_decode_job(WorkerPool& workers, std::size_t min_work_bytes,
                        const std::shared_ptr<DecodeJob>& job) {
   const std::size_t work_bytes = std::max(min_work_bytes, job->message.bytes.size());

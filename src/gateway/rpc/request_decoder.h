@@ -15,8 +15,9 @@
 
 namespace parley::gateway {
 
-// Returns nullopt if decoding `message` and then parsing the result would take more than `max_work_bytes`
-// (see WorkerPool). `message` can then be passed again with a higher limit. Thread-safe.
+// Decodes `message` into protobuf bytes. Returns nullopt if decoding and then parsing the result would be
+// more work than processing `max_work_bytes` bytes (see WorkerPool). `message` can then be passed again with
+// a higher limit. Thread-safe.
 [[nodiscard]] std::optional<base::Result<std::string>> try_decode(const RpcMethod& method,
                                                                   RequestMessage& message,
                                                                   std::size_t max_work_bytes);
@@ -25,8 +26,10 @@ struct DecodeJob {
   const RpcMethod& method;
   RequestMessage message;
   ClientId client;
-  node::Deadline deadline;       // A job that is still waiting at this time fails without being decoded.
-  std::size_t header_bytes = 0;  // The size of the request headers that `done` keeps in memory.
+  node::Deadline deadline;  // A job that is still waiting at this time fails without being decoded.
+  // The size of the request headers that `done` keeps in memory. The worker pool adds it to the job's memory
+  // use.
+  std::size_t header_bytes = 0;
   // Called on the thread that decoded the message. The callback should parse the result on that thread too.
   std::move_only_function<void(base::Result<std::string>)> done;
 };

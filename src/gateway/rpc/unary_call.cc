@@ -8,8 +8,8 @@
 namespace parley::gateway {
 namespace {
 
-// Estimates the cost of encoding the response, in WorkerPool's work bytes. A protobuf response counts as
-// zero, because it is only copied, which is cheap at any size.
+// Estimates the cost of encoding the response, as the number of bytes to process, which is WorkerPool's
+// measure of work. A protobuf response counts as zero, because it is only copied, which is cheap at any size.
 std::size_t encoding_work_bytes(const base::Result<service::EncodedResponse>& result, Codec codec) {
   if (!result) {
     return result.error().message.size();
@@ -39,7 +39,8 @@ void UnaryCall::complete(base::Result<service::EncodedResponse> result) {
     });
     return;
   }
-  // The service's budget for unread responses bounds how many of these jobs can wait.
+  // This job is queued without a limit of its own, because the service's budget for unread responses already
+  // bounds how many such jobs can wait.
   workers_->submit(client_, work_bytes, [self = shared_from_this(), result = std::move(result)]() mutable {
     if (!self->exchange_.expired()) {
       self->post([self, response = self->encode(std::move(result))]() mutable {

@@ -27,14 +27,14 @@ struct CallInfo {
 
 class UnaryCall final : public service::Executor, public std::enable_shared_from_this<UnaryCall> {
  public:
-  // Must be constructed on the network thread.
   UnaryCall(const std::shared_ptr<Exchange>& exchange, CallInfo call_info, std::shared_ptr<EventLoop> loop,
             std::shared_ptr<WorkerPool> workers);
 
-  // Runs `task` on the network thread, in the time share of the call's connection.
+  // Runs `task` on the network thread. That thread's time is shared fairly among connections, and the task's
+  // time is charged to this call's connection.
   void post(std::move_only_function<void()> task) override;
 
-  // Must be called at most once.
+  // Encodes the response or error, and sends it to the client. Must be called at most once.
   void complete(base::Result<service::EncodedResponse> result);
 
  private:

@@ -52,16 +52,17 @@ struct ConnectionContext {
   EventLoop& loop;
   RequestHandler& handler;
   std::span<char> scratch;  // Shared read buffer. The next read on any connection overwrites it.
-  std::function<void(std::uint64_t)>
-      remove_connection;  // Removes the connection with this id from the Listener.
+  // Removes the connection with this id from the Listener.
+  std::function<void(std::uint64_t)> remove_connection;
   // Replaces an HTTP/1.1 connection whose first bytes turned out to belong to another protocol.
   std::function<void(AcceptedSocket, ConnectionProtocol, std::string_view first_bytes)> switch_protocol;
   // Limits the memory held by responses that clients have not read yet.
   std::shared_ptr<service::ResponseBudget> response_budget;
   bool is_draining = false;             // True once the connections must accept no further requests.
-  std::size_t incoming_body_bytes = 0;  // Total of all requests that are still being received.
+  std::size_t incoming_body_bytes = 0;  // The total size of the request bodies that are still being received.
   std::size_t open_streams = 0;
-  std::size_t unread_responses = 0;  // Counted for HTTP/2 only.
+  // The number of responses that clients have not read yet. Only HTTP/2 connections count them.
+  std::size_t unread_responses = 0;
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> responses_by_status;

@@ -164,7 +164,8 @@ void Http1Connection::on_readable() {
 }
 
 bool Http1Connection::maybe_switch_protocol(std::string_view bytes) {
-  // A client that negotiated HTTP/2 must speak it: other bytes are an invalid preface (RFC 9113, 3.4).
+  // If TLS negotiated HTTP/2, use it whatever the first bytes are. Any other bytes then count as an invalid
+  // HTTP/2 preface (RFC 9113, 3.4).
   const tls::Stream* const tls_stream = accepted_.socket->tls();
   const auto protocol = tls_stream != nullptr && tls_stream->protocol() == "h2"
                             ? std::optional(ConnectionProtocol::http2)
@@ -364,7 +365,8 @@ void Http1Connection::write_stream() {
 }
 
 void Http1Connection::end_stream() {
-  state_ = Handling{};  // Destroys the stream's feed. The caller sets the next state.
+  state_ =
+      Handling{};  // Leaving the Streaming state destroys its StreamFeed. The caller sets the next state.
   context_.open_streams -= 1;
 }
 

@@ -64,7 +64,9 @@ class Http1Connection final : public ClientConnection,
   };
   struct Handling {};  // The handler is processing the request. No input is read.
   struct Writing {     // The response is being written.
-    Time deadline;     // Progress does not extend this, so reading a byte now and then gains no time.
+    // The time by which the client must have read the whole response. Progress does not extend it, so a
+    // client cannot keep the connection by reading a byte now and then.
+    Time deadline;
   };
   // A streaming response is being written. Input is still read, to notice when the client disconnects.
   struct Streaming {
@@ -120,12 +122,16 @@ class Http1Connection final : public ClientConnection,
   bool is_waiting_readable_ = false;
   bool is_waiting_writable_ = false;
   bool close_after_response_ = false;
-  bool is_http_1_0_ = false;            // True if the current request uses HTTP/1.0.
-  bool is_head_request_ = false;        // True for a HEAD request, whose response has no body.
-  std::string unparsed_input_;          // Input that has been read but not parsed yet.
-  std::size_t counted_body_bytes_ = 0;  // This request's share of the context's `incoming_body_bytes`.
+  bool is_http_1_0_ = false;      // True if the current request uses HTTP/1.0.
+  bool is_head_request_ = false;  // True for a HEAD request, whose response has no body.
+  std::string unparsed_input_;    // Input that has been read but not parsed yet.
+  // How much this request has added to `context_.incoming_body_bytes`, the total size of the request bodies
+  // that all connections are receiving.
+  std::size_t counted_body_bytes_ = 0;
   OutputQueue out_;
-  std::optional<Time> write_deadline_;  // Set only while the socket is not writable.
+  // The time by which the client must accept more output. Progress extends it. Set only while the socket is
+  // not writable.
+  std::optional<Time> write_deadline_;
   SendProgress progress_;
 };
 

@@ -13,7 +13,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;  // Output that is collected for one write.
+// A connection stops collecting frames for one socket write once it has this many bytes.
+constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;
 // The largest output buffer that a connection keeps while it has nothing to send.
 constexpr std::size_t kMaxRetainedBufferBytes = 16UL * 1024;
 // Input is passed to nghttp2 in pieces of this size, so that the connection can yield the network thread
@@ -24,7 +25,8 @@ constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
 // that resets streams without end is disconnected.
 constexpr std::uint64_t kResetBurst = 10'000;
 constexpr std::uint64_t kResetsPerSecond = 1'000;
-// The time between the two GOAWAY frames, in which the client learns that it must open no more streams.
+// Graceful shutdown sends two GOAWAY frames. This is the time between them, in which the first reaches the
+// client and stops it from opening more streams.
 constexpr std::chrono::milliseconds kFinalGoawayDelay{100};
 // Priorities cannot reorder bytes that the kernel already holds, so the socket's queue of unsent bytes is
 // limited to this size once the connection carries bulk data.
@@ -183,9 +185,10 @@ void Http2Connection::drain() {
   }
 }
 
-// Extends the connection's timeouts if the client has acknowledged part of a backlog. Such a client may
-// answer a PING late, because the PING waits behind the backlog, first in this node's kernel and then in the
-// client's. This node cannot observe the wait in the client's kernel, so it allows the idle timeout for that.
+// Extends the connection's timeouts if the client's TCP stack has acknowledged part of a backlog of output.
+// Such a client may answer a PING late, because the PING waits behind the backlog, first in this node's
+// kernel and then in the client's. This node cannot observe the wait in the client's kernel, so it allows the
+// idle timeout for that.
 void Http2Connection::sample_progress(Time now) {
   if (!progress_.sample(*accepted_.socket, now)) {
     return;
@@ -268,7 +271,7 @@ void Http2Connection::process_input(std::string_view bytes) {
     if (session_ &&
         nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(rest.data()),
                                  rest.size()) < 0) {
-      close();  // The input is invalid, or the client is flooding the connection with cheap frames.
+      close();  // The input is invalid, or nghttp2 has detected a flood of control frames, such as PINGs.
     }
   };
   do {
@@ -298,9 +301,9 @@ void Http2Connection::schedule_flush(TaskKind task_kind) {
   }
 }
 
-// Both kinds get a low HTTP/2 priority. Concurrent downloads are interleaved, so that they share the
-// connection evenly. Large responses go before downloads and one at a time, because each must be read by a
-// deadline.
+// Gives a stream that carries a download or a large response a low HTTP/2 priority. Concurrent downloads are
+// interleaved, so that they share the connection evenly. Large responses go before downloads and one at a
+// time, because each must be read by a deadline.
 void Http2Connection::deprioritize(std::int32_t stream_id, BulkKind kind) {
   const nghttp2_extpri priority = kind == BulkKind::download
                                       ? nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW, .inc = 1}

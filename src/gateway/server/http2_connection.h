@@ -35,7 +35,7 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // `first_bytes` holds all input that has been read from the socket so far, including the preface.
   void start(std::string_view first_bytes);
 
-  // ClientConnection
+  // These methods implement ClientConnection.
   void close() override;
   void drain() override;
   [[nodiscard]] bool is_timer_due(Time now) const override;
@@ -51,7 +51,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };
   void deprioritize(std::int32_t stream_id, BulkKind kind);
-  // When the data of any stream last advanced. A stream that waits behind other streams is not stalled.
+  // When the data of any of the connection's streams last advanced. The check for a stalled stream uses this
+  // time, so that a stream which merely waits behind other streams does not count as stalled.
   [[nodiscard]] Time last_data_progress_at() const { return last_data_progress_at_; }
   void on_data_progress(Time now) { last_data_progress_at_ = now; }
 
@@ -93,9 +94,12 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   Time last_data_progress_at_;
   Time backlog_deadline_;  // A late PING reply is tolerated until this time. See sample_progress().
   Time last_input_at_;
-  std::optional<Time> pinged_at_;        // The time of the last PING, if no input has arrived since.
-  std::optional<Time> close_at_;         // When to close. Set while the socket is full, and while lingering.
-  std::optional<Time> final_goaway_at_;  // When to send the second GOAWAY. See drain().
+  std::optional<Time> pinged_at_;  // The time of the last PING, if no input has arrived since.
+  // The deadline for closing the connection. It is set while the socket is full, and while is_lingering_ is
+  // true.
+  std::optional<Time> close_at_;
+  // When to send the second of the two GOAWAY frames of a graceful shutdown. See drain().
+  std::optional<Time> final_goaway_at_;
 };
 
 }  // namespace parley::gateway

@@ -119,8 +119,9 @@ void Http2Stream::on_body(std::string_view bytes) {
   }
 }
 
-// HPACK can expand a few bytes into large headers, so their decoded size counts towards the limit. The size
-// is doubled to cover the overhead of storing them.
+// Counts this request's headers and `body_bytes` towards the limit on buffered request data. Returns false if
+// that limit is exceeded. HPACK can expand a few bytes into large headers, so their decoded size is counted,
+// and doubled to cover the overhead of storing them.
 bool Http2Stream::count_buffered_bytes(std::size_t body_bytes) {
   return context_.count_body(counted_body_bytes_, 2 * header_bytes_ + body_bytes);
 }
@@ -339,7 +340,8 @@ void Http2Stream::send_head(const Response& response, bool has_more) {
 
 ssize_t Http2Stream::provide_data(std::span<char> into, std::uint32_t& flags) {
   if (is<Closed>()) {
-    // Resets the stream, so the response does not look complete.
+    // Returning this code makes nghttp2 reset the stream, so that the client does not take the response for
+    // complete.
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
   auto* const stream = feed();

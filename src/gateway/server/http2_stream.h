@@ -45,7 +45,7 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   [[nodiscard]] bool is_timer_due(Time now) const;
   void on_timer(Time now);
 
-  // Exchange
+  // The following methods implement Exchange.
   [[nodiscard]] ClientId client() const override { return client_; }
   [[nodiscard]] bool is_operator() const override;
   [[nodiscard]] std::string remote_host() const override;
@@ -60,7 +60,7 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   };
   struct Handling {};  // The handler is processing the request.
   struct Writing {     // The response is being written.
-    Time deadline;     // Progress does not extend this.
+    Time deadline;     // The whole response must be written by then, even if the client keeps reading.
   };
   struct Streaming {
     std::unique_ptr<StreamFeed> feed;
@@ -108,7 +108,9 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   bool is_head_request_ = false;  // True for a HEAD request, whose response has no body.
   bool has_duplicate_header_ = false;
   bool is_request_complete_ = false;
-  bool is_deferred_ = false;  // True while nghttp2 asks for no data, until wake() resumes the stream.
+  // True while the stream has no output, and nghttp2 has therefore stopped asking for data. wake() resumes
+  // it.
+  bool is_deferred_ = false;
   OutputQueue out_;
   Fields trailers_;
   Time last_progress_at_;  // When output last became available, or was last taken by nghttp2.

@@ -10,9 +10,9 @@
 namespace parley::gateway {
 namespace {
 
-// Returns true if the request seems to come directly from a browser's address bar. Behind a proxy that
-// forwards https:// as plaintext, the redirect would loop. nginx adds no header by default, but is recognized
-// by its use of HTTP/1.0.
+// Returns true if the request seems to come directly from a browser's address bar. A request that came
+// through a proxy does not count: if the proxy forwards https:// requests as plaintext, redirecting them
+// would loop. By default nginx adds no header that reveals it, but it is recognized by its use of HTTP/1.0.
 bool is_navigation(const Request& request) {
   const bool is_proxied = request.version == HttpVersion::http_1_0 || request.has_header("forwarded") ||
                           request.has_header("x-forwarded-for") || request.has_header("x-forwarded-proto");
@@ -46,7 +46,8 @@ Response HttpsRedirect::make_rejection(const Request& /*head*/, unsigned status,
   return response;
 }
 
-// The client chooses Host and the target, so both are validated. The host must be an IP address, a name
+// Returns the https URL to which the request should be redirected, or nullopt if no redirect is safe. The
+// client chooses the Host header and the path, so both are validated. The host must be an IP address, a name
 // without a dot, or a name in this node's certificate.
 std::optional<std::string> HttpsRedirect::https_url(const Request& request) const {
   const std::string host(request.header("host"));
@@ -57,7 +58,8 @@ std::optional<std::string> HttpsRedirect::https_url(const Request& request) cons
     return std::nullopt;
   }
   const std::string& name = address->host_port.host;
-  // OpenSSL takes a leading dot as a wildcard.
+  // A name with a leading dot must not count as certified: OpenSSL would match it against any subdomain in
+  // the certificate.
   const bool is_certified = !name.starts_with('.') && keyring_->for_clients().is_valid_for_host(name);
   if (!is_certified && !OriginPolicy({}).is_allowed_host(host)) {
     return std::nullopt;

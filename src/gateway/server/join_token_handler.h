@@ -12,7 +12,7 @@
 
 namespace parley::gateway {
 
-// Starts reading the secret from `accepted`, whose TLS handshake must be complete.
+// Starts reading the join token's secret from `accepted`, whose TLS handshake must be complete.
 [[nodiscard]] std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
                                                                          TlsAcceptor& tls_acceptor,
                                                                          const tls::Keyring& keyring,

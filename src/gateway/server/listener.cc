@@ -38,12 +38,15 @@ using Clock = std::chrono::steady_clock;
 // How often the timeouts of all connections are checked, and how long one tick may spend handling them.
 constexpr auto kTimerTick = std::chrono::milliseconds(100);
 constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
-constexpr auto kAcceptPause = std::chrono::milliseconds(200);  // After accept() ran out of resources.
+// How long the listener stops accepting connections after accept() has run out of resources.
+constexpr auto kAcceptPause = std::chrono::milliseconds(200);
 constexpr auto kAcceptWarningInterval =
     std::chrono::seconds(60);  // Minimum time between two warnings about accept().
 constexpr int kMaxAcceptsPerWakeup = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
-constexpr std::size_t kReservedDescriptors = 512;  // File descriptors for the log, the state and peers.
+// The file descriptors that client connections may not use, so that they remain for the log, the state and
+// peers.
+constexpr std::size_t kReservedDescriptors = 512;
 // An RLIMIT_NOFILE below this value causes a warning.
 constexpr std::size_t kLowDescriptorLimit = 4'096;
 
@@ -113,7 +116,8 @@ struct Listener::State {
   const Encryption encryption;
   std::shared_ptr<TlsAcceptor> tls_acceptor;  // Null if TLS is not configured.
   std::optional<HttpsRedirect> redirect;      // Set only for client ports with TLS.
-  // Replaced budgets are kept alive here, because open streams may still refer to them.
+  // The response budgets that set_response_budget() has replaced. They are kept alive here, because open
+  // streams may still refer to them.
   std::vector<std::shared_ptr<service::ResponseBudget>> old_budgets;
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
@@ -198,13 +202,15 @@ void Listener::State::add_connection(int socket, bool is_operator) {
   // An operator is exempt from the connection limit.
   const std::size_t open_connections = is_operator ? 0 : connections.size();
   if (open_connections >= connection_limit + context.limits.max_refused_connections) {
-    return;  // Close without a response, because rejected connections that linger use descriptors too.
+    // Close the socket without an error response. Sending one keeps a descriptor open for a while, and too
+    // many rejected connections are open already.
+    return;
   }
   configure_tcp_keepalive(socket);
   const auto id = next_id++;
   if (tls_acceptor && !is_operator) {
-    if (open_connections <
-        connection_limit) {  // Over the limit, just close. Sending an error would cost a handshake.
+    // A connection over the limit is closed without an error response, which would cost a TLS handshake.
+    if (open_connections < connection_limit) {
       connections.emplace(id, tls_acceptor->add_connection(std::move(accepted)));
     }
   } else if (open_connections < connection_limit) {
@@ -235,7 +241,9 @@ void Listener::State::reject_http(AcceptedSocket accepted, unsigned status, cons
 void Listener::State::on_tls_established(AcceptedSocket accepted) {
   const auto id = accepted.id;
   if (accepted.socket->tls()->protocol() == tls::kAcmeProtocol) {
-    (void)accepted.socket->shutdown_send();  // The handshake was the whole answer to an ACME challenge.
+    // The ACME server connected only to validate a TLS-ALPN-01 challenge. The handshake has answered the
+    // challenge, so close the connection.
+    (void)accepted.socket->shutdown_send();
     remove_connection(id);
   } else if (!on_peer) {
     serve_http(std::move(accepted), context.handler);

@@ -19,7 +19,9 @@ class TlsAcceptor : public std::enable_shared_from_this<TlsAcceptor> {
  public:
   struct Callbacks {
     std::function<tls::Context()> get_tls_context;
-    // One of these two takes over the socket, and must replace or remove the Listener's entry for its id.
+    // Either `on_established` (after a TLS handshake) or `on_plaintext` (if the client does not use TLS)
+    // takes over the socket. That callback must replace or remove the Listener's entry for the connection's
+    // id.
     std::function<void(AcceptedSocket)> on_established;
     // `first_bytes` was only peeked, so it can still be read from the socket.
     std::function<void(AcceptedSocket, std::string_view first_bytes)> on_plaintext;

@@ -18,7 +18,8 @@ namespace {
 
 constexpr const char* kUtf8Text = "text/plain; charset=utf-8";
 
-// The formats that at least one browser plays. A browser saves a format that it cannot play.
+// The formats that at least one browser plays. It does no harm to offer one to a browser that cannot play it,
+// because that browser saves the file instead.
 constexpr auto kPlayableTypes = std::to_array<std::string_view>(
     {"audio/3gpp",     "audio/3gpp2",     "audio/aac",   "audio/aiff",     "audio/amr", "audio/flac",
      "audio/matroska", "audio/mp4",       "audio/mpeg",  "audio/ogg",      "audio/wav", "audio/webm",
@@ -178,7 +179,8 @@ DownloadHead make_download_head(const DownloadRequest& download, const chat::Fil
                                                is_playable(type) ? " allow-same-origin" : ""));
   head.add("Cache-Control", "private, no-store");
   head.add("Accept-Ranges", "bytes");
-  const std::string tag = fmt::format("\"{}\"", download.id.value());  // A file never changes.
+  // A file never changes, so its id can serve as the ETag.
+  const std::string tag = fmt::format("\"{}\"", download.id.value());
   head.add("ETag", tag);
   if (const auto status = failed_precondition(download, tag)) {
     head.status = *status;

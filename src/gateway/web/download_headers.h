@@ -19,9 +19,12 @@ struct DownloadRequest {
   chat::FileId id;              // Unset if the path contains no valid file id.
   std::string ticket;           // From the query. It replaces the Authorization header in a file link.
   bool force_download = false;  // True if the query contains "download".
-  bool room_preview = false;    // True if the query contains "room_preview". See GetFileRequest in api.proto.
+  // True if the query contains "room_preview". The caller may then also read a file from an open room that it
+  // has not joined. See GetFileRequest in api.proto.
+  bool room_preview = false;
   std::string range;
-  // The conditional headers of RFC 9110, section 13.1. A file has no modification date to compare with.
+  // The conditional headers of RFC 9110, section 13.1. Those that compare dates are left out, because a file
+  // has no modification date.
   std::optional<std::string> if_match;
   std::optional<std::string> if_none_match;
   std::optional<std::string> if_range;
@@ -30,7 +33,8 @@ struct DownloadRequest {
 [[nodiscard]] DownloadRequest parse_download_request(const Request& request);
 
 struct DownloadHead {
-  Response response;               // Has no body. `streamed_bytes` is the number of file bytes to send.
+  // The status and headers, without a body. Its `streamed_bytes` is the number of file bytes to send.
+  Response response;
   std::uint64_t offset_bytes = 0;  // The offset of the first file byte to send.
 };
 [[nodiscard]] DownloadHead make_download_head(const DownloadRequest& download,

@@ -45,7 +45,8 @@ class ChatStore {
   // Creates the tables if they do not exist. The database must outlive the store.
   explicit ChatStore(SQLite::Database& database);
 
-  // Executes a read or a write. SendMessage is refused if the stamp's id is invalid or already in use.
+  // Executes a read or a write. `stamp` is used only by SendMessage, and gives the new message its id and
+  // order. The send is refused if that id is invalid or already in use.
   Response execute(const Request& request, const MessageStamp& stamp = {});
 
   // Returns every message, in the order in which ListMessages lists them.

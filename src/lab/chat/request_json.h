@@ -13,7 +13,7 @@ namespace parley::lab {
 [[nodiscard]] std::string format_request(const Request& request);
 [[nodiscard]] std::string format_response(const Response& response);
 
-// On failure, these return a sentence that names the cause.
+// If parsing fails, the next two functions return a sentence that names the cause.
 [[nodiscard]] std::expected<Request, std::string> parse_request(std::string_view json);
 [[nodiscard]] std::expected<Response, std::string> parse_response(std::string_view json);
 

@@ -40,7 +40,7 @@ struct CreateAccount {
 struct DeleteAccount {
   Credentials account;
 };
-// Only checks the credentials.
+// Checks the credentials. It opens no session, because the lab's chat has none.
 struct LogIn {
   Credentials account;
 };

@@ -47,7 +47,8 @@ class MalformedInput : public std::runtime_error {
 
 namespace typed_json {
 
-// The largest integer that every JSON reader represents exactly. Counters below it also cannot overflow.
+// The largest integer that every JSON reader represents exactly. It is also far below the limit of 64 bits,
+// so a counter that was read from JSON cannot overflow when it is incremented.
 inline constexpr std::int64_t kMaxInteger = (std::int64_t{1} << 53) - 1;
 
 // A view of a parsed value. Each accessor throws MalformedInput if the value has another type.
@@ -65,7 +66,8 @@ class Value {
 
  private:
   const nlohmann::json* json_;
-  const char* field_name_;  // Null for the whole document.
+  // The name of the field that holds this value, for error messages. Null if the value is the whole document.
+  const char* field_name_;
 };
 
 // Parses `text` and passes the document to `read`.

@@ -19,7 +19,7 @@ bool lists(const std::vector<std::string>& texts, const std::string& text) {
 
 // A list of messages that a read returned or that a server holds at the end.
 struct Listing {
-  std::string source;  // Such as "a read by Bob", for the middle of a sentence.
+  std::string source;  // Describes the list in a violation's text, such as "a read by Bob".
   std::vector<std::string> texts;
   std::size_t event = 0;
 };
@@ -66,7 +66,8 @@ std::optional<std::size_t> removal_of_last_copy(const std::string& text, std::sp
   return copies == 0 ? removal : std::nullopt;
 }
 
-// `missed_at` is the event at which a final read misses the message.
+// Builds the report for an acknowledged message that was lost. `missed_at` is the event at which a final read
+// misses the message.
 Violation explain_loss(const Operation& send, std::size_t missed_at, const History& history,
                        std::span<const Event> events) {
   const std::string& text = *send.sent_text;
@@ -112,7 +113,8 @@ std::optional<Violation> check_nothing_twice(const std::vector<Listing>& listing
   return std::nullopt;
 }
 
-// Duplicates are reported under nothing_twice, so the order check uses only the first copy of each message.
+// Returns `texts` without repetitions. The check of message order uses only the first copy of each message,
+// because duplicates break a separate promise (nothing_twice).
 std::vector<std::string_view> first_copies(const std::vector<std::string>& texts) {
   std::vector<std::string_view> firsts;
   for (const std::string& text : texts) {

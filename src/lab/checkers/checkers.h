@@ -21,8 +21,8 @@
 
 namespace parley::lab {
 
-// Returns the first violation of each promise, in the order of kAllPromises. The events serve only to find
-// the moment of a loss, and may be empty.
+// Returns the first violation of each promise, in the order of kAllPromises. `events` serves only to find the
+// moment at which an acknowledged message was lost, and may be empty.
 [[nodiscard]] std::vector<Violation> check_promises(const History& history,
                                                     std::span<const Event> events = {});
 

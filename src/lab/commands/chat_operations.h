@@ -12,13 +12,14 @@
 
 namespace parley::lab {
 
-// Converts the words of a command to a request. `account` is the account for which the user acts, if there is
-// one. The last parameter takes all remaining words. The error is a message for the user.
+// Converts the words of a command to a request. The command's last argument, such as a message's text, takes
+// all remaining words. `account` is the account for which the user acts, if there is one. The error is a
+// message for the user.
 [[nodiscard]] std::expected<Request, std::string> parse_operation(const std::vector<std::string>& words,
                                                                   const std::optional<Credentials>& account);
 
-// Splits a typed line into the words of a command. The last parameter keeps its inner spaces, and quotation
-// marks have no special meaning.
+// Splits a typed line into the words of a command. The command's last argument keeps its inner spaces, and
+// quotation marks have no special meaning.
 [[nodiscard]] std::vector<std::string> split_operation(std::string_view line);
 
 // Returns one line for each command.

@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::size_t kMaxInputLine_bytes = 8192;
 
-// Returns nullopt at the end of the input. A line over the limit is cut after the first byte that exceeds it.
+// Reads one line from stdin, or returns nullopt at the end of the input. Of a line that is too long, only
+// kMaxInputLine_bytes + 1 bytes are kept, which is enough for the caller to see that it exceeds the limit.
 std::optional<std::string> read_input_line() {
   std::string line;
   int byte = std::getchar();

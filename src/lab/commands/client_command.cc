@@ -90,8 +90,9 @@ args::Command client_command() {
                          .arity = args::Arity::text,
                          .help = "The command's values, if it has any",
                          .parse = args::words_into(options->words),
-                         // VALUE is optional whenever --protocol is given. That flag is required, so VALUE is
-                         // always optional.
+                         // The argument parser requires a free-text argument unless the flag in
+                         // `optional_with` is given. Every call has --protocol, so naming that flag makes
+                         // VALUE always optional.
                          .optional_with = "--protocol"}},
           .handler = CommandHandler([options] { return run_client(*options); })};
 }

@@ -23,7 +23,8 @@ struct PageOptions {
   bool skips_browser = false;
 };
 
-// Without a display, xdg-open would start a text browser in this terminal.
+// Returns true if there is a graphical display. Without one, xdg-open would start a text browser in this
+// terminal.
 bool has_display() { return std::getenv("DISPLAY") != nullptr || std::getenv("WAYLAND_DISPLAY") != nullptr; }
 
 // Opens `url` in the user's browser, without waiting for the browser. A failure is not reported, because the

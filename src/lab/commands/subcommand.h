@@ -20,7 +20,8 @@ enum class ExitCode : std::uint8_t {
   outcome_unknown = 4
 };
 
-// The program prints an error, and then exits with ExitCode::usage.
+// The result of a sub-command: its exit code or an error message. The program prints such a message, and then
+// exits with ExitCode::usage.
 using CommandResult = std::expected<ExitCode, std::string>;
 // The type of each sub-command's args::Command::handler.
 using CommandHandler = std::function<CommandResult()>;

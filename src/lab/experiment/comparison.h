@@ -16,7 +16,7 @@
 namespace parley::lab {
 
 struct ComparisonOptions {
-  std::uint64_t schedules = 1000;  // The total for all kinds of fault.
+  std::uint64_t schedules = 1000;  // The number of schedules, summed over all kinds of fault.
   std::uint64_t seed = 1;
   unsigned threads = 0;  // 0 means one thread for each processor.
 };
@@ -24,11 +24,14 @@ struct ComparisonOptions {
 // The results of one protocol under one kind of fault.
 struct RunCounts {
   std::uint64_t runs = 0;
-  std::uint64_t stopped = 0;                                // See RunRecord::stopped_in_step.
-  std::array<std::uint64_t, kAllPromises.size()> broken{};  // In the order of kAllPromises.
-  // A protocol that answers nothing breaks no promise, so the counts above mean little without these.
+  // The runs that the simulator stopped because the protocol never came to rest, as in an election storm.
+  std::uint64_t stopped = 0;
+  // The number of runs that broke each promise, in the order of kAllPromises.
+  std::array<std::uint64_t, kAllPromises.size()> broken{};
+  // How many sends and reads were answered. The counts above mean little without these figures, because a
+  // protocol that answers nothing breaks no promise.
   Availability sends;
-  Availability reads;  // Without the final reads.
+  Availability reads;  // Does not count the reads that the simulator adds at the end of each run.
   bool operator==(const RunCounts&) const = default;
 };
 

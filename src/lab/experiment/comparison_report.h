@@ -7,7 +7,7 @@
 
 namespace parley::lab {
 
-// No line is longer than 100 columns.
+// Returns the comparison as a text table, in which no line is longer than 100 columns.
 [[nodiscard]] std::string format_comparison_table(const Comparison& comparison);
 [[nodiscard]] std::string format_comparison_json(const Comparison& comparison);
 

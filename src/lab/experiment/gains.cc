@@ -10,7 +10,8 @@
 namespace parley::lab {
 namespace {
 
-// Bit N - 1 of `alive` is set if server N stays alive.
+// Returns a schedule that begins by crashing every server that is not in `alive`. Bit N - 1 of `alive` is set
+// if server N stays alive.
 Schedule schedule_with_survivors(unsigned alive, std::uint64_t seed) {
   Schedule schedule{.seed = seed};
   for (std::uint32_t id = 1; id <= kSimulatedServers; ++id) {

@@ -1,5 +1,5 @@
-// Measures what a protocol offers in return for its weaker promises: availability, and the cost of a write.
-// Thread-safe.
+// Measures a protocol's availability and the cost of its writes. These are what the simpler protocols gain by
+// keeping fewer promises than Raft. Thread-safe.
 #pragma once
 
 #include <array>
@@ -26,7 +26,8 @@ struct Availability {
 struct WriteCost {
   std::uint64_t writes = 0;
   std::uint64_t messages = 0;  // All requests and replies that the writes caused.
-  // The messages on the causal chains from the requests to their acknowledgements. Two make a round trip.
+  // The messages on the causal chain from each request to its acknowledgement, summed over the writes. Two
+  // hops are one round trip.
   std::uint64_t hops = 0;
   bool operator==(const WriteCost&) const = default;
 };
@@ -37,8 +38,8 @@ struct Gains {
   bool operator==(const Gains&) const = default;
 };
 
-// In each round, and for each non-empty set of servers, crashes the other servers and then lets both users
-// send and read.
+// Measures the protocol's availability and the cost of its writes. In each round, and for each non-empty set
+// of servers, it crashes the other servers and then lets both users send and read.
 [[nodiscard]] Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t rounds);
 
 }  // namespace parley::lab

@@ -9,7 +9,8 @@
 namespace parley::lab {
 namespace {
 
-// Limits the memory for results that are buffered so that `on_verdict` receives them in order.
+// The runs execute in parallel, so their results are buffered until `on_verdict` can receive them in order.
+// Working in batches of this size limits the memory for that buffer.
 constexpr std::uint64_t kRunsPerBatch = 4096;
 
 std::vector<RunVerdict> judge_batch(const Protocol& protocol, const ScheduleSeries& series,

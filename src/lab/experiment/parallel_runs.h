@@ -14,8 +14,9 @@ struct ScheduleSeries {
   std::function<Schedule(std::uint64_t index)> at;
 };
 
-// Invokes `on_verdict` for each schedule, on the calling thread and in the order of the series. If `threads`
-// is 0, there is one thread for each processor.
+// Runs every schedule of `series` under `protocol`, on `threads` threads, or on one thread per processor if
+// `threads` is 0. Passes each run's verdict to `on_verdict`, on the calling thread and in the order of the
+// series.
 void judge_in_parallel(const Protocol& protocol, const ScheduleSeries& series, unsigned threads,
                        const std::function<void(std::uint64_t index, const RunVerdict&)>& on_verdict);
 

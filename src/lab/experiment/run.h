@@ -16,9 +16,10 @@ namespace parley::lab {
 
 struct RunVerdict {
   std::vector<Promise> broken;  // In the order of kAllPromises.
-  bool was_stopped = false;     // See RunRecord::stopped_in_step.
+  bool was_stopped = false;     // True if the simulator cut the run short (see RunRecord::stopped_in_step).
   Availability sends;
-  Availability reads;  // Without the final reads.
+  // Excludes the reads that the simulator adds after the schedule's last step to check the result.
+  Availability reads;
 
   [[nodiscard]] bool breaks(Promise promise) const;
   // Returns true if the run reached its end and broke no promise.

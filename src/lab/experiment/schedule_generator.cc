@@ -13,10 +13,11 @@ namespace {
 
 constexpr std::uint64_t kMinGeneratedSteps = 6;
 constexpr std::uint64_t kMaxGeneratedSteps = 12;
-// This wait lets any protocol finish a request if nothing has failed.
+// A pause after a step that is long enough for any protocol to finish a request, if nothing has failed.
 constexpr Duration kRequestWait{100};
 
-// No expression here draws two random numbers, because compilers may evaluate operands in any order.
+// No expression in this class draws two random numbers. Compilers may evaluate operands in any order, so the
+// same seed could otherwise give different schedules with different compilers.
 class ScheduleGenerator {
  public:
   ScheduleGenerator(FaultKind kind, std::uint64_t seed) : kind_(kind), random_(seed) {}
@@ -64,7 +65,7 @@ class ScheduleGenerator {
       return HealStep{};
     }
     is_cut_ = true;
-    // One server is on one side and two are on the other. Each user is on either side.
+    // The cut separates one random server from the other two. Each user is put on a random side.
     CutStep cut{.side = {node_at(random_.below(kSimulatedServers))}};
     for (const User user : {User::alice, User::bob}) {
       if (random_.below(2) == 0) cut.side.emplace_back(user);
@@ -85,7 +86,8 @@ class ScheduleGenerator {
       case FaultKind::everything:
         break;
     }
-    // The next step may start during a request, during a recovery, or after both have finished.
+    // Choose the wait at random, so that the next step may start during a request, during a recovery, or
+    // after both have finished.
     const std::uint64_t choice = random_.below(3);
     if (choice == 0) return wait_below(4 * kMaxLinkDelay);
     return choice == 1 ? wait_below(3 * kCallTimeout) : kSettlingWait;

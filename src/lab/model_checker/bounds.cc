@@ -15,8 +15,9 @@ struct NumericBound {
   std::uint32_t max = 0;
 };
 
-// The upper limits keep every term and index within a byte, and every log shorter than the core's window of
-// appends in flight. A search runs out of memory long before it reaches them.
+// The allowed range of each numeric bound. The maximums keep every term and index within a byte, and every
+// log shorter than the core's window of appends in flight. They are no practical restriction, because a
+// search would run out of memory at much smaller values.
 constexpr std::array kNumericBounds{
     NumericBound{"terms", &Bounds::terms, 1, kMaxTerms},
     NumericBound{"commands", &Bounds::commands, 0, 8},

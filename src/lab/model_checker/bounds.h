@@ -15,15 +15,16 @@ inline constexpr std::uint32_t kMaxTerms = 8;
 // The cluster always has three nodes. Each starts in term 1, with the bootstrap entry in its log.
 struct Bounds {
   std::uint32_t terms = 1;  // The number of terms after term 1, in each of which a leader can be elected.
-  // These four limits count events in the whole run. Each leader also appends a no-op entry.
+  // The next four fields limit how often each kind of event may happen in the whole run. The no-op entry that
+  // each new leader appends does not count as a command.
   std::uint32_t commands = 0;
   std::uint32_t crashes = 0;
   std::uint32_t membership_changes = 0;
   std::uint32_t leadership_transfers = 0;
 
   std::uint32_t heartbeats = 0;  // The rounds of heartbeats that each leader may send.
-  // The unsynced batches that a node may have. When it starts one more, the oldest is synced at once, so zero
-  // means synchronous writes.
+  // The most unsynced batches that a node may have at a time. If a new batch would exceed this number, the
+  // oldest is synced at once. Zero therefore means that every write is synchronous.
   std::uint32_t pending_writes = 0;
   std::uint32_t entries_per_append = 1;
   std::uint32_t voters = 3;  // The number of initial voters. The other nodes start as learners.

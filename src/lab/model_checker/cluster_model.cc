@@ -9,11 +9,13 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// The kinds of events that the bounds count, in the order of a Budget.
+// The kinds of events whose number in one run is limited by the Bounds. A Budget holds the remaining count
+// for each kind, in this order.
 constexpr std::array kCountedEvents{EventKind::propose, EventKind::crash, EventKind::change_membership,
                                     EventKind::transfer_leadership};
 
-// Distinguishes a LastingStateId from a NodeStateId in a key.
+// The key that identifies a cluster state holds one id for each node, either a NodeStateId or a
+// LastingStateId. This bit is set in a LastingStateId, so that ids of the two kinds never collide.
 constexpr std::uint32_t kLastingStateFlag = 1U << 31U;
 
 bool has_budget(const Budget& budget, EventKind kind) {
@@ -70,7 +72,8 @@ std::optional<FailedStep> ClusterModel::expand(const ClusterState& state,
       if (is_unchanged && transition.sent == MessageSetId::empty) continue;
       if (reductions_.term_order) verify_term_order(state.nodes[actor], step, transition);
       if (nodes_.facts(transition.next).term < term) continue;
-      // respond_if_unchanged() has already taken this step.
+      // Skip a delivery that leaves the node unchanged. respond_if_unchanged() has already sent the responses
+      // to that message, without a separate step.
       if (is_unchanged && input.kind == EventKind::receive && reductions_.subsumption) continue;
       auto next = take(state, step, transition);
       if (!next) return FailedStep{step, std::move(next.error())};
@@ -114,10 +117,12 @@ std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
   return term;
 }
 
-// Checks the assumption behind Reductions::term_order, and sets `term_disorder_` if this step breaks it. The
+// Checks the assumption behind Reductions::term_order, and sets `term_disorder_` if this step breaks it. That
 // reduction explores only runs whose steps are sorted by the term in which they end. Any run can be sorted
 // that way, provided that no step depends on a step of a later term. A step depends only on the same node's
-// previous step, and on the step that sent its message.
+// previous step, and on the step that sent its message. It therefore suffices to check that a node's term
+// never decreases, that a node adopts the term of a message that it acts on, and that it sends no message
+// with an earlier term.
 void ClusterModel::verify_term_order(NodeStateId before, const Step& step, const Transition& transition) {
   if (term_disorder_) return;
   const std::uint64_t term = nodes_.facts(transition.next).term;
@@ -155,7 +160,10 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
   return state;
 }
 
-// Returns the message that replaces `id` in the receiver's inbox, or nullopt if none is needed.
+// Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. Returns:
+// - `id`, if the message still matters;
+// - one fixed message per sender and receiver, if the message is from a past leader;
+// - nullopt, if the message can be dropped.
 std::optional<MessageId> ClusterModel::pruned(MessageId id, const NodeFacts& receiver,
                                               std::uint8_t term) const {
   if (!reductions_.message_pruning) return id;
@@ -192,9 +200,10 @@ void ClusterModel::send(ClusterState& state, MessageSetId sent) {
   }
 }
 
-// If delivering `message` would leave the node unchanged, sends the node's responses at once instead of in a
-// separate step. Such a delivery only adds messages, so the state after it allows every step that the state
-// before it allows. This avoids a separate state for each subset of these deliveries.
+// Reduces the number of states to explore. If delivering `message` would leave the node unchanged, this sends
+// the node's responses at once, instead of exploring the delivery as a separate step. No behavior is lost:
+// such a delivery only adds messages, so every step that was possible before it is still possible afterwards.
+// Without this, each subset of these deliveries would be a separate state.
 void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, MessageId message) {
   if (!reductions_.subsumption || nodes_.facts(state.nodes[node]).term < open_term(state)) return;
   const Transition transition = nodes_.transition(state.nodes[node], {.message = message});
@@ -202,10 +211,11 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 }
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
-  // A node is "left behind" if its term is older than open_term(). Its next step must begin a new term, so
-  // the key needs only the part of its state that outlasts a term (NodeKey::lasting). A node with a
-  // TimeoutNow in its inbox keeps its full state, because it accepts that message only from its current
-  // leader.
+  // Builds the key under which the search recognizes states that it has seen. A node is "left behind" if its
+  // term is older than open_term(), the lowest term in which steps are still explored. Such a node's next
+  // step must begin a new term, so the key needs only the part of the node's state that survives a change of
+  // term (NodeKey::lasting). The exception is a node with a TimeoutNow in its inbox: it accepts that message
+  // only from its current leader, so its full state matters.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

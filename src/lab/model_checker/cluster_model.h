@@ -52,7 +52,8 @@ struct FailedStep {
 // The canonical form of a state. Equivalent states, such as those that differ only in node ids, have the same
 // canonical form.
 struct CanonicalState {
-  // Identifies the three nodes and the history. Only states with the same key can subsume each other.
+  // Identifies the states of the three nodes and the History that the safety checks record. The search can
+  // skip a state in favour of a known one only if both have the same key (see visited_states.h).
   using Key = std::array<std::uint32_t, kNodeCount + 1>;
 
   Key key{};
@@ -73,7 +74,9 @@ class ClusterModel {
                                                  std::vector<Successor>& successors);
   [[nodiscard]] CanonicalState canonical(const ClusterState& state);
 
-  // Describes the first step that could not be sorted by term, which makes Reductions::term_order unsound.
+  // Reductions::term_order assumes that the steps of any run can be sorted by term. If the search has found a
+  // step for which that does not hold, the reduction is unsound, and this returns a description of the first
+  // such step.
   [[nodiscard]] const std::optional<std::string>& term_disorder() const { return term_disorder_; }
 
   [[nodiscard]] const Bounds& bounds() const { return bounds_; }
@@ -88,8 +91,9 @@ class ClusterModel {
   };
 
   void list_inputs(const ClusterState& state, NodeIndex actor, std::vector<Input>& inputs) const;
-  // Returns the oldest term in which a step may end. With Reductions::term_order, that is the highest term of
-  // any node. Earlier terms are called closed.
+  // Returns the lowest term that a node may be in after taking a step. Steps that would leave their node in a
+  // lower term are not explored, and those terms are called closed. With Reductions::term_order, the result
+  // is the highest term of any node.
   [[nodiscard]] std::uint8_t open_term(const ClusterState& state) const;
   void verify_term_order(NodeStateId before, const Step& step, const Transition& transition);
   [[nodiscard]] std::expected<ClusterState, Problem> take(const ClusterState& before, const Step& step,
@@ -110,7 +114,9 @@ class ClusterModel {
   NodeTable nodes_;
   Interner<HistoryId, History> history_ids_;
   IdTable<HistoryId, StoredHistory> histories_;
-  PerNode<PerNode<MessageId>> past_leader_messages_{};  // By sender and receiver.
+  // To reduce the number of states, all messages from a leader of a past term to one receiver are replaced by
+  // a single message (see past_leader_message()). This holds that message for each sender and receiver.
+  PerNode<PerNode<MessageId>> past_leader_messages_{};
   std::optional<std::string> term_disorder_;
   // These buffers avoid an allocation in each step.
   std::vector<Input> inputs_;

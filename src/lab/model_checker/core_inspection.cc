@@ -1,3 +1,5 @@
+// Encodes the state of a Raft core as a key, by which the model checker recognizes equal states.
+//
 // The structured bindings in this file name every field of the core's structs. A new field therefore stops
 // the build until someone has decided whether it belongs in the key.
 #include "lab/model_checker/core_inspection.h"
@@ -55,7 +57,8 @@ class KeyWriter {
   std::string* key_;
 };
 
-// The order in which the votes arrived has no effect.
+// Adds the votes to the key, sorted by voter, because the order in which they arrived has no effect on the
+// core.
 void write_votes(KeyWriter& write, std::vector<raft::Vote> votes) {
   std::ranges::sort(votes, std::ranges::less{}, &raft::Vote::voter);
   write(votes.size());
@@ -72,7 +75,8 @@ void write_progress(KeyWriter& write, const raft::Progress& peer) {
         wants_empty_append, offered, offered_point, sent_commit, acked_round, fetching);
 }
 
-// The model starts no reads, so the queues of reads are always empty.
+// The write_role() overloads add a role's data to the key. They leave out the queues of reads, which are
+// always empty because the model starts no reads.
 void write_role(KeyWriter& write, const raft::Follower& follower) {
   const auto& [leader, last_leader_contact, reads] = follower;
   write(leader);
@@ -97,8 +101,9 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
   for (const raft::Progress& peer : peers) write_progress(write, peer);
 }
 
-// The queues of raft::Durability are private, so this function finishes the unsynced batches on a copy and
-// records the effects. Returns false if two equal messages wait for the same batch.
+// Adds to `key` what each unsynced batch will make durable, and which messages wait for it. The queues of
+// raft::Durability are private, so this function finishes the batches on a copy and records the effects.
+// Returns false if two equal messages wait for the same batch.
 bool write_durability(NodeKey& key, const raft::Durability& original) {
   if (original.finished_batch() == original.last_batch()) return true;
   raft::Durability durability = original;
@@ -142,8 +147,9 @@ std::vector<raft::Entry> entries_of(const raft::Core& core) {
 
 std::uint64_t heartbeat_round(const raft::Core& core) { return core.machine().as_leader()->round; }
 
-// Besides the timers, this leaves out the fields for reads, fetches and snapshots, which the model never
-// uses, and the fields that take_output() resets.
+// Encodes the node's state as a key, so that equal states can be recognized. The key leaves out the timers,
+// the fields that take_output() resets, and the fields for reads, fetches and snapshots, which the model
+// never uses.
 std::optional<NodeKey> key_of(const ModelNode& node) {
   const auto& [config, hard_state, handed_hard_state, membership, log, durability, commit, unapplied,
                fetching_for_self, self_fetch_not_before, self_fetch_waits_for_apply, role, now,

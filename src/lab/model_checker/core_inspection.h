@@ -16,19 +16,22 @@ namespace parley::lab::model_checker {
 [[nodiscard]] raft::HardState hard_state_of(const raft::Core& core);
 // Returns the log in memory, which may be ahead of the disk.
 [[nodiscard]] std::vector<raft::Entry> entries_of(const raft::Core& core);
-// `core` must be the leader.
+// Returns the number of the leader's latest round of heartbeats. `core` must be the leader.
 [[nodiscard]] std::uint64_t heartbeat_round(const raft::Core& core);
 
-// The key leaves out ticks, timers and the random generator, because no timer expires in the model. It counts
-// batches from the oldest unsynced one.
+// The parts of a node's state that decide its future behaviour. Two node states with the same key count as
+// one. The key leaves out ticks, timers and the random generator, because no timer expires in the model. It
+// numbers storage batches from the oldest unsynced one, so that their absolute numbers make no difference.
 struct NodeKey {
   std::string lasting;  // The term, the log, the commit index and the disk, which all outlast a new term.
   std::string in_term;  // The role and the votes, which a new term resets.
-  std::string held;     // The messages that wait for the disk, which a new term discards.
+  // The outgoing messages that are held back until a batch is synced. A new term discards them.
+  std::string held;
 };
 
-// Returns nullopt if two equal messages wait for the same batch. Duplicated requests could otherwise make
-// that queue grow without bound.
+// Returns the key by which the search recognizes equal states of a node. Returns nullopt if two equal
+// messages wait for the same batch to be synced, and the search then skips this state. Duplicated requests
+// could otherwise make the queue of waiting messages grow without bound.
 [[nodiscard]] std::optional<NodeKey> key_of(const ModelNode& node);
 
 }  // namespace parley::lab::model_checker

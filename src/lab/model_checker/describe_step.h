@@ -8,7 +8,7 @@
 
 namespace parley::lab::model_checker {
 
-// `node` is in the state before the event.
+// Returns a description of the event at `node`. Pass the node as it was before the event.
 [[nodiscard]] std::string describe_event(const ModelNode& node, const Event& event);
 [[nodiscard]] std::string describe_node(const ModelNode& node);
 

@@ -20,7 +20,8 @@ enum class Relevance : std::uint8_t {
   obsolete,
 };
 
-// `open_term` is the oldest term in which any node may still take a step.
+// Decides whether `message` can still have an effect on `receiver`. `open_term` is the oldest term in which
+// any node may still take a step.
 [[nodiscard]] Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver,
                                      std::uint8_t open_term, const Bounds& bounds);
 

@@ -56,7 +56,9 @@ class MessageTable {
   Symmetry symmetry_;
   Interner<MessageId, std::string> message_ids_;
   IdTable<MessageId, StoredMessage> messages_;
-  PerNode<std::uint32_t> message_counts_{};  // By receiver.
+  // The number of distinct messages to each node. It assigns a node's messages to the bits of the Bloom
+  // filter in turn.
+  PerNode<std::uint32_t> message_counts_{};
   Interner<MessageSetId, std::vector<MessageId>> set_ids_;
   IdTable<MessageSetId, StoredSet> sets_;
   boost::unordered_flat_map<std::pair<MessageSetId, MessageId>, MessageSetId> unions_;

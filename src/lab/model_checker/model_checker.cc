@@ -10,11 +10,12 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// State ids have 32 bits. This limit leaves a margin, because a search may exceed its limit by the successors
-// of one state.
+// The highest limit on the number of states that a search accepts. State ids have 32 bits, and this value
+// leaves a margin below that, because a search may exceed its limit by the successors of one state.
 constexpr std::uint64_t kLargestStateLimit = 2'000'000'000;
 
-// Returns the reason why the runs within `bounds` cannot be sorted by term, if there is one.
+// The term-order reduction explores only runs in which the steps of a term come before those of any later
+// term. Returns the reason why that would be unsound within `bounds`, if there is one.
 std::optional<std::string_view> term_order_obstacle(const Bounds& bounds) {
   if (bounds.pre_vote) return "pre-votes pass between nodes in different terms";
   if (bounds.crashes_lose_terms && bounds.crashes > 0 && bounds.pending_writes > 0) {

@@ -14,7 +14,8 @@
 
 namespace parley::lab::model_checker {
 
-// Each reduction skips states without changing the verdict. Turning one off is useful only to test it.
+// Techniques that shrink the search. Each one skips states without changing whether a violation is found.
+// Turning one off is useful only to test it.
 struct Reductions {
   bool symmetry = true;         // States that differ only in the nodes' ids count as one.
   bool term_order = true;       // The steps of a term are taken before those of any later term.
@@ -54,19 +55,20 @@ struct Violation {
 
 struct Report {
   Bounds bounds;
-  Reductions reductions;           // The reductions that were used.
+  Reductions reductions;           // The techniques for skipping states that the search actually used.
   std::vector<std::string> notes;  // Why a requested reduction was not used.
   std::uint64_t states = 0;        // The distinct states of the cluster that were stored.
   std::uint64_t transitions = 0;
-  std::uint64_t node_states = 0;  // The distinct states of single nodes.
-  // The reachable combinations of the three nodes' terms, logs, synced logs and commit indexes. After a
-  // complete search, this number does not depend on the reductions.
+  std::uint64_t node_states = 0;  // The number of distinct states that a single node was found in.
+  // The number of reachable combinations of the three nodes' terms, logs, synced logs and commit indexes.
+  // After a complete search, this number does not depend on the reductions.
   std::uint64_t outcomes = 0;
   std::uint32_t depth = 0;             // The number of steps to the farthest state.
   std::optional<Violation> violation;  // Empty if all properties hold in every state within the bounds.
 };
 
-// Returns an error message if the bounds are invalid, or if the search exceeds its limit on states.
+// Runs the search within `bounds`, and returns its report. Returns an error message if the bounds are
+// invalid, or if the search exceeds its limit on states.
 [[nodiscard]] std::expected<Report, std::string> check(const Bounds& bounds, const Options& options = {});
 
 // Returns the report as lines of text for a terminal, including the trace of a violation.

@@ -78,7 +78,8 @@ bool ModelNode::is_possible(const Event& event) const {
     case EventKind::receive_after_lease:
       return core_.leader().has_value();
     case EventKind::election_timeout:
-      // A node whose disk is behind does not campaign, but a leader still steps down.
+      // A node with unsynced changes to its log, term or vote does not campaign. The timeout then has an
+      // effect only on a leader, which steps down.
       return core_.is_disk_behind() ? is_leader : core_.term().value() <= bounds_->terms;
     case EventKind::sync:
       return !unsynced_.empty();
@@ -148,7 +149,8 @@ void ModelNode::time_out() {
   }
 }
 
-// Returns false for a vote request that changes neither the term nor the vote. Such a request gets the same
+// Delivers a vote or pre-vote request as if the node's lease had expired. Returns false, so that the step is
+// skipped, for a vote request that changes neither the term nor the vote. Such a request gets the same
 // response before the lease expires, so an ordinary receive event covers it.
 bool ModelNode::receive_after_lease(const raft::Message& message) {
   const raft::HardState before = hard_state_of(core_);
@@ -157,7 +159,8 @@ bool ModelNode::receive_after_lease(const raft::Message& message) {
   return is_pre_vote_request(message) || hard_state_of(core_) != before;
 }
 
-// Voters that are not among the new voters leave the cluster. Learners that are not promoted stay learners.
+// Proposes a configuration with these voters, and returns whether the core accepted it. Current voters that
+// are not among them leave the cluster. Learners that are not promoted stay learners.
 bool ModelNode::change_membership(NodeSet voters) {
   const NodeSet learners = set_of(core_.configuration().learners) & (kAllNodes ^ voters);
   const raft::Configuration next{

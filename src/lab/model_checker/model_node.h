@@ -23,8 +23,9 @@ enum class EventKind : std::uint8_t {
   // vote or pre-vote request arrives. An expired lease matters only for such a request, so the two are one
   // event.
   receive_after_lease,
-  election_timeout,  // A leader first loses contact with its quorum and steps down.
-  sync,              // The oldest unsynced batch reaches the disk.
+  // The node's election timer fires. If the node is the leader, it first loses its quorum and steps down.
+  election_timeout,
+  sync,  // The oldest unsynced batch reaches the disk.
   heartbeat,
   propose,
   crash,  // The node loses its memory, its unsynced batches and its state machine, and restarts.
@@ -55,7 +56,8 @@ class ModelNode {
   // `bounds` must outlive the node and its copies.
   ModelNode(const Bounds& bounds, NodeIndex index);
 
-  // Returns nullopt if the event cannot happen in this state, or would exceed the bounds.
+  // Returns the result of applying `event` to a copy of this node. Returns nullopt if the event cannot happen
+  // in this state, or would exceed the bounds.
   [[nodiscard]] std::optional<NodeStep> step(const Event& event) const;
 
   [[nodiscard]] const raft::Core& core() const { return core_; }

@@ -62,7 +62,8 @@ Voters permuted(Voters voters, const Permutation& permutation) {
           .outgoing = permuted(voters.outgoing, permutation)};
 }
 
-// The bootstrap entry stays as it is, because a Symmetry preserves the initial configuration.
+// Renames the nodes in a configuration entry. Other entries are returned unchanged. That includes the
+// bootstrap entry, because the permutations of a Symmetry preserve the initial configuration.
 raft::Entry permuted(raft::Entry entry, const Permutation& permutation) {
   if (entry.kind != raft::EntryKind::configuration) return entry;
   raft::Configuration configuration = raft::decode_configuration(entry.data.view()).value();

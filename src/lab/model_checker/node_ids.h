@@ -38,7 +38,7 @@ struct Voters {
   bool operator==(const Voters&) const = default;
 };
 
-// Maps each node to its new index.
+// A renumbering of the nodes. It maps each node's index to its new index.
 using Permutation = PerNode<NodeIndex>;
 
 inline constexpr std::size_t kMaxPermutations = 6;
@@ -51,7 +51,7 @@ using PerPermutation = std::array<Value, kMaxPermutations>;
 // is the identity.
 using Symmetry = std::vector<Permutation>;
 
-// Returns the permutations that map voters to voters.
+// Returns the permutations of the node ids that leave the set `voters` unchanged.
 [[nodiscard]] Symmetry symmetry_preserving(NodeSet voters);
 [[nodiscard]] Symmetry no_symmetry();
 // Returns the position in `symmetry` of the permutation that applies `first` and then `second`.

@@ -24,8 +24,12 @@
 namespace parley::lab::model_checker {
 
 enum class NodeStateId : std::uint32_t {};
-enum class LastingStateId : std::uint32_t {};  // Identifies NodeKey::lasting.
-enum class OutcomeId : std::uint32_t {};       // Identifies a term, a log, a synced log and a commit index.
+// Identifies the part of a node's state that a new term does not reset, such as the log (NodeKey::lasting).
+// If a node's next step must begin a new term, the search treats states that agree in this part as equal.
+enum class LastingStateId : std::uint32_t {};
+// Identifies a node's "outcome": its term, log, synced log and commit index together. The report counts the
+// reachable combinations of outcomes.
+enum class OutcomeId : std::uint32_t {};
 enum class ProblemId : std::uint32_t { none = 0 };
 
 // The compact form of an Event.
@@ -53,7 +57,8 @@ struct NodeFacts {
 };
 
 struct Transition {
-  NodeStateId next{};  // The same state if the input is impossible or leaves the node unchanged.
+  // The node's state after the input. It is the same state if the input is impossible or has no effect.
+  NodeStateId next{};
   MessageSetId sent = MessageSetId::empty;
   ProblemId problem = ProblemId::none;
 };
@@ -77,7 +82,8 @@ class NodeTable {
   [[nodiscard]] const Problem& problem(ProblemId id) const { return problems_[id]; }
   [[nodiscard]] std::size_t size() const { return nodes_.size(); }
 
-  // Describes the first transition whose result depended on the node ids.
+  // Describes the first transition whose result depended on the node ids, which would make symmetry reduction
+  // unsound. Empty if there was none.
   [[nodiscard]] const std::optional<std::string>& asymmetry() const { return asymmetry_; }
 
  private:
@@ -100,7 +106,7 @@ class NodeTable {
   [[nodiscard]] NodeFacts facts_of(const ModelNode& node);
   [[nodiscard]] Transition run_core(NodeStateId state, Input input);
   [[nodiscard]] Transition run_under_all_permutations(NodeStateId state, Input input);
-  // Records that states[p] is the image of states[0] under permutation p, which is the same state with the
+  // Records that states[p] is the image of states[0] under permutation p. An image is the same state with the
   // node ids permuted. Returns false if that contradicts the states' NodeFacts or their known images.
   [[nodiscard]] bool link_images(const PerPermutation<NodeStateId>& states);
   [[nodiscard]] NodeFacts image_of(const NodeFacts& original, std::size_t permutation);

@@ -15,8 +15,9 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// A node state counts as this many cluster states towards `max_states`. It holds a whole raft::Core, whereas
-// a cluster state holds little more than ids.
+// The limit `max_states` bounds the search's memory. One node state counts as this many cluster states
+// towards that limit, because a node state holds a whole raft::Core, whereas a cluster state holds little
+// more than ids.
 constexpr std::uint64_t kStatesPerNodeState = 60;
 
 class BreadthFirstSearch {
@@ -45,8 +46,9 @@ class BreadthFirstSearch {
   }
 
  private:
-  // The queue holds each state as it was reached, not its canonical form. Every path is therefore a real run,
-  // in which no node changes its id.
+  // The queue holds each state as it was reached. It does not hold the canonical form, in which the nodes are
+  // renumbered so that symmetric states are equal. Every path is therefore a real run, in which no node
+  // changes its id.
   struct Queued {
     StateId id{};
     ClusterState state;
@@ -73,7 +75,8 @@ class BreadthFirstSearch {
     record_outcomes(state);
   }
 
-  // Records the outcome under every permutation, so that the count is the same without symmetry reduction.
+  // Records the state's outcome under every permutation of the node ids, so that the number of outcomes is
+  // the same with and without symmetry reduction.
   void record_outcomes(const ClusterState& state) {
     const NodeTable& nodes = model_.nodes();
     for (std::size_t p = 0; p < model_.symmetry().size(); ++p) {

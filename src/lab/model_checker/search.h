@@ -17,7 +17,8 @@ struct Interruption {
   std::string details;
 };
 
-// Searches with exactly the given reductions. `bounds` must be valid.
+// Explores every state of the model within `bounds`, which must be valid. The search skips equivalent states
+// only in the ways (reductions) that `options` enables.
 [[nodiscard]] std::expected<Report, Interruption> search(const Bounds& bounds, const Options& options);
 
 }  // namespace parley::lab::model_checker

@@ -6,8 +6,9 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// Limits the states that a new state is compared with, so that adding a state takes constant time. A state
-// that is evicted from its list subsumes no further states, which makes the search larger but not wrong.
+// The maximum length of each list in `lists_`, whose states are checked for whether they subsume a new state
+// (see visited_states.h). The limit makes adding a state take constant time. A state that is dropped from a
+// full list subsumes no further states, which makes the search larger but not wrong.
 constexpr std::size_t kMaxListLength = 256;
 
 }  // namespace
@@ -32,7 +33,7 @@ std::optional<StateId> VisitedStates::add(const CanonicalState& state, const Bud
 }
 
 bool VisitedStates::add_unless_subsumed(std::vector<Listed>& list, const Listed& added) {
-  // The newest states are the most likely to match.
+  // Search from the end, because the newest states are the most likely to subsume `added`.
   if (std::any_of(list.rbegin(), list.rend(), [&](const Listed& known) { return subsumes(known, added); })) {
     return false;
   }

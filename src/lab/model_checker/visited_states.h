@@ -1,8 +1,9 @@
 // VisitedStates is the set of states that a breadth-first search has found, with the step that led to each.
 // It compares whole states and not just their hashes, so a collision cannot hide a state. Not thread-safe.
 //
-// A state subsumes another if both have the same nodes and history, and the first has at least the same
-// messages and budget. Every path from the second state is then also a path from the first.
+// A state subsumes another if both have the same nodes and History, and the first has at least the same
+// messages in flight and the same Budget (the commands, crashes and other steps that the bounds still allow).
+// Every path from the second state is then also a path from the first.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -27,8 +28,9 @@ class VisitedStates {
   // `messages` must outlive this object.
   VisitedStates(const MessageTable& messages, bool use_subsumption);
 
-  // Returns nullopt if the state is known, or if a known state subsumes it. The parent of the initial state
-  // is StateId::none.
+  // Records a state that was reached from `parent` by `step`, and returns its new id. Returns nullopt if the
+  // state is known already, or if a known state subsumes it. For the initial state, `parent` is
+  // StateId::none.
   [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
                                            const Step& step);
 
@@ -64,8 +66,8 @@ class VisitedStates {
   IdTable<StateId, Origin> origins_;
   std::vector<bool> superseded_;
   boost::unordered_flat_set<std::tuple<CanonicalState::Key, PerNode<MessageSetId>, Budget>> known_;
-  // For each key, the states that may subsume a new state, in the order in which they were added. A state is
-  // removed when a new state subsumes it. A full list drops its oldest state.
+  // For each key, the states that may subsume a new state (see the top of this file), in the order in which
+  // they were added. A state is removed when a new state subsumes it. A full list drops its oldest state.
   boost::unordered_flat_map<CanonicalState::Key, std::vector<Listed>> lists_;
   StateId first_at_depth_{};
 };

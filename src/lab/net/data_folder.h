@@ -1,5 +1,6 @@
 // DataFolder holds one server's SQLite database, and locks it against other processes. The file `identity`
-// names the protocol and the server, because any other server would misread the database. Not thread-safe.
+// records the protocol and the server that own the folder, so that no other server opens the database and
+// misreads it. Not thread-safe.
 #pragma once
 
 #include <expected>

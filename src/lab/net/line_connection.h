@@ -23,7 +23,8 @@ class LineConnection : public std::enable_shared_from_this<LineConnection> {
   using Socket = boost::asio::ip::tcp::socket;
   using LineResult = std::expected<void, std::string>;
 
-  // The handlers are never invoked from inside a method of the connection.
+  // The connection's callbacks. They run only from the event loop, never during a call such as send(), so
+  // callers need not expect re-entrancy.
   struct Handlers {
     // Returning an error closes the connection with that problem.
     std::function<LineResult(LineConnection& connection, std::string_view line)> on_line;

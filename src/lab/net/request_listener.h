@@ -23,14 +23,15 @@ class RequestListener {
  public:
   struct Handlers {
     std::function<Greeting()> make_greeting;
-    // Behaves like Replica::handle(). An exception closes the request's connection.
+    // Handles a request, with the same contract as Replica::handle(). An exception closes the request's
+    // connection.
     std::function<void(const Message& request, Responder respond)> on_request;
     std::function<void(std::string_view text)> log;
   };
 
   RequestListener(boost::asio::io_context& io, Handlers handlers);
 
-  // The address's host must be numeric. The error is a message for the user.
+  // Starts listening on `address`, whose host must be an IP address. The error is a message for the user.
   [[nodiscard]] std::expected<void, std::string> listen(const base::Address& address);
 
  private:

@@ -75,7 +75,8 @@ void ServerLink::connect() {
   }
   connection_->connect(hosts.value_or(base::HostResolver::Addresses{}), address_.port);
 
-  // A frozen or unreachable server sends no greeting. The pending calls then fail by their own timeouts.
+  // Disconnect if no greeting arrives in time, as happens with a frozen or unreachable server. The pending
+  // calls then fail by their own timeouts.
   greeting_timeout_.expires_after(settings_.call_timeout);
   greeting_timeout_.async_wait([this, attempt = std::weak_ptr(connection_)](boost::system::error_code error) {
     if (!error && !is_greeted_ && connection_ && connection_ == attempt.lock()) {
@@ -124,7 +125,8 @@ void ServerLink::on_closed(const std::optional<std::string>& problem) {
     report(is_greeted_ ? "its reply is malformed: " + *problem : *problem);
   }
   disconnect();
-  // The handlers may make new calls, which use a new connection.
+  // Fail all pending calls. The map is emptied first, because the handlers may make new calls, which use a
+  // new connection.
   for (auto& [call, pending] : std::exchange(pending_, {})) {
     pending.on_reply(std::unexpected(pending.failure));
   }

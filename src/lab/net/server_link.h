@@ -33,7 +33,9 @@ class ServerLink {
   struct PendingCall {
     ReplyHandler on_reply;
     boost::asio::steady_timer timeout;
-    CallFailure failure = CallFailure::not_delivered;  // Changes when the request is written to a connection.
+    // The failure to report if no reply arrives. It changes when the request is written to a connection,
+    // because the server may then have received it.
+    CallFailure failure = CallFailure::not_delivered;
   };
 
   struct OutgoingLine {

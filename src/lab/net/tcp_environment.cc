@@ -10,7 +10,8 @@
 namespace parley::lab {
 namespace {
 
-// Message ids are made from these numbers, so two processes must not share a seed.
+// Returns a generator with a random seed. Message ids are made from its numbers, so two processes with the
+// same seed would produce the same ids.
 std::mt19937_64 randomly_seeded_generator() {
   std::random_device device;
   std::seed_seq seed{device(), device(), device(), device()};
@@ -54,8 +55,8 @@ void TcpEnvironment::learn_address(ServerId server, std::string_view address) {
   if (links_.contains(server)) {
     return;
   }
-  // The extended list must be valid as a whole, because this server sends it in its greeting (see
-  // wire_format.h).
+  // Validate the whole server list with the new server added, not only the new address. This server sends
+  // that list in its greeting (see wire_format.h), so the list must remain valid.
   const auto extended = parse_server_list(
       fmt::format("{},{}={}", format_server_list(settings_.servers), server.value(), address));
   if (!extended) {

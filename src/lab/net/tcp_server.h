@@ -18,12 +18,13 @@ struct ServerSettings {
   ServerId self;
   ServerList servers;                 // Includes `self`.
   std::optional<base::Address> join;  // A running server. Its cluster's members are added to `servers`.
-  base::Address listen;               // The host must be numeric.
+  base::Address listen;               // The address to listen on. Its host must be an IP address, not a name.
   std::filesystem::path data_folder;
   Duration call_timeout = kCallTimeout;
 
   std::function<void()> on_listening;
-  // The text may quote what another process sent, so escape it before printing.
+  // Receives the server's log lines. A line may quote what another process sent, so escape it before
+  // printing.
   std::function<void(std::string_view text)> log;
 };
 

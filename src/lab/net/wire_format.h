@@ -30,7 +30,8 @@ struct WireMessage {
   Message message;
 };
 
-// The lines contain no line break, and do not end with one.
+// These functions format a greeting or a message as one line. The result contains no line break, not even at
+// its end.
 [[nodiscard]] std::string format_greeting(const Greeting& greeting);
 [[nodiscard]] std::string format_wire_message(const WireMessage& wire_message);
 

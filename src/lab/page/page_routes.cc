@@ -19,8 +19,9 @@ constexpr std::string_view kJsonType = "application/json";
 constexpr std::string_view kRunPrefix = "/api/run/";
 constexpr std::string_view kDiagramPrefix = "/api/diagram/";
 
-// Another site can point its own DNS name at 127.0.0.1, so only the loopback names are accepted. Any port is
-// accepted, because an SSH tunnel may change it.
+// Checks the Host header. Only loopback names are accepted, because another web site could reach this server
+// by pointing its own DNS name at 127.0.0.1 (DNS rebinding). Any port is accepted, because an SSH tunnel may
+// change it.
 bool is_loopback_host_header(std::string_view host) {
   if (const std::size_t colon = host.rfind(':'); colon != std::string_view::npos && !host.ends_with(']')) {
     host = host.substr(0, colon);

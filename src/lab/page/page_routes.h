@@ -7,7 +7,8 @@
 
 namespace parley::lab {
 
-// A header that the request lacks is empty.
+// The parts of an HTTP request that the routes need. `host` and `origin` hold the headers of those names, and
+// are empty if the request lacks the header.
 struct PageRequest {
   std::string_view method;
   std::string_view target;

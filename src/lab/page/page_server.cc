@@ -91,7 +91,8 @@ class PageConnection : public std::enable_shared_from_this<PageConnection> {
     });
   }
 
-  // Closing a socket with unread input resets the connection, and the browser would then lose the response.
+  // Reads and discards the rest of the request. Closing a socket with unread input resets the connection, and
+  // the browser would then lose the response.
   void discard_input() {
     stream_.async_read_some(asio::buffer(discarded_),
                             [self = shared_from_this()](error_code error, std::size_t) {
@@ -124,7 +125,9 @@ class PageServer::Listener {
  private:
   void accept() {
     acceptor_.async_accept([this](error_code error, asio::ip::tcp::socket socket) {
-      if (error) {  // The process may be out of file descriptors until a connection closes.
+      // Wait before accepting again, because the process may be out of file descriptors until a connection
+      // closes.
+      if (error) {
         retry_timer_.expires_after(kPageAcceptRetryDelay);
         retry_timer_.async_wait([this](error_code) { accept(); });
         return;

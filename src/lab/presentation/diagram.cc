@@ -16,7 +16,9 @@ namespace {
 
 constexpr int kLaneNamesHeight = 34;
 constexpr int kLegendHeight = 116;
-constexpr TextFrame kHeadingFrame{17, kDiagramWidth - 16, 3};  // Bold text needs the width of a larger size.
+// The font size, width and number of lines with which the heading is wrapped. The size is larger than the
+// heading's real one, because bold text is wider.
+constexpr TextFrame kHeadingFrame{17, kDiagramWidth - 16, 3};
 
 std::string draw_lane_names() {
   std::string svg;

@@ -21,7 +21,8 @@ namespace parley::lab {
 // sheet, so the page must load diagram_style_sheet().
 struct DiagramParts {
   std::string lane_names;
-  std::vector<std::string> steps;  // Ends with the epilogue.
+  // One element for each step, and a last one for the epilogue, in which all faults are repaired.
+  std::vector<std::string> steps;
   std::string legend;
 };
 

@@ -15,7 +15,9 @@
 namespace parley::lab {
 namespace {
 
-// A label on a lane must not reach the neighboring lanes. A client's label can extend to only one side.
+// The font size, width and number of lines for each kind of text. A label on the vertical line (lane) of a
+// server or client must not reach the neighboring lanes. A client's label is narrower, because it can extend
+// to only one side.
 constexpr TextFrame kServerLabelFrame{kLabelFontSize, 142, 4};
 constexpr TextFrame kClientLabelFrame{kLabelFontSize, 100, 6};
 constexpr TextFrame kFinalStoreFrame{kLabelFontSize, kLaneWidth - 8, 2};
@@ -26,7 +28,8 @@ constexpr std::size_t kMaxFinalStoreLabels = 5;
 constexpr std::size_t kMinBurstMessages = 50;
 constexpr std::size_t kMaxBurstLines = 160;
 constexpr Duration kIdleTime{100};  // A longer pause between two events appears as a small gap.
-// All arrows descend at least this far, so the arrows of a broadcast have different slopes.
+// Every arrow ends at least this far below its start. The arrows of a broadcast share a starting point, and
+// would lie on top of each other if they were horizontal.
 constexpr int kMinArrowDrop = 11;
 constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;
@@ -130,7 +133,7 @@ class LayoutBuilder {
     return current_step().labels.back().box.bottom;
   }
 
-  // Places the ends of the arrows that arrive until `time`.
+  // Places the tips of the arrows whose messages arrive at or before `time`.
   void finish_arrows(Duration time) {
     for (auto next = in_flight_.begin(); next != in_flight_.end() && next->first <= time;
          next = in_flight_.erase(next)) {
@@ -248,7 +251,8 @@ class LayoutBuilder {
     return events;
   }
 
-  // Draws a sample of the step's summarized messages, if at least kMinBurstMessages of them are delivered.
+  // The diagram normally shows only a count of a step's repeated messages (`summarized_`). If at least
+  // kMinBurstMessages of them were delivered, this also draws a sample of them, as a "burst".
   void add_burst() {
     std::vector<const Transmission*> messages;
     for (const std::size_t event : summarized_) {
@@ -307,7 +311,8 @@ class LayoutBuilder {
     int bottom = top;
     for (const ServerState& server : outcome.servers) bottom = std::max(bottom, add_final_store(server, top));
     placer_.skip_to_bottom(bottom - top);
-    // No single event breaks this promise, so its label goes below the stores that differ.
+    // No single event makes the replicas differ, so the label for that violation goes below the servers'
+    // final data.
     const auto difference =
         std::ranges::find(record_.violations, Promise::replicas_equal, &Violation::promise);
     if (difference != record_.violations.end()) add_violation(*difference, std::nullopt);
@@ -319,7 +324,9 @@ class LayoutBuilder {
   DiagramLayout layout_;
   LabelPlacer placer_;
   LaneSides sides_{};
-  std::vector<std::size_t> summarized_;               // The indexes of the current step's summarized events.
+  // The indexes of the current step's messages that merely repeat an earlier message. The diagram shows their
+  // number instead of drawing each of them.
+  std::vector<std::size_t> summarized_;
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
   // The last send that was drawn, so that the next arrow of the same broadcast can share its starting point.
   // Null once a label, a burst or a step's caption has been drawn below that send.

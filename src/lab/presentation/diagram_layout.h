@@ -17,7 +17,7 @@
 
 namespace parley::lab {
 
-// A diagram fits a phone's screen without scaling.
+// The width in pixels, chosen so that a diagram fits a phone's screen without scaling.
 inline constexpr int kDiagramWidth = 380;
 inline constexpr int kLaneWidth = kDiagramWidth / static_cast<int>(kLaneCount);
 inline constexpr int kLabelFontSize = 11;
@@ -52,7 +52,7 @@ enum class LabelKind : std::uint8_t {
   unanswered,
   note,
   fault,
-  violation  // Its first line is a heading.
+  violation  // A broken promise. The label's first line is a heading.
 };
 
 struct Label {
@@ -83,10 +83,12 @@ struct PartitionSpan {
   int bottom = 0;
 };
 
-// A sample of one step's repeated messages, which are not drawn individually (see event_selection.h).
+// A bundle of lines that stands for the many repeated messages of one step, which are not drawn as individual
+// arrows (see event_selection.h). The lines show an evenly spaced sample of those messages.
 struct Burst {
   Box box;
-  std::vector<std::pair<std::size_t, std::size_t>> lanes;  // The senders and receivers of a sample.
+  std::vector<std::pair<std::size_t, std::size_t>>
+      lanes;  // For each line, the columns (lanes) of its sender and its receiver in the diagram.
 };
 
 // Connects the label of a broken promise to the label of the event that broke it.
@@ -106,8 +108,10 @@ struct StepLayout {
 };
 
 struct DiagramLayout {
-  std::vector<StepLayout> steps;  // Ends with the epilogue. The first step begins at y = 0.
-  // These shapes may extend over several steps.
+  // One element for each step of the schedule, and a last one for the epilogue, in which all faults are
+  // repaired. The first step begins at y = 0.
+  std::vector<StepLayout> steps;
+  // The remaining shapes are not part of a StepLayout, because they may extend over several steps.
   std::vector<Arrow> arrows;
   std::vector<Downtime> downtimes;
   std::vector<PartitionSpan> partitions;

@@ -27,7 +27,8 @@ constexpr std::string_view kShapeRules = R"(
 .diagram .mark{fill:none;stroke-width:2px}
 )";
 
-// The rules repeat the colors instead of using CSS variables, which many SVG viewers do not support.
+// One color of the diagram, in the light and the dark theme. The rules repeat the colors instead of using CSS
+// variables, which many SVG viewers do not support.
 struct ColorRule {
   std::string_view selector;
   std::string_view property;

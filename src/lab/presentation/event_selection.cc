@@ -56,8 +56,9 @@ std::vector<Visibility> select_events(const RunRecord& record) {
           .push_back(index);
     }
   }
-  // The first event of each group stays visible. So does the last, which is usually the attempt that
-  // succeeds, unless the group consists of lost messages.
+  // Each list in `notes` and `messages` holds the repetitions of one event within a step. The first
+  // repetition stays visible. So does the last, which is usually the attempt that succeeds, unless the list
+  // consists of lost messages.
   for (const auto& [key, events] : notes) {
     for (std::size_t i = 1; i + 1 < events.size(); ++i) visibility[events[i]] = Visibility::omitted;
   }

@@ -11,8 +11,9 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  summarized,  // A repeated message. The diagram counts these messages in each step.
-  omitted      // Periodic traffic, a repeated note, or a message of a final read.
+  summarized,  // A repeated message. The diagram shows only how many of these each step has.
+  // Periodic traffic, a repeated Note, or a message of the reads that the simulator adds after the last step.
+  omitted
 };
 
 // Decides whether the diagram draws, summarizes or omits each event. Element i of the result applies to

@@ -10,17 +10,19 @@
 
 namespace parley::lab {
 
-// Each method returns a position at or below all positions that were returned earlier.
+// Chooses the positions of a diagram's labels and arrow ends, from top to bottom. Each method returns a
+// position at or below all positions that were returned earlier.
 class LabelPlacer {
  public:
-  // Centers a label on a lane, as far as the diagram's edges allow.
+  // Centers a label on `lane`, the vertical line of one node, as far as the diagram's edges allow.
   [[nodiscard]] Label place_on_lane(std::size_t lane, LabelKind kind, std::vector<std::string> lines);
 
   // Places the name of a message beside the sender's lane, on the receiver's side. The arrow begins at the
   // label's bottom.
   [[nodiscard]] Label place_message_type(std::size_t from, std::size_t to, const std::string& type);
 
-  // Returns the y at which an arrow may begin or end on a lane. It is at least `min_y`.
+  // Returns the y at which an arrow may begin or end on `lane`, the vertical line of one node. The result is
+  // at least `min_y`.
   [[nodiscard]] int place_arrow_end(std::size_t lane, int min_y);
 
   // Returns the y of the cross at which a lost message ends. It is at least `min_y`.
@@ -35,7 +37,7 @@ class LabelPlacer {
  private:
   Box place(int left, int right, int height, int min_top);
 
-  int latest_y_ = 0;                            // The position of the latest event.
+  int latest_y_ = 0;                            // The y coordinate of the event that was placed last.
   std::array<int, kDiagramWidth> free_from_{};  // For each x, the y below which nothing is placed.
 };
 

@@ -15,12 +15,13 @@ inline constexpr std::size_t kLaneCount = kSimulatedServers + 2;
 [[nodiscard]] std::size_t lane_of(const Node& node);
 [[nodiscard]] Node node_in_lane(std::size_t lane);
 
-// For each lane, the number of its side of the partition. Two nodes can communicate if their numbers are
-// equal. The sides are numbered from 0, from left to right.
+// For each node, indexed by its lane in the diagram, the number of the side of the network partition that it
+// is on. Two nodes can communicate if their numbers are equal. The sides are numbered from 0, from left to
+// right.
 using LaneSides = std::array<std::size_t, kLaneCount>;
 
 [[nodiscard]] LaneSides sides_of(const StepOutcome& outcome);
-// Returns 1 if the network is not partitioned.
+// Returns the number of sides into which the network is partitioned, which is 1 if it is not partitioned.
 [[nodiscard]] std::size_t count_sides(const LaneSides& sides);
 
 }  // namespace parley::lab

@@ -192,7 +192,8 @@ class Narrator {
  public:
   Narrator(const Schedule& schedule, const RunRecord& record) : schedule_(schedule), record_(record) {}
 
-  // The steps must be narrated in order.
+  // Returns the sentences that describe one step. Call this for the steps in order, because each call
+  // continues with the events that follow those of the previous call.
   StepNarration narrate_step(std::size_t step) {
     const std::size_t first = next_event_;
     while (next_event_ < record_.events.size() && record_.events[next_event_].step == step) ++next_event_;

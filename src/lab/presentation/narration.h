@@ -11,7 +11,8 @@
 
 namespace parley::lab {
 
-// Each field holds zero or more whole sentences. They contain the users' texts unescaped.
+// The description of one step. Each field holds zero or more whole sentences, which contain the users' texts
+// unescaped.
 struct StepNarration {
   std::string action;      // What the schedule does, such as "Server 3 crashes."
   std::string result;      // What the protocol does in response. Never empty.

@@ -13,7 +13,8 @@ namespace parley::lab {
 // Returns "Alice", "Bob", or a name such as "server 2".
 [[nodiscard]] std::string node_phrase(const Node& node);
 
-// Returns a list such as "Alice and servers 1 and 2". The lanes must be in order.
+// Returns a list such as "Alice and servers 1 and 2". A lane is the number of a user's or server's line in
+// the diagram (see node_in_lane()). `lanes` must be in ascending order.
 [[nodiscard]] std::string nodes_phrase(const std::vector<std::size_t>& lanes);
 
 // Returns a list such as "a, b and c".

@@ -16,7 +16,7 @@ struct VerticalRange {
 
 [[nodiscard]] std::string svg_line(std::string_view css_class, Point from, Point to);
 [[nodiscard]] std::string svg_rect(std::string_view css_class, const Box& box, int corner_radius = 0);
-// Both functions escape `text`. The point is on the baseline.
+// The next two functions escape `text` for XML. The point that they take lies on the text's baseline.
 [[nodiscard]] std::string svg_text(std::string_view css_class, Point start, std::string_view text);
 [[nodiscard]] std::string svg_centered_text(std::string_view css_class, Point center, std::string_view text);
 

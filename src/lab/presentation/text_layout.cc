@@ -67,7 +67,8 @@ std::string join_graphemes(std::span<const Grapheme> graphemes) {
   return text;
 }
 
-// A single digit stays with the word before it, as in "server 2".
+// Returns true if a line may break at the grapheme `index`. That must be a space, but not one before a single
+// digit, so that "server 2" stays together.
 bool can_break_at(std::span<const Grapheme> graphemes, std::size_t index) {
   const auto is_digit = [&](std::size_t i) {
     return i < graphemes.size() && graphemes[i].bytes.front() >= '0' && graphemes[i].bytes.front() <= '9';

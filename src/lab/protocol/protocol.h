@@ -82,7 +82,8 @@ class Replica {
  public:
   virtual ~Replica() = default;
 
-  // Called once, after the first start and after each restart.
+  // Starts the replica. Called once for each Replica object: when its server first starts, or when it
+  // restarts.
   virtual void start() = 0;
   // Handles a request from a client or from another server. Throws std::exception if the request is
   // malformed, and then has changed nothing.
@@ -104,7 +105,7 @@ class Client {
   virtual void submit(Request request, ResponseHandler on_response) = 0;
 };
 
-// The environment and the database outlive the replica.
+// Everything that a protocol needs to create a replica. The environment and the database outlive the replica.
 struct ReplicaContext {
   ServerId self;
   std::vector<ServerId> servers;  // The servers that are known at the start, including `self`, in id order.

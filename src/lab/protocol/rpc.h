@@ -1,7 +1,8 @@
 // Typed calls on top of Environment, so that a protocol works with structs instead of JSON.
 //
 // A message is a struct whose fields PARLEY_LAB_JSON lists. The struct's name becomes Message::type. A struct
-// that declares `static constexpr bool kIsPeriodic = true` is sent as periodic traffic.
+// that declares `static constexpr bool kIsPeriodic = true`, as a heartbeat does, is hidden in diagrams and
+// does not count towards the cost of a write.
 #pragma once
 
 #include <cstddef>
@@ -43,7 +44,8 @@ template <typename Body>
   throw MalformedInput("The message has an unexpected type. Check that all nodes run the same protocol.");
 }
 
-// `Expected` is a message struct or a variant of several. Throws MalformedInput for any other message.
+// Decodes `message` as `Expected`, which is a message struct or a variant of several. Throws MalformedInput
+// if the message has any other type.
 template <typename Expected>
 [[nodiscard]] Expected decode(const Message& message) {
   if constexpr (typed_json::kIsInstanceOf<Expected, std::variant>) {

@@ -15,10 +15,11 @@ namespace parley::lab::bully {
 namespace {
 
 constexpr Duration kHeartbeatInterval{100};
-// The winner of an election may wait for two rounds of calls before it sends Coordinator.
+// How long a server waits for the Coordinator message that announces an election's winner. It must exceed two
+// call timeouts, because the winner may wait for two rounds of calls before it sends that message.
 constexpr Duration kCoordinatorTimeout = 3 * kCallTimeout;
 
-// The chat, and the log of the writes that produced it.
+// One server's database: the chat's data, together with a log of the writes that produced that data.
 class CommitLog {
  public:
   explicit CommitLog(SQLite::Database& database) : chat_(database), sql_(database) {
@@ -168,8 +169,9 @@ class BullyReplica final : public Replica {
     rpc::call<Alive>(environment_, rival, Heartbeat{}, unless_outdated(on_reply));
   }
 
-  // Starts an election or, if one is running, schedules another for the first tick after it. The running
-  // election is not enough, because it may already have collected the other servers' commits.
+  // Starts an election or, if one is running, schedules another for the first tick after it. An election is
+  // also how the servers exchange their commits. The running one may already have passed that step, and would
+  // then miss the commits of the server that prompted this request.
   void request_election() {
     if (is_electing_) {
       needs_another_election_ = true;

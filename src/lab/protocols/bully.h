@@ -17,7 +17,9 @@ namespace parley::lab::bully {
 
 enum class Ranking : std::uint8_t {
   highest_id,
-  latest_commit,  // A rejected design, which causes endless elections. The id breaks ties.
+  // The server with the newest commit leads, and the id breaks ties. This design was rejected, because it
+  // causes endless elections.
+  latest_commit,
 };
 
 // The server with the greatest rank should lead.
@@ -34,7 +36,8 @@ struct Commit {
 };
 PARLEY_LAB_JSON(Commit, id, request)
 
-// The design has five calls. Each is followed here by its reply.
+// The messages of the design's five calls follow. Each request is followed by its reply, or has a comment
+// that names the reply.
 
 struct Heartbeat {
   static constexpr bool kIsPeriodic = true;
@@ -42,7 +45,7 @@ struct Heartbeat {
 PARLEY_LAB_JSON(Heartbeat)
 struct Alive {
   static constexpr bool kIsPeriodic = true;
-  std::optional<ServerId> leader;  // According to the server that replies.
+  std::optional<ServerId> leader;  // The leader, according to the server that replies.
 };
 PARLEY_LAB_JSON(Alive, leader)
 
@@ -62,14 +65,15 @@ struct Commits {
 };
 PARLEY_LAB_JSON(Commits, commits)
 
-// The reply is rpc::Ack.
+// Announces the winner of an election to the other servers, with the winner's commits. The reply is rpc::Ack.
 struct Coordinator {
   Rank leader;
   std::vector<Commit> history;
 };
 PARLEY_LAB_JSON(Coordinator, leader, history)
 
-// The reply is rpc::Result. If the request sends a message, the UUID becomes the message's id.
+// Asks a server to execute a client's request. The reply is rpc::Result. If the request sends a chat message,
+// `uuid` becomes that message's id.
 struct Execute {
   Request request;
   std::string uuid;

@@ -13,8 +13,9 @@
 
 namespace parley::lab::raft_adapter {
 
-// From a client. The reply is rpc::Result or NotLeader. For a write, this is also the command in the log.
-// `client` and `sequence` identify the request, so that a retry does not execute it twice.
+// A client's request to a server. The reply is rpc::Result or NotLeader. For a write, this struct is also the
+// command in the log. `client` and `sequence` identify the request, so that a retry does not execute it
+// twice.
 struct Execute {
   std::string client;
   std::int64_t sequence = 0;
@@ -22,7 +23,8 @@ struct Execute {
 };
 PARLEY_LAB_JSON(Execute, client, sequence, request)
 
-// The client should retry. A write may have entered the log before the server lost its leadership.
+// The reply of a server that does not lead. The client should retry with the same `sequence`, because a write
+// may have entered the log before the server lost its leadership.
 struct NotLeader {
   std::optional<ServerId> leader;
 };

@@ -1,4 +1,5 @@
-// The client of raft_adapter.h, which looks for the leader and retries a request under the same id.
+// The client for the lab's Raft protocol (raft_adapter.h). It looks for the leader, and retries a request
+// under the same id.
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -65,8 +66,9 @@ class RaftClient final : public Client {
 
   std::vector<ServerId> servers_;
   Environment& environment_;
-  std::size_t target_ = 0;      // The index of the presumed leader in servers_.
-  std::size_t last_guess_ = 0;  // The index of the server that the client last tried without a hint.
+  std::size_t target_ = 0;  // The index of the presumed leader in servers_.
+  // The index of the server that the client last tried in rotation, when it had no leader hint to follow.
+  std::size_t last_guess_ = 0;
 
   Execute call_;
   ResponseHandler on_response_;

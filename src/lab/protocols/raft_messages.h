@@ -15,9 +15,9 @@ namespace parley::lab::raft_adapter {
 
 [[nodiscard]] Message encode_peer_message(const raft::Message& message);
 
-// Throws MalformedInput if no correct peer could have sent the message to `receiver`. The core ends the
-// process when a message contradicts Raft's invariants, and a stray message on a TCP port must not have that
-// effect.
+// Converts a lab message to a Raft message. Throws MalformedInput if no correct peer could have sent the
+// message to `receiver`. The core ends the process when a message contradicts Raft's invariants, and a stray
+// message on a TCP port must not have that effect.
 [[nodiscard]] raft::Message decode_peer_message(const Message& message, const raft::Core& receiver);
 
 }  // namespace parley::lab::raft_adapter

@@ -40,8 +40,9 @@ class RaftReplica final : public Replica {
         environment_(context.environment),
         storage_(context.database),
         core_(make_core_config(context), storage_.recover(), storage_.applied()) {
-    // As in the Raft paper, followers learn the commit index from the next append or heartbeat. Parley's
-    // production server, parleyd, allows this delay only while it expects more proposals.
+    // As in the Raft paper, the leader sends no separate message for a new commit index, so followers learn
+    // it from the next append or heartbeat. Parley's production server, parleyd, differs: it does send such a
+    // message, unless it expects more proposals soon.
     core_.commit_news_may_wait(true);
   }
 
@@ -98,7 +99,8 @@ class RaftReplica final : public Replica {
 
   void redirect(const Responder& respond) const { respond(rpc::encode(NotLeader{leader()})); }
 
-  // `is_periodic` is true if a timer caused the output. The heartbeats that confirm a read are not periodic.
+  // `is_periodic` is true if a timer caused the output. Its heartbeats are then marked as periodic traffic,
+  // which diagrams hide. The heartbeats that confirm a read stay visible.
   void process_output(bool is_periodic) {
     try {
       for (raft::Output output = core_.take_output(); !output.empty(); output = core_.take_output()) {

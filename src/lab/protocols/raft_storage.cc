@@ -91,8 +91,9 @@ std::map<raft::Index, Response> RaftStorage::apply(const std::vector<raft::Entry
   return responses;
 }
 
-// A retried request can be in the log several times, and only its first entry is executed. An entry that is
-// older than the client's latest request is skipped too. The client no longer waits for that response.
+// Applies a committed command, and returns its response. A retried request can be in the log several times,
+// and only its first entry is executed. A request that is older than the client's latest executed request is
+// skipped too, because the client no longer waits for its response.
 Response RaftStorage::apply_command(const raft::Entry& entry) {
   const auto command = typed_json::parse<Execute>(entry.data.view());
   const auto earlier = sql_.query_one("SELECT response FROM raft_clients WHERE client = ? AND sequence >= ?",

@@ -23,8 +23,8 @@ std::unique_ptr<Client> validating(const ClientContext& context) {
   return std::make_unique<ValidatingClient>(MakeClient(context), context.environment);
 }
 
-// The number of variants at the end of kProtocols. A variant is a modified protocol that runs only on
-// request.
+// The number of variants at the end of kProtocols. A variant is a modified protocol. It is left out of
+// all_protocols(), so it runs only if it is asked for.
 constexpr std::size_t kVariantCount = 1;
 constexpr std::array kProtocols{
     Protocol{"bully", "Bully", make_bully_replica<bully::Ranking::highest_id>,

@@ -189,6 +189,7 @@ class WriteToAllReplica final : public Replica {
       set_max_message_id(snapshot.max_message_id);
     });
     // A Forward for one of the snapshot's messages may already be queued here, or may still be in transit.
+    // Remember the messages for a while, so that such a Forward does not store its message a second time.
     unmatched_messages_ = snapshot.chat.messages;
     environment_.after(kCallTimeout, [this] { unmatched_messages_ = {}; });
     become_live();
@@ -199,9 +200,9 @@ class WriteToAllReplica final : public Replica {
     for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) serve(call, respond);
   }
 
-  // Returns true if the snapshot contained the forwarded message. The snapshot's sender may have renumbered
-  // the message, but only upwards. Each stored message matches one forward at most, because a user can repeat
-  // a text.
+  // Returns true if the snapshot contained the forwarded message. The snapshot's sender may have given the
+  // message a higher id, but never a lower one. Each stored message matches at most one Forward, because a
+  // user may send the same text twice, and the second message must not be dropped.
   bool match_with_snapshot(const SendMessage& send, std::int64_t message_id) {
     const auto match = std::ranges::find_if(unmatched_messages_, [&](const StoredMessage& stored) {
       return stored.order >= message_id && stored.message.sender == send.account.user &&
@@ -247,7 +248,9 @@ class WriteToAllReplica final : public Replica {
   ReplicaList others_;
   bool is_live_ = false;  // False until the state transfer has ended.
   std::vector<std::pair<Forward, Responder>> waiting_forwards_;
-  std::vector<StoredMessage> unmatched_messages_;  // From a recent snapshot. See match_with_snapshot().
+  // The messages of a recently loaded snapshot that have not also arrived as a forwarded write. They are kept
+  // so that such a write is not stored twice. See match_with_snapshot().
+  std::vector<StoredMessage> unmatched_messages_;
 };
 
 // Sends each request to the next server in round-robin order. If that call fails, the client tries further

@@ -17,17 +17,18 @@ namespace parley::lab::write_to_all {
 // An entry of the replica list.
 struct ReplicaInfo {
   ServerId id;
-  std::string address;  // Empty if it is unknown. See ReplicaContext::address.
+  // The address at which the other servers reach this server. Empty if it is unknown, as in the simulator.
+  std::string address;
 };
 PARLEY_LAB_JSON(ReplicaInfo, id, address)
 
-// From a client. The reply is another Heartbeat.
+// A client sends this message to check that a server is still running. The reply is another Heartbeat.
 struct Heartbeat {
   static constexpr bool kIsPeriodic = true;
 };
 PARLEY_LAB_JSON(Heartbeat)
 
-// From a client. The reply is rpc::Result or Starting.
+// A client sends this message to have a server execute a request. The reply is rpc::Result or Starting.
 struct Execute {
   Request request;
 };
@@ -40,7 +41,8 @@ struct Forward {
 };
 PARLEY_LAB_JSON(Forward, request, message_id)
 
-// From a server that joins or restarts. The reply is Snapshot or Starting.
+// Requests a copy of the receiver's state. A server sends this message when it joins or restarts. The reply
+// is Snapshot or Starting.
 struct TransferState {
   ReplicaInfo replica;
 };
@@ -59,8 +61,8 @@ struct Starting {
 };
 PARLEY_LAB_JSON(Starting, max_message_id)
 
-// Announces the server that sent a TransferState to another replica, which adds that server to its replica
-// list. The reply is the receiver's own ReplicaInfo.
+// A server that receives a TransferState sends this message to the other replicas, so that they add the
+// requesting server to their replica lists. The reply is the receiver's own ReplicaInfo.
 struct AddReplica {
   ReplicaInfo replica;
 };

@@ -7,9 +7,12 @@
 
 namespace parley::lab {
 
-// `holds` must be true for `schedule`. It is true for the result too, but no longer after removing any one or
-// two steps, or after replacing a wait with one that comes earlier in kEnumeratedWaits. The result has the
-// texts that assign_message_texts() gives it, and a large seed is replaced by 1 if possible.
+// Shrinks `schedule` as far as possible while the predicate `holds` stays true. `holds` must be true for
+// `schedule`.
+//
+// The result is minimal in this sense: `holds` becomes false if any one or two steps are removed, or if a
+// wait is replaced with one that comes earlier in kEnumeratedWaits. To make the result easier to read, its
+// messages get the texts of assign_message_texts(), and a large seed is replaced by 1 if possible.
 [[nodiscard]] Schedule minimize(Schedule schedule, const std::function<bool(const Schedule&)>& holds);
 
 }  // namespace parley::lab

@@ -17,7 +17,8 @@ std::vector<Action> all_actions() {
     actions.emplace_back(CrashStep{.server = ServerId(id)});
     actions.emplace_back(RestartStep{.server = ServerId(id)});
   }
-  // A cut partitions the five nodes into two sides, so the smaller side has one or two nodes.
+  // Add every possible network cut. A cut splits the five simulated nodes into two sides, and is named by its
+  // smaller side, which has one or two nodes.
   static_assert(kSimulatedNodes == 5);
   for (std::size_t a = 0; a < kSimulatedNodes; ++a) actions.emplace_back(CutStep{.side = {node_at(a)}});
   for (std::size_t a = 0; a < kSimulatedNodes; ++a) {
@@ -32,7 +33,8 @@ std::vector<Action> all_actions() {
 // The faults that are in force after some steps.
 class FaultState {
  public:
-  // Returns false if the action changes nothing.
+  // Applies the action to the set of faults. Returns false if the action changes nothing, such as crashing a
+  // server that is already down.
   bool apply(const Action& action) {
     if (const auto* const crash = std::get_if<CrashStep>(&action)) {
       return !std::exchange(is_down_[node_index(crash->server)], true);

@@ -16,9 +16,10 @@
 
 namespace parley::lab {
 
-// The waits that the enumeration tries between two steps, with the easiest to explain first. With these, the
-// next step begins when the cluster has settled, at the same moment as the previous step, or just after a
-// request has reached its first server.
+// The waits that the enumeration tries between two steps, with the easiest to explain first:
+// - kSettlingWait: the next step begins when the cluster has settled.
+// - Zero: the next step begins at the same moment as the previous step.
+// - kMaxLinkDelay: the next step begins just after a request has reached its first server.
 inline constexpr std::array kEnumeratedWaits{kSettlingWait, Duration(0), kMaxLinkDelay};
 
 // Calls `visit` for each schedule with `length` steps. All schedules get the same seed.

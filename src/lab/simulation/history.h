@@ -17,14 +17,18 @@ struct Operation {
   User user = User::alice;
   std::optional<std::string> sent_text;  // Empty for a read.
   bool is_final_read = false;
-  // Positions in the sequence of all beginnings and ends of operations. Unlike times, they are never equal.
+  // When the operation began and ended, as sequence numbers that count every beginning and every end in the
+  // run. Unlike times, two of them are never equal, so their order is always defined.
   std::size_t began_at = 0;
   std::size_t ended_at = 0;  // Valid if the operation has succeeded.
   bool succeeded = false;
-  std::vector<std::string> listed;   // The texts that a successful read returned.
-  std::size_t completion_event = 0;  // An index into RunRecord::events, if the run was recorded.
+  std::vector<std::string> listed;  // The texts that a successful read returned.
+  // The index of this operation's Completion in RunRecord::events, if the run was recorded.
+  std::size_t completion_event = 0;
 
-  std::uint32_t messages = 0;  // The number of messages that the operation caused, without periodic ones.
+  // The number of network messages that the operation caused. Periodic ones, such as heartbeats, do not
+  // count.
+  std::uint32_t messages = 0;
   // The number of messages on the causal chain from the request to the response. Empty if something else
   // triggered the response, such as a heartbeat or another operation.
   std::optional<std::uint32_t> hops;

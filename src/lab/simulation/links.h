@@ -29,7 +29,8 @@ class Links {
  public:
   explicit Links(std::uint64_t seed) : seed_(seed) {}
 
-  // cut() and heal() return true if they changed at least one link.
+  // cut() cuts the links between the nodes in `side` and all other nodes, and heal() restores all links. Both
+  // return true if they changed at least one link.
   bool cut(const std::vector<Node>& side);
   bool heal();
 

@@ -46,7 +46,8 @@ struct Completion {
 struct Fault {
   Action action;
 };
-// A protocol has called Environment::note().
+// A remark in which a protocol describes what a node is doing. The protocol records it with
+// Environment::note().
 struct Note {
   Node node;
   std::string phrase;
@@ -54,7 +55,7 @@ struct Note {
 
 struct Event {
   Duration time{};       // Since the first step.
-  std::size_t step = 0;  // An index into RunRecord::steps.
+  std::size_t step = 0;  // The step during which the event happened, as an index into RunRecord::steps.
   std::variant<Transmission, StoreChange, Invocation, Completion, Fault, Note> what;
 };
 
@@ -65,7 +66,7 @@ struct ServerState {
   std::vector<ChatMessage> messages;  // In the order in which the server would list them.
 };
 
-// The state at the end of a step's wait.
+// The state of the cluster after a step, once the simulator has run for the time that the step says to wait.
 struct StepOutcome {
   std::vector<ServerState> servers;
   std::vector<std::pair<Node, Node>> cut_links;

@@ -33,12 +33,12 @@ struct ReadStep {
   User user = User::alice;
   bool operator==(const ReadStep&) const = default;
 };
-// Has no effect if the server is already down.
+// Crashes a server. Has no effect if the server is already down.
 struct CrashStep {
   ServerId server;
   bool operator==(const CrashStep&) const = default;
 };
-// Has no effect if the server is running.
+// Starts a crashed server again. Has no effect if the server is running.
 struct RestartStep {
   ServerId server;
   bool operator==(const RestartStep&) const = default;

@@ -29,7 +29,8 @@ class SimulatedNetwork {
   // Drops the server's timers and pending calls. Messages that it has already sent still arrive.
   void disconnect(ServerId server);
 
-  // Neither count includes periodic messages.
+  // These count the messages that were sent, in total and because of one operation. Periodic messages, such
+  // as heartbeats, are not counted.
   [[nodiscard]] std::size_t messages_sent() const { return messages_sent_; }
   [[nodiscard]] std::uint32_t messages_caused_by(std::size_t operation) const;
 

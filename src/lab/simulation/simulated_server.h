@@ -40,7 +40,9 @@ class SimulatedServer {
   const Protocol& protocol_;
   SimulatedNetwork& network_;
   std::unique_ptr<SQLite::Database> database_;
-  std::unique_ptr<ChatStore> inspected_store_;  // Null until the first start, which must find no tables.
+  // Lets the simulator read the database. It is null until the first start, because creating it creates the
+  // tables, and the replica must find an empty database at its first start.
+  std::unique_ptr<ChatStore> inspected_store_;
   std::unique_ptr<Replica> replica_;
 };
 

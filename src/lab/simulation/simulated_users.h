@@ -22,9 +22,10 @@ class SimulatedUsers {
   SimulatedUsers(const SimulatedUsers&) = delete;
   SimulatedUsers& operator=(const SimulatedUsers&) = delete;
 
-  // Creates the user's account. The user must be idle. This request is not part of the history.
+  // Creates the user's account. The user must have no request in progress. This request is not recorded in
+  // the history of sends and reads.
   void create_account(User user);
-  // Queues the send or read that `operation` describes with its user, text and `is_final_read`.
+  // Queues a send or a read. The caller sets only the user, the text and `is_final_read` in `operation`.
   void enqueue(Operation operation);
 
   [[nodiscard]] bool are_idle() const;

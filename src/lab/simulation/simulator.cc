@@ -14,8 +14,10 @@
 namespace parley::lab {
 namespace {
 
-// Like kStormMessages, these limits count from the last time that a step began or a request finished. They
-// end the run of a protocol whose timers loop without delay, or whose client never responds.
+// A run is stopped if it makes no progress, which means that no step begins and no request finishes. These
+// are the most simulator actions and the longest virtual time without progress. They catch a protocol whose
+// timers loop without delay, or whose client never responds. kStormMessages limits the messages in the same
+// way.
 constexpr std::size_t kMaxActionsWithoutProgress = 100'000;
 constexpr Duration kMaxRequestTime{60'000};
 
@@ -135,7 +137,8 @@ class Simulation {
     }
   }
 
-  // Returns false if no action is due by `deadline`, or if the run has been stopped.
+  // Runs the next queued action. Returns false if no action is due by `deadline`, or if the run has been
+  // stopped.
   bool run_next(Duration deadline) {
     if (is_stopped() || !queue_.run_next(deadline)) return false;
     recorder_.add_store_changes();

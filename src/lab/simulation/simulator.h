@@ -19,11 +19,14 @@ enum class Detail : std::uint8_t { history_only, all_events };
 
 struct SimulatedRun {
   History history;
-  RunRecord record;  // Has no violations. With Detail::history_only, only `stopped_in_step` is set.
+  // The details of the run, for display. The simulator leaves `record.violations` empty, because the checkers
+  // run afterwards. If the run was requested with Detail::history_only, only `record.stopped_in_step` is set.
+  RunRecord record;
 };
 
-// Throws std::runtime_error if the protocol cannot create the accounts although nothing has failed, and
-// passes on the protocol's own exceptions. Both mean that the protocol has a bug.
+// Runs `schedule` under `protocol`. Throws std::runtime_error if the protocol cannot create the accounts
+// although no fault has occurred yet, and passes on the protocol's own exceptions. Both mean that the
+// protocol has a bug.
 [[nodiscard]] SimulatedRun simulate(const Protocol& protocol, const Schedule& schedule, Detail detail);
 
 }  // namespace parley::lab

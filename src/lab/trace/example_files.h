@@ -1,4 +1,5 @@
-// The raw files of src/lab/counterexamples. simulation.cmake generates the definition. Thread-safe.
+// Gives access to the files of src/lab/counterexamples, which are embedded in the program. simulation.cmake
+// generates the source file that contains them. Thread-safe.
 #pragma once
 
 #include <string_view>

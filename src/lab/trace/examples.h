@@ -16,7 +16,7 @@ struct Example {
   Trace trace;
 };
 
-// Returns the examples in the order in which a learner should see them.
+// Returns the examples in the order in which a student should see them.
 [[nodiscard]] std::vector<Example> all_examples();
 
 }  // namespace parley::lab

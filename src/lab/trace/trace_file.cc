@@ -38,7 +38,8 @@ std::string show_value(const nlohmann::json& value) {
   return text.size() <= kMaxShownBytes ? text : text.substr(0, kMaxShownBytes) + "...";
 }
 
-// Control characters could move a terminal's cursor, and XML forbids most of them. `text` is valid UTF-8.
+// Returns true if `text`, which must be valid UTF-8, contains a control character. A trace must not contain
+// any, because they could move a terminal's cursor, and XML forbids most of them.
 bool has_control_character(std::string_view text) {
   unsigned char previous = 0;
   for (const char c : text) {
@@ -226,7 +227,8 @@ Trace parse_trace_object(const nlohmann::json& json) {
   return trace;
 }
 
-// The library's own message is not used, because it quotes the file's bytes without limit or escaping.
+// Returns an error message that says where the JSON text is invalid. The JSON library's own message is not
+// used, because it quotes the file's bytes without limit or escaping.
 std::string describe_syntax_error(std::string_view text, std::size_t bytes_read) {
   if (text.find_first_not_of(" \t\n") == std::string_view::npos) return "the trace is empty";
   if (bytes_read > text.size())

@@ -46,8 +46,9 @@ struct Trace {
   bool operator==(const Trace&) const = default;
 };
 
-// Accepts a byte order mark and any line endings. The error is a message for the user that names the step and
-// the field. The texts in the result are valid UTF-8 without control characters.
+// Parses the text of a trace file, which may have a byte order mark and any line endings. The error is a
+// message for the user that names the step and the field. The texts in the result are valid UTF-8 without
+// control characters.
 [[nodiscard]] std::expected<Trace, std::string> parse_trace(std::string_view text);
 
 // Returns JSON with one line for each step.

@@ -24,11 +24,13 @@ struct ApiCall {
 inline constexpr std::size_t kMaxMethodBytes = 256;
 inline constexpr std::size_t kMaxAuthorizationBytes = 16UL * 1024;
 inline constexpr std::size_t kMaxUserAgentBytes = 256;
-// The largest response is a page of 1 MiB plus one row. Clients accept no more than this limit.
+// The size limit of a response, which is also the most that clients accept. The largest real response is well
+// below it: a page of 1 MiB plus one row.
 inline constexpr std::size_t kMaxResponseBytes = 4UL * 1024 * 1024;
 
-// Messages above this size count as bulk traffic, which a busy link may reject. Only read responses get this
-// large, so an overload error can safely replace a bulk response that could not be sent.
+// Messages above this size count as bulk traffic, which a busy link may reject. A rejected response is
+// replaced by an overload error. That is safe, because only responses to reads get this large, so the error
+// never hides a completed write.
 inline constexpr std::size_t kBulkMessageBytes = 64UL * 1024;
 
 // Returns false if the call is too large to be forwarded to another node.

@@ -123,14 +123,17 @@ struct MemberStatus {
   std::uint64_t match_index = 0;
   std::optional<std::uint32_t> last_contact_ms;
   bool healthy = false;
-  bool is_disk_full = false;  // A follower knows this only for itself. The leader knows it for all.
+  // Whether the member has too little free space. A follower reports this only for itself, whereas the leader
+  // reports it for all members.
+  bool is_disk_full = false;
   base::Incarnation incarnation;
 };
 struct LeaderChange {
   std::uint64_t term = 0;
   base::NodeId leader;
   std::int64_t at_unix_ms = 0;
-  std::optional<std::uint32_t> gap_ms;  // Time since the last contact with the previous leader.
+  // The time from this node's last contact with the previous leader until this change.
+  std::optional<std::uint32_t> gap_ms;
 };
 // Says whether a node's copies of files allow it to report ready (docs/protocol.md, rule 22).
 enum class BlobState : std::uint8_t {
@@ -154,7 +157,8 @@ struct NodeStatus {
   // number that every member has reported to support. A newer command in the log would stop the members that
   // do not support it.
   std::uint32_t newest_common_command = 0;
-  // Like `newest_common_command`, but ignores members that have sent no Hello since this node started.
+  // Like `newest_common_command`, the highest command number that all members support, but ignores members
+  // that have sent no Hello since this node started.
   std::uint32_t newest_common_command_of_seen = 0;
   std::uint64_t acknowledged_writes = 0;
   std::uint64_t log_writes = 0;                  // Synced log writes since this node started.
@@ -243,7 +247,7 @@ class ChatNode {
   // Passes the notice to its recipients' watches at all nodes. Delivery is not guaranteed.
   virtual void publish_typing(const TypingNotice& /*notice*/) {}
   [[nodiscard]] virtual BlobAccess& blobs() = 0;
-  // Returns null if this node cannot have peers.
+  // Returns the channel for direct requests to other members, or null if this node cannot have peers.
   [[nodiscard]] virtual DirectChannel* direct_channel() { return nullptr; }
 
   // Forwards a call to the leader's service, following changes of leader until the deadline. Fails with
@@ -260,10 +264,12 @@ class ChatNode {
   virtual void back_up(std::shared_ptr<BackupSink> sink) = 0;
 
   [[nodiscard]] virtual NodeStatus status() const = 0;
-  // Returns nullopt before the cluster is bootstrapped. No tokens exist at that point.
+  // Returns the key with which session tokens are created and checked. Returns nullopt before the cluster is
+  // bootstrapped, when no tokens exist yet.
   [[nodiscard]] virtual std::optional<chat::TokenKey> token_key() const = 0;
   // Returns this node's estimate of the cluster's wall time: the median of the voters' clocks if known, and
-  // otherwise its own clock. A new request id with this time lies inside the accepted window.
+  // otherwise its own clock. A request id that a client creates with this time is refused neither as too old
+  // nor as too new.
   [[nodiscard]] virtual std::int64_t server_time_unix_ms() const = 0;
 };
 

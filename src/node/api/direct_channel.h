@@ -1,5 +1,6 @@
-// DirectChannel carries messages from one member to another, outside the log and past the core loop.
-// DirectRequests (node/requests/direct_requests.h) builds requests and responses on top of it. Thread-safe.
+// DirectChannel carries messages from one member to another. The messages do not enter the log, and do not
+// pass through the core loop. DirectRequests (node/requests/direct_requests.h) builds requests and responses
+// on top of it. Thread-safe.
 //
 // The messages may contain private keys, so their contents must never be logged.
 #pragma once
@@ -33,14 +34,16 @@ struct DirectMessage {
   bool operator==(const DirectMessage&) const = default;
 };
 
-// The methods run on the transport's threads. They must not block, and must not call the channel.
+// Receives the direct requests and responses that other members send to this node. The methods run on the
+// transport's threads. They must not block, and must not call the DirectChannel.
 class DirectReceiver {
  public:
   virtual ~DirectReceiver() = default;
-  // `from` is the node at the other end of the connection. It is a current member, in the incarnation that
-  // this node's configuration names.
+  // Called for each incoming message. `from` is the node at the other end of the connection. It is a current
+  // member, in the incarnation that this node's configuration names.
   virtual void on_message(base::NodeId from, DirectMessage message) = 0;
-  // Messages that were sent to `peer` before this call may have been lost.
+  // Called when the connection to `peer` is lost. Messages that were sent to `peer` before this call may have
+  // been lost too.
   virtual void on_link_down(base::NodeId peer) = 0;
 };
 
@@ -50,7 +53,8 @@ class DirectChannel {
   // Queues the message, which may still be lost. Fails with the reason NOT_MEMBER, NOT_REACHED or
   // OLDER_RELEASE, in which case nothing was sent.
   [[nodiscard]] virtual base::Result<void> send(base::NodeId to, DirectMessage message) = 0;
-  // While the receiver is null, messages are dropped. Waits for running calls of the previous receiver.
+  // Sets the object that receives incoming messages. While the receiver is null, messages are dropped. This
+  // method returns only after all running calls of the previous receiver have finished.
   virtual void set_receiver(DirectReceiver* receiver) = 0;
 };
 

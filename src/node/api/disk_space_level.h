@@ -55,7 +55,8 @@ class SpaceGauge {
 // The event that reports a node's free space to the core loop.
 struct SpaceReport {
   SpaceLevel level = SpaceLevel::ample;
-  std::string description;  // Describes the fuller disk for the operator.
+  // A message for the operator about whichever of the node's disks has the worse space level.
+  std::string description;
 };
 
 }  // namespace parley::node

@@ -5,7 +5,8 @@
 namespace parley::node {
 namespace {
 
-// The second node of a cluster stays a learner until a third joins, so it must not wait for its promotion.
+// Returns true if the cluster has one voter and one learner. The second node of a cluster stays a learner
+// until a third joins, so its readiness must not depend on its promotion.
 bool is_second_of_two(const NodeStatus& status) {
   return status.nodes.size() == 2 && std::ranges::count_if(status.nodes, &MemberStatus::is_voter) == 1;
 }
@@ -26,7 +27,8 @@ std::vector<std::string> why_not_ready(const NodeStatus& status) {
   } else if (status.leader.is_none()) {
     reasons.emplace_back("no leader");
   } else if (!is_confirmed_voter(status) && !is_second_of_two(status)) {
-    // Until this node votes, stopping the next node could leave the cluster without a majority.
+    // A rolling restart stops the next node as soon as this one is ready. If this node were not a voter yet,
+    // that could leave the cluster without a majority.
     reasons.emplace_back("this node is not a voter yet: it must catch up first");
   }
   if (!status.as_of.age_ms) {

@@ -38,8 +38,9 @@ void StatusBoard::publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTi
   published_at_ = at;
 }
 
-// Waiting for a cluster is a normal part of a first start. It becomes a warning only if it lasts and no
-// leader is sending this node its data.
+// Logs changes of the node's current problem (`trouble`), normally as warnings. Not belonging to a cluster
+// yet is normal at a first start, so that problem is logged only as information. It becomes a warning once
+// kClusterWaitGracePeriod has passed, unless a leader is sending this node its data.
 void StatusBoard::log_trouble(const NodeStatus& next, SteadyTime now) {
   const bool has_changed = next.trouble != status_.trouble;
   const bool is_expected =

@@ -1,5 +1,6 @@
 // StatusBoard holds the latest status of a node and its cluster, so that other threads can read it without
-// involving the core loop. It also logs changes of leader, trouble and alarm.
+// involving the core loop. It also logs each change of the leader, of the node's problem
+// (`NodeStatus::trouble`) and of its alarm.
 //
 // Thread-safe. The core thread writes, and any thread may read.
 #pragma once
@@ -45,7 +46,8 @@ class StatusBoard {
   std::int64_t wall_unix_ms_ = 0;
   SteadyTime published_at_;
   const SteadyTime started_at_ = published_at_;
-  bool has_warned_ = false;  // True if the current trouble was already logged as a warning.
+  // True if the problem that `status_.trouble` describes was already logged as a warning.
+  bool has_warned_ = false;
   std::optional<chat::TokenKey> token_key_;
 };
 

@@ -63,7 +63,8 @@ bool Applier::apply_one(ApplyItem& item) {
   base::ensure(item.entry.index == received_.next(),
                "committed entries must arrive in order and without gaps");
   received_ = item.entry.index;
-  // A state that could not be opened at startup may already contain this entry.
+  // The state may already contain this entry. That happens if the state could not be opened at startup,
+  // because the node then started without knowing the state's applied position.
   if (item.entry.index <= state_->applied()) {
     executed_ = std::max(executed_, item.entry.index);
     // The entry's result is not available here, so a waiting writer has to retry to get the stored result.
@@ -121,15 +122,17 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
     if (state_ && !is_replaying_ && apply_one(item)) {
       // The entry's result stays valid even if the following SQLite commit fails.
       if (state_->uncommitted_entries() >= limits_.max_transaction_entries) {
-        // Events must be published before readers can see their rows. Otherwise a watch could replay events
-        // from after the end of its session, before it is notified of that end.
+        // Publish the events before the commit makes their rows visible to readers. Otherwise a watch whose
+        // session has just ended could replay later events from those rows, before it receives the event that
+        // ends the session.
         flush_results();
         static_cast<void>(commit());
       }
       continue;
     }
-    // This node has no result for the entry now. The entry is in the log, and is replayed from there if the
-    // state lacks it. Its writer retries to get the result from a node that can apply it.
+    // The entry could not be applied now, for example because the state has failed, so this node has no
+    // result for it. The entry is in the log, and is replayed from there if the state lacks it. The write is
+    // returned to be retried, so that it gets its result from a node that can apply it.
     received_ = std::max(received_, item.entry.index);
     if (auto* write = std::get_if<PendingWritePtr>(&item.writer)) {
       writes.push_back(std::move(*write));
@@ -161,7 +164,8 @@ void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
   // if SQLite has rolled them back.
   flush_results();
   state_.reset();
-  progress_.synced.store(0, std::memory_order_release);  // The file may be replaced before it is reopened.
+  // Count no entry as safely in the state any more, because the file may be replaced before it is reopened.
+  progress_.synced.store(0, std::memory_order_release);
   is_replaying_ = false;
   transaction_started_at_.reset();
   reopen_at_ = now_ + reopen_delay_;
@@ -374,8 +378,9 @@ void Applier::try_reopen(SteadyTime now) {
   is_replaying_ = true;
   reopen_at_.reset();
   file_.advance_generation();
-  // A state that could not be opened at startup may be ahead of the entries received since. The events of the
-  // entries in between can then only be replayed from its tables.
+  // A state that could not be opened at startup may be ahead of the entries that this process run has
+  // applied. No events are published for the entries in between, so watches must replay those events from the
+  // state's tables.
   if (state_->applied() > executed_) {
     executed_ = state_->applied();
     published_ = executed_;
@@ -422,7 +427,8 @@ bool Applier::replay_batch() {
       fail_state(applied.error());
       return false;
     }
-    // Entries that were applied before the failure still count as applied, so `executed_` never decreases.
+    // This replay repeats entries that had been applied before the state failed. They still count as applied,
+    // so `executed_` never decreases.
     executed_ = std::max(executed_, entry.index);
     std::ranges::move(applied->events, std::back_inserter(events_));
   }
@@ -430,8 +436,8 @@ bool Applier::replay_batch() {
   return commit();
 }
 
-// Every entry that was applied to the old state is either in the new state or replayed from the log. No
-// result or event is delivered twice.
+// Replaces the state with a snapshot that was received. Every entry that was applied to the old state is
+// either in the new state or replayed from the log. No result or event is delivered twice.
 void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   now_ = now;
   flush_results();
@@ -469,15 +475,15 @@ void Applier::continue_hashing() {
 
 void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
-  // Ignore a comparison of a state file that a snapshot has replaced since. Switching files resets
-  // `last_hashed_`.
+  // Ignore a comparison of a state file that a snapshot has replaced since. Such a comparison lies beyond
+  // `last_hashed_`, because switching files resets that position.
   if (compared_at > last_hashed_) {
     return;
   }
   is_diverged_ = true;
   if (state_) {
-    // If the mark cannot be written, for example to a full disk, only this process run knows that the state
-    // has diverged.
+    // Mark the state file as diverged, so that it is never opened again. If that write fails, for example on
+    // a full disk, `is_diverged_` still keeps the file out of use until the process exits.
     [[maybe_unused]] const auto marked = state_->mark_diverged();
     fail_state(diverged_state_error());
   }
@@ -504,7 +510,8 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
   }
 }
 
-// The copy advances only while no transaction is open, so it waits for the next commit.
+// Copies the next pages of the state for a snapshot or a backup. Does nothing while a transaction is open, so
+// the copy then pauses until the next commit.
 void Applier::continue_copy() {
   if (!copy_ || !state_ || transaction_started_at_ || now_ < copy_->next_step) {
     return;

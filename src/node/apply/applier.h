@@ -33,8 +33,9 @@
 namespace parley::node {
 
 struct ApplyLimits {
-  // The longest time that an SQLite transaction stays open if no read needs it. A transaction writes each
-  // changed page only once. With short transactions, page writes take half of the time of a send.
+  // The longest time that an SQLite transaction stays open if no read needs it. Long transactions are
+  // cheaper, because a transaction writes each changed page only once. With short transactions, page writes
+  // take half of the time of a send.
   std::chrono::milliseconds max_transaction_age{1000};
   std::uint64_t max_transaction_entries = 16'384;      // The most entries in one transaction.
   std::chrono::milliseconds first_reopen_delay{1000};  // The first delay before reopening a failed state.
@@ -43,21 +44,23 @@ struct ApplyLimits {
 // Values that the Applier publishes for other threads. Thread-safe.
 struct ApplyProgress {
   std::atomic<std::uint64_t> applied{0};  // The last applied position. SQLite may not have committed it yet.
-  // The last position that SQLite has committed, and that readers can therefore see. It never decreases. A
-  // state that is being rebuilt serves no reads until it reaches this position again, because its data would
-  // be older than the age that stale reads report.
+  // The last position that SQLite has committed, and that readers can therefore see. It never decreases, even
+  // when the state is rebuilt from an earlier position. Such a state serves no reads until it has reached
+  // this position again. Otherwise a stale read would report its data as fresher than it is.
   std::atomic<std::uint64_t> committed{0};
   // The last position that is synced to the state file. The log may be compacted up to here (rule 7).
   std::atomic<std::uint64_t> synced{0};
-  // The timestamp of the last applied command. After a snapshot is installed, it may be newer than every
-  // entry that the core loop has seen.
+  // The timestamp of the last applied command. A new leader continues the cluster clock from here, because
+  // after a snapshot install this may be newer than every entry that the core loop has seen.
   std::atomic<std::int64_t> cluster_time_ms{0};
   std::atomic<std::int64_t> wall_unix_ms{0};
   std::atomic<chat::StateFormat> format{chat::StateFormat::first};
   std::atomic<bool> has_sweep_work{false};
   std::atomic<bool> has_urgent_sweep_work{false};       // Users are waiting for work that a Sweep must do.
   std::atomic<std::int64_t> next_expiry_ms{INT64_MAX};  // In cluster time. INT64_MAX if nothing will expire.
-  std::atomic<std::uint64_t> reusable_bytes{0};         // Free pages in the state file, which never shrinks.
+  // The size of the free pages in the state file. Deleting rows does not shrink the file, but SQLite reuses
+  // these pages.
+  std::atomic<std::uint64_t> reusable_bytes{0};
 };
 
 // Replaces this node's state with a received snapshot. The snapshot is in `file`, and has applied at least
@@ -86,8 +89,8 @@ class ApplierPorts {
   virtual void send_forward_reply(const RemoteWriter& writer, chat::CommandResult result) = 0;
   // Called after a series of send_forward_reply() calls, so that the replies can be sent together.
   virtual void flush_forward_replies() = 0;
-  // Hands back writes whose entries are committed but produce no result on this node, so that they can be
-  // retried.
+  // Hands back writes whose entries are committed, but which this node cannot apply now. They are retried, to
+  // get their results from a node that can apply them.
   virtual void return_writes(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) = 0;
   // Passes events to the watches, in order of position. Each position is published at most once per process
   // run.
@@ -119,8 +122,8 @@ class ApplierPorts {
 
 class Applier {
  public:
-  // `state` is null if the state could not be opened, and `reason` then says why. The first entry passed to
-  // apply() must be the one after `received`.
+  // `state` is null if the state could not be opened, and `reason` then says why. `received` is the position
+  // after which the core loop will continue: the first entry passed to apply() must be at `received` + 1.
   Applier(std::unique_ptr<chat::StateMachine> state, const std::string& reason, LiveStateFile& file,
           ApplyLimits limits, base::Position received, ApplierPorts& ports, ApplyProgress& progress,
           Freshness& freshness, SteadyTime now);
@@ -153,7 +156,8 @@ class Applier {
  private:
   static constexpr std::chrono::milliseconds kMaxTransactionAgeWhileCopying{50};
 
-  // Returns false if applying failed, or if the item's writer is left without a result.
+  // Applies one entry. Returns false if applying failed, or if a client waits for the entry's result and this
+  // node cannot produce it, because the state contained the entry already.
   [[nodiscard]] bool apply_one(ApplyItem& item);
   // Transactions are shorter during a copy, because the copy advances only between commits.
   [[nodiscard]] std::chrono::milliseconds transaction_age_limit() const {
@@ -165,8 +169,8 @@ class Applier {
   // Closes the state after an error and schedules its reopening. `needs_snapshot` means that the log cannot
   // repair the state.
   void fail_state(const chat::StateError& error, bool needs_snapshot = false);
-  // Sends `health` to the core loop. A damaged file always adds the need for a snapshot, even while the file
-  // is still in use.
+  // Sends `health` to the core loop. If the state file is known to be damaged, the report always says that
+  // the node needs a snapshot, even while the node can still use that file.
   void report_health(ApplyHealth health);
   void check_file();
   [[nodiscard]] bool commit();
@@ -200,10 +204,12 @@ class Applier {
   std::unique_ptr<chat::StateMachine> state_;  // Null after a failure.
   // The state was reopened, and cannot be used until the log has been replayed into it.
   bool is_replaying_ = false;
-  base::Position received_;   // The last entry passed to apply().
-  base::Position executed_;   // The last entry applied in this process run, even if it was rolled back.
-  base::Position published_;  // Events up to this position have been published.
-  std::vector<chat::SharedEvent> events_;                        // Not published yet.
+  base::Position received_;  // The last entry passed to apply().
+  // The highest position that was applied in this process run. It does not decrease when a failure rolls the
+  // state back.
+  base::Position executed_;
+  base::Position published_;               // Events up to this position have been published.
+  std::vector<chat::SharedEvent> events_;  // Not published yet.
   std::vector<std::pair<Writer, chat::CommandResult>> results_;  // Not delivered yet.
   std::size_t executed_since_flush_ = 0;
   std::optional<SteadyTime> transaction_started_at_;  // Empty if no transaction is open.

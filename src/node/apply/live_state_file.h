@@ -42,7 +42,7 @@ class LiveStateFile {
 
  private:
   mutable std::mutex mutex_;
-  chat::StateOptions options_;  // guarded by mutex_
+  chat::StateOptions options_;  // Guarded by mutex_.
   std::atomic<std::uint64_t> generation_{0};
 };
 

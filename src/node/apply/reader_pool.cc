@@ -12,8 +12,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kReadsPerSnapshot = 32;
-// No further read starts in a read snapshot of this age. A single query is short, so this keeps every read
-// snapshot under 1 s.
+// Several reads share one read snapshot, but no further read starts once the read snapshot is this old. A
+// single query is short, so no read snapshot stays open for more than 1 s.
 constexpr std::chrono::milliseconds kMaxReadSnapshotAge{200};
 
 }  // namespace
@@ -78,9 +78,9 @@ bool ReaderPool::is_foreign(const chat::Reader& reader) const {
 std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
                                     std::size_t first) {
   const auto asked_at = freshness_.current_as_of();
-  // The responses report their age from `asked_at`, the last time at which the state was known to be current.
-  // Loading `min_position` afterwards ensures that the read snapshot is at least as new as the state was at
-  // that time.
+  // `asked_at` is the last time at which the state was known to be current, and the responses report the age
+  // of their data from that time. The read snapshot must therefore be at least as new as the state was then.
+  // To ensure this, `min_position` is loaded after `asked_at`, and an older read snapshot is rejected below.
   const base::Position min_position(progress_.committed.load(std::memory_order_acquire));
   if (auto begun = reader.begin(); !begun) {
     fail(reads[first], base::NodeProblem::state_unreadable,

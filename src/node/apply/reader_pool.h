@@ -35,8 +35,8 @@ class ReaderPool {
   ReaderPool(const ReaderPool&) = delete;
   ReaderPool& operator=(const ReaderPool&) = delete;
 
-  // Queues a read for which the committed state is already recent enough. If the queue is full, the read
-  // fails at once with RESOURCE_EXHAUSTED.
+  // Queues a read. The caller must have waited until the state is recent enough for that read. If the queue
+  // is full, the read fails at once with RESOURCE_EXHAUSTED.
   void submit(PendingRead read);
   // Sets the log's cluster id once it is known. From then on, the pool refuses to read a state of another
   // cluster.

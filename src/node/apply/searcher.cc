@@ -14,7 +14,8 @@ constexpr std::chrono::seconds kIndexPollInterval{1};
 constexpr std::chrono::seconds kIndexRetryDelay{10};
 // The longest time that a search waits for the index to catch up.
 constexpr std::chrono::milliseconds kMaxIndexCatchUpTime{700};
-// The node is busy if it applied more entries than this since the last poll.
+// The node counts as busy if it has applied more entries than this since the last poll. A busy node postpones
+// indexing new messages, and indexes only changes to the messages that are already in the index.
 constexpr std::uint64_t kBusyEntries = 100;
 constexpr std::chrono::seconds kPurgeTimeAtStop{1};
 
@@ -69,7 +70,9 @@ void Searcher::run(const std::stop_token& stop) {
       is_busy = applied > std::exchange(applied_at_last_poll, applied) + kBusyEntries;
       has_work = progress_.committed != complete_at_ || !index_.has_file();
       if (!has_work) {
-        reader_.reset();  // An open connection would keep a replaced state file on the disk.
+        // Close the connection to the state while the index is idle. If the state file is replaced, an open
+        // connection would keep the old file's space in use.
+        reader_.reset();
       }
     }
     if (has_work) {
@@ -140,7 +143,9 @@ base::Result<void> Searcher::begin_read_snapshot() {
 
 base::Result<Searcher::Progress> Searcher::index_step(Scope scope) {
   if (!ports_.has_space()) {
-    reader_.reset();  // An open connection would keep a replaced state file on the disk.
+    // Close the connection to the state. If the state file has been replaced, an open connection would keep
+    // the old file's space in use.
+    reader_.reset();
     return Progress::behind;
   }
   if (const auto begun = begin_read_snapshot(); !begun) {
@@ -160,7 +165,8 @@ base::Result<SearchResults> Searcher::run_search(const PendingSearch& search) {
         base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The search timed out."));
   }
   auto progress = index_step();
-  // Retries once, because a failed step deletes a damaged index file.
+  // If the step failed because the index file is damaged, it has deleted that file. Retry once, which starts
+  // a new index.
   progress = progress ? progress : index_step();
   while (progress == Progress::behind && ports_.has_space() &&
          std::chrono::steady_clock::now() < began + kMaxIndexCatchUpTime) {

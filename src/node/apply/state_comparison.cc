@@ -14,12 +14,13 @@
 namespace parley::node {
 namespace {
 
-// Several comparisons are kept, because a node may lag behind the others.
+// The most state comparisons that are kept at once. More than one is needed, because a lagging node may still
+// report its hash for an older one.
 constexpr std::size_t kMaxComparisons = 4;
 constexpr std::int64_t kDay_ms = std::int64_t{24} * 3600 * 1000;
 constexpr std::chrono::minutes kRecheckAfterDifference{5};
-// After this uptime, a member that has sent no Hello is assumed to run the newest release. Log compaction
-// uses the same rule.
+// Once this node has been running for this long, a member that has sent it no Hello is assumed to run the
+// newest release, and so to support the comparison. Log compaction uses the same rule.
 constexpr std::chrono::hours kAssumeCompareSupportAfter{1};
 constexpr std::chrono::milliseconds kMaxHashResendInterval{60'000};
 // How long to wait for more hashes before raising the alarm that no majority agrees.
@@ -73,9 +74,9 @@ void StateComparison::on_report(const raft::Member& from, const StateReport& rep
   }
 }
 
-// Sends this node's hash to all members once. After that, it resends the hash with backoff to the members
-// that have not reported, and asks for theirs. A member that has not reached the entry yet sends its hash
-// unasked once it has.
+// The first call sends this node's state hash to all members. Later calls resend the hash, with backoff, to
+// the members that have not reported their own hash, and ask for it. A member that has not yet applied the
+// CompareStates entry cannot reply, but sends its hash by itself after applying that entry.
 void StateComparison::exchange_hashes(Comparison& comparison, SteadyTime now) {
   const auto own = comparison.reports.find(self_);
   if (own == comparison.reports.end() || now < comparison.next_send_at) {
@@ -162,9 +163,9 @@ std::optional<base::Position> StateComparison::diverged_at() const {
 
 // ---- The leader's part ----
 
-// Returns the members that are not known to support CompareStates. A member that has sent no Hello since this
-// node started is assumed to support the command if an earlier comparison has taken place, or after
-// kAssumeCompareSupportAfter.
+// Returns the members that are not known to support CompareStates. A member's release is unknown if it has
+// sent no Hello since this node started. Such a member is assumed to support the command if an earlier
+// comparison has taken place, or once this node has been running for kAssumeCompareSupportAfter.
 std::vector<base::NodeId> StateComparison::outdated_members(SteadyTime now) const {
   const bool assume_upgraded = !comparisons_.empty() || now - started_at_ >= kAssumeCompareSupportAfter;
   std::vector<base::NodeId> outdated;
@@ -215,8 +216,8 @@ std::optional<AdminOutcome> StateComparison::advance(VerifyOperation& verificati
     return AdminRefused{.reason = AdminRefusal::not_leader};
   }
   if (verification.entry && core.term() != verification.entry->term) {
-    verification.entry
-        .reset();  // The entry may have been lost in a change of leader, so it is proposed again.
+    // The entry may have been lost in a change of leader, so it is proposed again.
+    verification.entry.reset();
   }
   if (auto outdated = outdated_members(now); !outdated.empty()) {
     return AdminRefused{.reason = AdminRefusal::older_release, .nodes = std::move(outdated)};

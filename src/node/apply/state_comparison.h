@@ -32,7 +32,8 @@ class StateComparison {
   StateComparison(const RaftLog& log, const FormatNegotiation& formats, Send send, IsReachable is_reachable,
                   SteadyTime now);
 
-  // Records this node's own hashes, once the Applier has computed them.
+  // Records the hashes of this node's own state for one comparison between the nodes. The Applier computes
+  // them when it applies a chat::CompareStates command.
   void on_own_hash(const chat::RecomputedHash& state, SteadyTime now);
   // Records that this node's state came from a snapshot or an earlier process run, as of `position`. This
   // node will have no hashes for comparisons up to that position.
@@ -64,7 +65,8 @@ class StateComparison {
     SteadyTime started_at;
     SteadyTime next_send_at;
     std::chrono::milliseconds send_interval{1000};
-    std::vector<base::NodeId> logged_nodes;  // The differing nodes that were last written to the log output.
+    // The differing nodes that the last log line named, so that the same line is not logged again.
+    std::vector<base::NodeId> logged_nodes;
   };
   struct VerifyOperation {
     PendingAdminOperation pending;
@@ -78,7 +80,9 @@ class StateComparison {
   [[nodiscard]] std::vector<base::NodeId> outdated_members(SteadyTime now) const;
   // Returns the operation's outcome, or nullopt if the operation is still in progress.
   [[nodiscard]] std::optional<AdminOutcome> advance(VerifyOperation& verification, SteadyTime now) const;
-  // Returns nullopt if a reachable member has not reported its hash yet and the deadline has not passed.
+  // Returns the result of the comparison at `position`, for an operator's request to verify the states.
+  // Returns nullopt while a reachable member has not reported its hash, unless the deadline has passed
+  // (`is_expired`).
   [[nodiscard]] std::optional<StatesCompared> build_result(base::Position position, bool is_expired) const;
 
   const RaftLog& log_;

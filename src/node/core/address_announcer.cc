@@ -10,8 +10,9 @@ namespace {
 constexpr std::chrono::milliseconds kAnnounceCheckInterval{1000};
 // Replaces kAnnounceCheckInterval until all voters have announced their addresses.
 constexpr std::chrono::milliseconds kFastAnnounceCheckInterval{250};
-// The deadline is short, so that an announcement that found no leader is retried soon. The web app cannot
-// fail over to a node whose addresses are unknown. A duplicate announcement is harmless.
+// The deadline for the write that announces this node's addresses. It is short, so that an announcement that
+// found no leader is retried soon. That matters because the web app cannot fail over to a node whose
+// addresses are unknown. A duplicate announcement is harmless.
 constexpr std::chrono::seconds kAnnounceDeadline{2};
 
 }  // namespace
@@ -53,7 +54,8 @@ void AddressAnnouncer::announce_if_outdated(SteadyTime now) {
   write->command = base::Payload(chat::encode(own_));
   write->deadline = now + kAnnounceDeadline;
   write->permit = std::move(*permit);
-  // The result is ignored. The next check reads the state again, and retries if the deadline has passed.
+  // The result is ignored. If the write fails, the state still has the old addresses, so a later call of this
+  // function proposes the write again once the deadline has passed.
   write->done = [](const base::Result<chat::CommandResult>&) {};
   announce_deadline_ = write->deadline;
   writes_.submit(std::move(write), now);

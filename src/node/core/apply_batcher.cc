@@ -12,7 +12,8 @@
 namespace parley::node {
 namespace {
 
-// Limits the backlog that a follower must apply if it becomes leader to a few milliseconds of work.
+// Keeps a follower's backlog of unapplied entries so small that, if the follower becomes the leader, applying
+// them takes only a few milliseconds.
 constexpr std::size_t kMaxDeferredEntries = 256;
 constexpr std::chrono::milliseconds kMaxApplyDelay{40};
 

@@ -25,8 +25,8 @@ bool BootstrapDriver::on_append(const raft::AppendRequest& append) {
     return true;
   }
   auto decoded = raft::decode_founding(append.entries.front().data.view());
-  // Unlike an offer, this entry 1 need not name this node. The leader replicates only to members, so the
-  // request itself proves that this incarnation belongs to the leader's cluster.
+  // The record in entry 1 need not list this node, as it must in a BootstrapOffer. The leader replicates only
+  // to members, so the AppendRequest itself proves that this incarnation belongs to the leader's cluster.
   if (!decoded || !bootstrapper_.may_join()) {
     return false;
   }
@@ -43,7 +43,8 @@ void BootstrapDriver::on_snapshot(const raft::BootstrapRecord& record) {
 void BootstrapDriver::tick(SteadyTime now) {
   maybe_create_record(now);
   for (const raft::Member& peer : bootstrapper_.take_offers()) {
-    // If the offer is lost in transit, the peer's next Hello triggers another.
+    // Offer the bootstrap record to the peer, and retry at the next tick if it cannot be sent. An offer that
+    // is sent but lost needs no retry here, because the peer's next Hello triggers another.
     if (!ports_.send(peer.id, BootstrapOffer{*record_})) {
       bootstrapper_.requeue_offer(peer);
     }

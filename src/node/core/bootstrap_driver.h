@@ -34,9 +34,11 @@ class BootstrapDriver {
   [[nodiscard]] bool on_append(const raft::AppendRequest& append);
   // Takes entry 1 from a received snapshot, if this node lacks it.
   void on_snapshot(const raft::BootstrapRecord& record);
-  // Creates entry 1 if this node should do so now, and sends the offers that are due.
+  // Creates entry 1 if this node should do so now, and sends the BootstrapOffer messages that are due to the
+  // other nodes.
   void tick(SteadyTime now);
-  // Returns true once, when entry 1 has reached the disk. Only then may the rest of the node learn of it.
+  // Completes the bootstrap if entry 1 has reached the disk. Returns true only on the call that completes it.
+  // The rest of the node must not use entry 1 before then.
   [[nodiscard]] bool try_finish();
 
   // Returns true if entry 1 is on this node's disk.

@@ -20,7 +20,8 @@ namespace parley::node {
 struct PeerMessagesReceived {
   raft::Member from;
   std::vector<PeerMessage> messages;  // Messages that arrived together, in order.
-  Permit permit;                      // One permit per message, which limits the number of queued messages.
+  // Holds one permit for each message. The permits limit how many peer messages can be queued.
+  Permit permit;
 };
 struct HelloReceived {
   Hello hello;
@@ -46,7 +47,8 @@ struct EntriesFetched {
   raft::FetchRequest request;
   std::vector<raft::Entry> entries;
 };
-// Writes that are committed, but that this node cannot apply and so has no results for. They must be retried.
+// Writes that are committed, but have no result because this node cannot apply entries. They are returned to
+// the core loop, which must retry them.
 struct ReturnedWrites {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;

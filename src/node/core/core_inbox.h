@@ -21,8 +21,9 @@ class CoreInbox {
 
   // Returns false, and leaves `event` unchanged, if the inbox is full or closed.
   [[nodiscard]] bool try_push(CoreEvent&& event);
-  // Blocks while the inbox is full. The core thread would deadlock if it waited, so it may exceed the
-  // capacity instead. Returns false, and leaves `event` unchanged, if the inbox is closed.
+  // Adds `event`, and blocks while the inbox is full. A call from the core thread never blocks, and exceeds
+  // the capacity instead, because only that thread empties the inbox. Returns false, and leaves `event`
+  // unchanged, if the inbox is closed.
   [[nodiscard]] bool push_blocking(CoreEvent&& event);
   // Like push_blocking(), but calls cancel_event() if the inbox is closed. Blocking cannot deadlock, because
   // the core thread never waits for the threads that post events.

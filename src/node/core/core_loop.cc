@@ -169,8 +169,9 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
   for (PeerMessage& message : received.messages) {
     on_message(received.from, message);
   }
-  // Any traffic from the leader postpones the early election, except a lone PeerGossip. A leader that has
-  // stepped down sends gossip like any follower, and must not look like a working leader because of it.
+  // Any traffic from the leader shows that it is alive, and postpones the early election. The exception is a
+  // lone PeerGossip, the message in which followers periodically exchange addresses. A leader that has
+  // stepped down sends it like any follower, and must not look like a working leader because of it.
   if (received.messages.size() != 1 || !std::holds_alternative<PeerGossip>(received.messages.front())) {
     log_.on_peer_activity(received.from);
   }
@@ -179,7 +180,7 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
 void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   if (auto* raft_message = std::get_if<RaftMessage>(&message)) {
     if (!raft::is_member(peers_.members(), from)) {
-      // The peer connected before it was removed from the cluster.
+      // The peer has been removed from the cluster, but still uses a connection from before its removal.
       membership_manager_.on_non_member(from, now_);
     }
     on_raft(from, *raft_message);
@@ -240,8 +241,9 @@ void CoreLoop::handle(HelloReceived& received) {
   } else if (bootstrap_.is_bootstrapped() && peers_.is_join_request(received.hello)) {
     peers_.on_join_request(received.hello, HelloSource::direct, now_);
   }
-  // Report non-members even if they were admitted, because admission accepts every node of this cluster while
-  // no leader is known.
+  // A peer that has this cluster's id but is not a member may have been removed, so pass it to the membership
+  // manager, which informs such peers of their removal. Do this even for an admitted peer, because admission
+  // accepts every node with this cluster's id while no leader is known.
   if (bootstrap_.record() && received.hello.cluster_id == bootstrap_.record()->cluster_id &&
       !raft::is_member(peers_.members(), received.hello.self)) {
     membership_manager_.on_non_member(received.hello, now_);
@@ -252,7 +254,8 @@ void CoreLoop::handle(HelloReceived& received) {
 void CoreLoop::handle(LinkUp& up) {
   peers_.on_link_up(up.peer);
   if (membership_manager_.supports_current_protocol(up.peer.id)) {
-    // If this message is lost, so is the link, and the next link sends the message again.
+    // This message can be lost only if the link breaks, and it is then sent again when the link comes back
+    // up.
     [[maybe_unused]] const bool sent = ports_.send(up.peer.id, rollback_detector_.positions_message());
   }
   bootstrap_.on_link_up(up.peer);
@@ -263,7 +266,8 @@ void CoreLoop::handle(LinkUp& up) {
 void CoreLoop::handle(LinkDown& down) {
   peers_.on_link_down(down.peer);
   bootstrap_.on_link_down(down.peer);
-  // Start an early election only if this node's own link closed and the immediate reconnect failed (rule 10).
+  // Start an early election only for LinkLoss::closed, which means that this node's own link closed and the
+  // immediate reconnect failed (rule 10).
   if (down.cause == LinkLoss::closed) {
     log_.on_connection_lost(down.peer, membership_manager_.candidacies(), now_);
   }
@@ -307,8 +311,9 @@ void CoreLoop::handle(PrepareStop&) {
 void CoreLoop::on_health_changed() {
   log_.set_may_lead(health_.may_lead() && !removal_.is_removed());
   calls_.set_may_serve(health_.may_lead());
-  // If this node can no longer lead, give up leadership now instead of at the next tick. A failed applier
-  // hands its writes back for a retry, and this node would otherwise propose them again itself.
+  // If this node is no longer eligible to lead, give up leadership now instead of at the next tick. When the
+  // applier fails, it returns its unfinished writes so that they are retried. If this node were still the
+  // leader, it would propose those writes again although it cannot apply them.
   membership_manager_.check_own_eligibility();
 }
 
@@ -334,7 +339,8 @@ void CoreLoop::handle(SnapshotFinalized& finalized) {
   if (!snapshot_installer_.install_snapshot(finalized)) {
     return;
   }
-  // The snapshot already includes these entries, so they yield no results. Their writers must retry.
+  // Discard the committed entries that were still waiting to be applied, because the snapshot already
+  // includes their effects. They therefore yield no results here, and their writes must be retried.
   ReturnedWrites covered = apply_batcher_.discard_entries();
   handle(covered);
 }
@@ -373,7 +379,9 @@ void CoreLoop::tick() {
   calls_.tick(now_);
   bootstrap_.tick(now_);
   if (peers_.update_members()) {
-    status_reporter_.mark_due(now_);  // Uploads must see the new voters before any later entry is applied.
+    // Publish the status in this iteration. The blob service takes the list of voters from the status, and
+    // must copy uploads to the new voters before any later entry is applied.
+    status_reporter_.mark_due(now_);
   }
   if (removal_.check_own_log()) {
     status_reporter_.publish(now_);
@@ -403,9 +411,10 @@ void CoreLoop::tick_snapshots_and_comparison() {
   }
 }
 
-// Releases before peer protocol 1 can neither read a compacted log nor receive a snapshot, and an operator
-// may roll back until the last node is upgraded. So the first compaction waits until all members support the
-// protocol. A member that has sent no Hello is assumed to be upgraded after kAssumeUpgradedAfter.
+// Releases before peer protocol 1 can neither read a compacted log nor receive a snapshot. Until the last
+// node is upgraded, an operator may still downgrade any node to such a release. So the first compaction waits
+// until all members support the protocol. A member that has sent no Hello is assumed to be upgraded after
+// kAssumeUpgradedAfter.
 bool CoreLoop::may_compact() const {
   // A compaction point at entry 1 does not count as a compaction. A log that still has all its entries uses
   // such a point only to record the name of a new state file, such as a received snapshot.
@@ -417,8 +426,9 @@ bool CoreLoop::may_compact() const {
 }
 
 void CoreLoop::update_space_levels() {
-  // Remember the majority's space level. On a leader, this replaces the level that the previous leader sent
-  // with a newly computed one. On a follower, it changes nothing.
+  // A leader computes the majority's space level anew, and stores it in place of the previous value, which
+  // may have come from the previous leader. On a follower, majority_level() just returns the stored value, so
+  // this line changes nothing.
   disk_quota_.set_majority_level(disk_quota_.majority_level(log_.core()));
   update_write_space_level();
   snapshot_manager_.set_space_level(disk_quota_.own_level());
@@ -427,7 +437,8 @@ void CoreLoop::update_space_levels() {
 }
 
 // Passes the majority's space level to the WriteRouter, which refuses writes while the disks are full. This
-// also runs before each batch of writes, so that writes are refused whenever the status reports full disks.
+// is called before each batch of writes too, so that no write is accepted after the node's status has begun
+// to report full disks.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());
@@ -501,8 +512,9 @@ void CoreLoop::send(raft::Message message) {
   [[maybe_unused]] const bool sent = ports_.send(to, std::move(out));
 }
 
-// The clock observes a timestamp only when its entry goes into the log. A refused proposal, or an entry from
-// a stale leader, must not count as logged time.
+// Passes the timestamps of the entries to the cluster clock here, where they go into the log, and no earlier.
+// The timestamp of a refused proposal, or of an entry from a stale leader, never reaches the log, and so must
+// not advance the clock.
 bool CoreLoop::store(raft::StorageBatch& batch) {
   observe_timestamps(batch.entries);
   return ports_.store(batch);

@@ -96,7 +96,7 @@ class CoreLoop final : private RaftPorts {
   void on_raft(const raft::Member& from, const RaftMessage& message);
   void on_health_changed();
 
-  // The steps of a loop iteration after the events.
+  // Each loop iteration runs these steps after it has handled its events.
   void tick();
   void tick_snapshots_and_comparison();
   [[nodiscard]] bool may_compact() const;
@@ -120,7 +120,7 @@ class CoreLoop final : private RaftPorts {
 
   // The log.
   RaftLog log_;
-  LogStatus log_status_;  // As of the last change of leader, term or role.
+  LogStatus log_status_;  // A copy, refreshed only when the leader, the term or this node's role changes.
   ClusterClock clock_;
   LeaderHistory leader_history_;
 

@@ -17,11 +17,12 @@
 namespace parley::node {
 
 struct CoreLoopOptions {
-  std::vector<ListedNode> cluster_list;        // The `--cluster` list.
-  std::vector<std::string> join;               // Addresses of nodes to ask for admission.
-  bool must_join = false;                      // If true, this node never bootstraps a cluster.
-  std::vector<base::NodeId> former_members{};  // See BootstrapGuard::must_be_empty.
-  chat::AnnounceNode addresses;                // This node's addresses, to be announced in the log.
+  std::vector<ListedNode> cluster_list;  // The `--cluster` list.
+  std::vector<std::string> join;         // Addresses of nodes to ask for admission.
+  bool must_join = false;                // If true, this node never bootstraps a cluster.
+  // This node bootstraps only after each of these nodes has reported an empty log (see BootstrapGuard).
+  std::vector<base::NodeId> former_members{};
+  chat::AnnounceNode addresses;  // This node's addresses, to be announced in the log.
   std::chrono::milliseconds tick{20};
   WriteLimits writes;
   ReadLimits reads;
@@ -32,7 +33,9 @@ struct CoreLoopOptions {
   LogRetention retention;
   std::string state_file;  // The name of the state file, as recorded in the log.
   std::vector<raft::DurablePosition> durable_positions;  // Recovered from the log (rule 14).
-  std::uint64_t first_forward_id = 1;  // For forwarded writes and calls. Random in each process run.
+  // The id of the first write or call that this node forwards to the leader. It is random in each process
+  // run, so that a reply meant for an earlier run matches no request.
+  std::uint64_t first_forward_id = 1;
 };
 
 }  // namespace parley::node

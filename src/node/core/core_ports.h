@@ -46,15 +46,18 @@ class CorePorts : public SnapshotPorts {
   // Starts reading the announced node addresses from the state. If the read succeeds, the core loop receives
   // an AnnouncedAddressesRead event.
   virtual void read_announced_addresses() = 0;
-  // `wall_unix_ms` is this node's estimate of the cluster's wall time at the moment `at`.
+  // Makes `status` available to the node's other threads. `wall_unix_ms` is this node's estimate of the
+  // cluster's wall time at the moment `at`.
   virtual void publish_status(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) = 0;
   // Reads the node's wall clock. The core loop never reads a clock directly.
   [[nodiscard]] virtual std::int64_t wall_unix_ms() = 0;
   // Reads a clock that keeps running while the machine is suspended. It measures the age of stale reads.
   [[nodiscard]] virtual BootTime boot_time() = 0;
-  // Queues a QuarantineState for the apply thread. Returns false if the caller must retry later.
+  // Makes the apply thread set aside this node's state, whose hash differed from the majority's at position
+  // `hashed_at` (rule 13). Returns false if the caller must retry later.
   [[nodiscard]] virtual bool quarantine_state(base::Position hashed_at) = 0;
-  // Returns a random cluster id and state seed for a new cluster.
+  // Returns the random values for a new cluster: its id, and the seed from which the state derives the key
+  // for session tokens.
   [[nodiscard]] virtual BootstrapSecrets make_bootstrap_secrets() = 0;
 };
 

@@ -25,10 +25,11 @@ class HeartbeatReports {
         membership_(membership),
         ports_(ports) {}
 
-  // Adds this node's report to an outgoing message, if the message is a heartbeat or a response to one.
+  // If `out` is a heartbeat or a response to one, adds this node's report to it: the fields of RaftMessage
+  // that Raft itself does not use, such as the wall time and the space level.
   void attach(RaftMessage& out, SteadyTime now);
-  // Records the report in an incoming message. Raft must have handled the message first, because it may
-  // change the leader.
+  // Records the values that the sender has attached to `message`, such as its wall time. Raft must have
+  // handled the message first, because the message may change who is the leader.
   void on_message(const raft::Member& from, const RaftMessage& message, SteadyTime now);
 
  private:

@@ -15,9 +15,10 @@ namespace parley::node {
 class LeaderHistory {
  public:
   void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
-  // Call this when a message arrives from the leader of `term`. The leader itself calls it while its lease
-  // holds. Contact with a leader that on_status() has not recorded yet is ignored, because the gap is
-  // measured from the last contact with the previous leader.
+  // Records the time of the latest contact with the leader. At the next change of leader, the period without
+  // a leader is measured from this time. Call this when a message arrives from the leader of `term`. The
+  // leader itself calls it while its lease holds. Contact with a new leader that on_status() has not recorded
+  // yet is ignored, so that it does not overwrite the last contact with the previous leader.
   void on_leader_contact(raft::Term term, SteadyTime now);
   // Returns the last 20 changes, oldest first.
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }

@@ -52,8 +52,9 @@ std::optional<EntryId> MaintenanceProposer::propose_next(SteadyTime now) {
   return entry;
 }
 
-// The state format is raised once all members support the newest one (rule 19). A state in the first format
-// is skipped, because it has no rooms or files, and its next account command raises it.
+// Whether the leader should raise the state format now, which it does once all members support the newest one
+// (rule 19). A state in the first format is left alone. It has no rooms or files to convert, and the next
+// command that concerns an account raises its format anyway.
 bool MaintenanceProposer::can_raise_format() const {
   const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
   return format > chat::StateFormat::first && format < chat::kNewestStateFormat &&

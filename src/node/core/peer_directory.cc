@@ -50,8 +50,9 @@ bool PeerDirectory::is_join_request(const Hello& hello) const {
     return false;
   }
   const ListedNode self{self_.id, options_.addresses.peer_address};
-  // Recognize a wiped member by its address, because all nodes in its `--cluster` list may have been
-  // replaced.
+  // A node may normally join if its `--cluster` list is empty, equals this node's list, or names this node.
+  // But a member whose disk was wiped still has its old list, and all other nodes in that list may have been
+  // replaced since. Therefore also accept a node that has a member's id and address.
   const bool has_member_id_and_address =
       std::ranges::any_of(raft::all_members(log_.core().configuration()),
                           [&](const raft::Member& member) { return member.id == hello.self.id; }) &&
@@ -101,9 +102,11 @@ bool PeerDirectory::update_members() {
 
 void PeerDirectory::update_connections(bool is_bootstrapped) {
   const auto leader = log_.core().leader();
-  // This node's configuration may be out of date if there is no leader, or if the configuration lacks the
-  // leader or this node itself. In the last case, this node is joining and has not received the entry that
-  // added it, so it may not know other members either.
+  // This node's configuration may be out of date in three cases:
+  // - There is no leader.
+  // - The configuration does not contain the leader.
+  // - The configuration does not contain this node. The node is then joining, and has not yet received the
+  //   entry that added it, so it may not know other members either.
   admission_.set_configuration_outdated(!leader || !raft::is_member(members_, *leader) ||
                                         !raft::is_member(members_, self_));
   auto peers = addresses_.peers_to_dial(members_, leader, is_bootstrapped);

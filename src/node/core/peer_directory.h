@@ -29,9 +29,12 @@ class PeerDirectory {
   // Records that a message from `peer` has arrived.
   void on_contact(base::NodeId peer, SteadyTime now) { last_contact_[peer] = now; }
   void on_admitted_hello(const Hello& hello, SteadyTime now);
-  // Returns true if the Hello comes from a node without data that was started with `--join`, was added by an
-  // operator, or is a member that lost its log. A node that is bootstrapping a different cluster and has
-  // dialled a wrong address does not qualify.
+  // Returns true if the Hello comes from a node that has no data and is meant to join this cluster, because
+  // the node:
+  // - was started with `--join`, or with a `--cluster` list that names this node or equals its list,
+  // - was added by an operator, or
+  // - is a member that lost its log.
+  // A node that is bootstrapping a different cluster and has dialled a wrong address does not qualify.
   [[nodiscard]] bool is_join_request(const Hello& hello) const;
   void on_join_request(const Hello& hello, HelloSource source, SteadyTime now);
   // Records addresses that another member has relayed.
@@ -45,13 +48,14 @@ class PeerDirectory {
   void on_bootstrapped(const base::ClusterId& cluster_id);
   // Adopts the log's configuration. Returns true if it has changed.
   [[nodiscard]] bool update_members();
-  // Passes the peers to dial to the transport, and the non-members that may connect to Admission.
+  // Updates two lists: the peers that the transport dials, and the non-members that Admission accepts.
   void update_connections(bool is_bootstrapped);
   // Periodically sends the members' addresses to the other followers. The leader neither sends nor receives
   // them, because a node that reaches the leader learns all addresses from the log.
   void relay_addresses(const LogStatus& status, SteadyTime now);
 
-  // Returns the configuration that Admission has. It can lag behind the log's by one tick.
+  // Returns the configuration that was last passed to Admission, which checks Hellos against it. It can lag
+  // behind the log's configuration by one tick.
   [[nodiscard]] const raft::Configuration& members() const { return members_; }
   [[nodiscard]] const AddressBook& addresses() const { return addresses_; }
   // Returns the peers whose link is up.

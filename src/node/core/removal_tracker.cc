@@ -21,11 +21,13 @@ bool RemovalTracker::check_own_log() {
 
 bool RemovalTracker::on_message(const raft::Member& from, const RemovalMessage& message, bool has_cluster,
                                 SteadyTime now) {
-  // This node's own log may have committed the removal in this loop iteration.
+  // Check the log before the message, because an entry that removes this node may have been committed earlier
+  // in this loop iteration.
   if (check_own_log()) {
     return true;
   }
-  // A node whose log was rolled back to empty knows no cluster, but must still learn when it may rejoin.
+  // A node without a cluster id ignores these messages, with one exception. A node whose log was rolled back
+  // to empty has no cluster id either, but needs `wipe_and_rejoin` to learn when it may rejoin.
   const bool awaits_wipe =
       rollback_detector_.is_rolled_back() && message.kind == RemovalMessage::Kind::wipe_and_rejoin;
   if ((!has_cluster && !awaits_wipe) || is_removed_) {
@@ -49,7 +51,7 @@ void RemovalTracker::report_log_rollback(SteadyTime now) {
   }
   next_rollback_report_ = now + kRollbackReportInterval;
   for (const auto& [id, member] : peers_.links()) {
-    // The next report replaces a lost message.
+    // A failed send needs no handling, because the report is repeated periodically.
     [[maybe_unused]] const bool sent =
         ports_.send(id, RemovalMessage{.kind = RemovalMessage::Kind::log_rolled_back});
   }

@@ -1,6 +1,7 @@
 // RemovalTracker handles the two ways in which this node's membership can end. Either the node is removed
-// from the cluster, or its log was rolled back and it must wipe its data and rejoin (docs/protocol.md,
-// rule 14). In both cases the process exits once the status says so.
+// from the cluster, or its log was rolled back and it must wipe its data and rejoin (docs/protocol.md, rule
+// 14). In both cases this class only sets a flag. The flag appears in the node's status, and the process then
+// exits.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -23,11 +24,12 @@ class RemovalTracker {
         peers_(peers),
         ports_(ports) {}
 
-  // Detects the removal of this node from its own log. A node that was offline gets a RemovalMessage instead.
-  // Returns true if is_removed() has just become true.
+  // Checks whether a committed configuration in this node's own log has removed the node. A node that was
+  // offline during its removal never receives that entry, and gets a RemovalMessage instead. Returns true if
+  // is_removed() has just become true.
   [[nodiscard]] bool check_own_log();
-  // `has_cluster` is true if this node knows entry 1. Returns true if is_removed() or must_wipe_and_rejoin()
-  // has just become true.
+  // Handles a peer's message about a removal or a rolled-back log. `has_cluster` is true if this node has the
+  // cluster's bootstrap entry. Returns true if is_removed() or must_wipe_and_rejoin() has just become true.
   [[nodiscard]] bool on_message(const raft::Member& from, const RemovalMessage& message, bool has_cluster,
                                 SteadyTime now);
   // If this node's log was rolled back, periodically reports that to all peers. Only the leader replies.
@@ -45,7 +47,7 @@ class RemovalTracker {
   const RollbackDetector& rollback_detector_;
   const PeerDirectory& peers_;
   CorePorts& ports_;
-  bool is_member_ = false;  // According to the newest configuration that this node knows to be committed.
+  bool is_member_ = false;  // Whether this node is in the newest configuration that it knows to be committed.
   bool is_removed_ = false;
   bool must_wipe_and_rejoin_ = false;
   SteadyTime next_rollback_report_;

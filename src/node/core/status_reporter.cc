@@ -88,7 +88,7 @@ MemberStatus StatusReporter::member_status(const raft::Member& member, bool is_v
     view.http_address = logged->http_address;
   }
   if (member == self_) {
-    // Use the options, because this node's addresses may not have been announced in the log yet.
+    // Take this node's addresses from its settings, because they may not have been announced in the log yet.
     view.peer_address = sources_.own_addresses.peer_address;
     view.client_address = sources_.own_addresses.client_address;
     view.http_address = sources_.own_addresses.http_address;
@@ -105,7 +105,8 @@ MemberStatus StatusReporter::member_status(const raft::Member& member, bool is_v
   if (const auto contact = sources_.peers.last_contact(member.id)) {
     view.last_contact_ms = elapsed_ms(*contact, now);
   }
-  // Followers of older releases send nothing to each other, so an open link counts as healthy.
+  // On a follower, a peer with an open link counts as healthy even without recent messages, because followers
+  // of older releases send nothing to each other.
   view.healthy = sources_.peers.has_recent_contact(member.id, now) ||
                  (status.role != raft::Role::leader && sources_.peers.links().contains(member.id));
   return view;

@@ -29,7 +29,7 @@ class StatusReporter {
   struct Sources {
     const chat::AnnounceNode& own_addresses;
     const RaftLog& log;
-    const LogStatus& log_status;  // As of the last change of leader, term or role.
+    const LogStatus& log_status;  // Refreshed only when the leader, the term or the role changes.
     const LocalHealth& health;
     const ClusterClock& clock;
     const WriteRouter& writes;

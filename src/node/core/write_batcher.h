@@ -25,7 +25,8 @@ class WriteBatcher {
   void add(const raft::Member& origin, ForwardWrite&& forward) {
     writes_.emplace_back(ReceivedForward{origin, std::move(forward)});
   }
-  // Returns true if the caller must call submit() now.
+  // Returns true if group commit should stop delaying the collected writes. The caller must then call
+  // submit().
   [[nodiscard]] bool try_release(bool is_batch_in_flight, bool is_leader, SteadyTime now) {
     return group_commit_.try_release_batch(
         {.writes = writes_.size(), .is_batch_in_flight = is_batch_in_flight, .is_leader = is_leader}, now);
@@ -35,7 +36,8 @@ class WriteBatcher {
   void stop();
 
   [[nodiscard]] bool is_empty() const { return writes_.empty(); }
-  // Returns the time at which the waiting writes are released in any case, or nullopt if no write is waiting.
+  // Returns the latest time at which group commit will release the waiting writes, or nullopt if no write is
+  // waiting.
   [[nodiscard]] std::optional<SteadyTime> deadline() const { return group_commit_.deadline(); }
 
  private:

@@ -18,7 +18,8 @@ bool BlobReadiness::observe(const NodeStatus& status, std::optional<std::uint32_
   const bool is_voter = is_confirmed_voter(status);
   const std::scoped_lock lock(mutex_);
   const bool has_returned = was_absent_ && !is_absent;
-  // Uploads wait for voters only, so a learner may have missed some since its last catch-up.
+  // An upload succeeds once enough voters have stored it, so a learner may lack recent uploads. A node that
+  // has just become a voter must therefore fetch the missing chunks again before it reports ready.
   const bool was_promoted = !was_voter_ && is_voter && !is_absent;
   was_absent_ = is_absent;
   was_voter_ = is_voter;

@@ -16,12 +16,13 @@ namespace parley::node {
 // failover takes no node out of service, and shorter than the time after which a silent voter is demoted.
 inline constexpr std::chrono::milliseconds kMaxAbsence{5'000};
 
-// A node catches up even if its state refers to no file, because the chat's first upload may not have been
-// applied on this node yet.
+// A node must catch up with blobs even if its state refers to no file, because the chat's first upload may
+// not have been applied on this node yet.
 class BlobReadiness {
  public:
-  // The core loop calls this before it publishes `status`. `age_ms` is the age of this node's state, as in
-  // AsOf. Returns true if the blob thread must be woken to call take_request().
+  // The core loop calls this before it publishes `status`. `age_ms` says how out of date this node's state
+  // may be, or is nullopt if no read barrier has succeeded yet. Returns true if the blob thread must be woken
+  // to call take_request().
   [[nodiscard]] bool observe(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
 
   // Returns true if the blob thread must begin a catch-up now.

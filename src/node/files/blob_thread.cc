@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kMaxBlobPuts = 128;
 constexpr std::size_t kMaxBlobGets = 512;
-// A message takes one permit, plus one for each 4 KiB of data.
+// The number of permits for messages from peers. A message takes one permit, plus one for each 4 KiB of data.
 constexpr std::size_t kMaxBlobMessages = 4'096;
 constexpr std::size_t kMaxBlobTasks = 2 * (kMaxBlobPuts + kMaxBlobGets + kMaxBlobMessages);
 constexpr std::chrono::seconds kBlobDiskCheckInterval{1};
@@ -54,8 +54,8 @@ void BlobThread::run(const std::stop_token& stop) {
       tasks = tasks_.pop_all_until(next);
     }
     members_.reset();
-    // Run only one task between steps. Each task may wait for the disk, and a response should not have to
-    // wait for all queued tasks.
+    // Run only one task before the next call of step(), which advances the BlobService. Each task may wait
+    // for the disk, and the service's responses should not have to wait for all queued tasks.
     if (!tasks.empty()) {
       tasks.front()();
       tasks.pop_front();
@@ -116,8 +116,11 @@ void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDo
 }
 
 void BlobThread::survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) {
-  // Without `verify_position`, `is_fresh` asks each member for a new scrubber round. Nodes of older releases
-  // ignore that flag, so the request also names the position at which the set of blobs last changed.
+  // If `verify_position` is none, the members only check which blobs they have, and `is_fresh` asks each of
+  // them to start a new scrubber round for that. Nodes of older releases ignore `is_fresh`, and start a round
+  // only if they have not yet started one for the request's position. The request therefore carries the
+  // position at which the set of blobs last changed, so that the reports of those nodes also cover the
+  // current blobs.
   const blobs::ScrubRequest check =
       verify_position.is_none()
           ? blobs::ScrubRequest{.position = base::Position(changed_at_), .is_fresh = true}

@@ -34,17 +34,18 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   // Reports that the set of blobs that the state refers to may have changed, as of `position`.
   void on_blobs_changed(base::Position position);
   void on_link_changed();
-  // See BlobReadiness::observe.
+  // Passes the node's status to BlobReadiness::observe(), and wakes the blob thread if that requests a
+  // catch-up.
   void on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
   // While `is_paused` is true, the scrubber deletes no blobs.
   void pause_deletion(bool is_paused);
-  // Fills in the fields about blobs. The caller has filled in `status.as_of`.
+  // Fills in the fields of `status` that describe blobs. `status.as_of` must already be set.
   void fill_status(NodeStatus& status) const;
 
  private:
   using Task = std::move_only_function<void()>;
 
-  // blobs::Ports
+  // The following methods implement blobs::Environment.
   [[nodiscard]] blobs::Time now() override { return std::chrono::steady_clock::now(); }
   [[nodiscard]] const blobs::Members& members() override;
   [[nodiscard]] blobs::CorrelationId next_correlation_id() override {
@@ -61,7 +62,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   // with RESOURCE_EXHAUSTED instead.
   void post_call(const std::shared_ptr<Permits>& permits, auto done, auto operation);
   void run(const std::stop_token& stop);
-  // Returns when the next step is due.
+  // Does the work that is due now, and returns the time at which the next step is due.
   [[nodiscard]] blobs::Time step();
 
   ChatNode& node_;

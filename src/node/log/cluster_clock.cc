@@ -8,9 +8,10 @@
 namespace parley::node {
 namespace {
 
-// A clock counts as slow only if it is this far behind the log, because late heartbeat responses also make
-// clocks look slow. The tolerance is half of the lag at which request ids from clients with correct clocks
-// would be rejected as too far in the future.
+// A node's wall clock counts as slow only if it is at least this far behind the time in the log, because a
+// late heartbeat response also makes a clock look slow. A slow clock starts to do harm at
+// kMaxRequestIdAhead_ms, where request ids from clients with correct clocks are rejected as too far in the
+// future. The tolerance is half of that.
 constexpr std::int64_t kOffsetTolerance_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {
@@ -69,8 +70,9 @@ std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const
   const std::int64_t lower = offsets[(offsets.size() - 1) / 2];
   // With an even number of clocks (for example, when one of three nodes is down), either middle value may be
   // the wrong one. Use the lower value, unless it is clearly behind the wall time in the log. The tolerance
-  // is needed because a late response makes the lower value lag slightly. Without it, the upper value would
-  // be chosen once, enter the log, and then win forever.
+  // is needed because a late response makes the lower value lag slightly. Without the tolerance, that lag
+  // would select the upper value, which would enter the log. The lower value would then always be behind the
+  // log, and would never be used again.
   const bool is_behind = steady_ms(now) + lower + kOffsetTolerance_ms < last_in_log_.wall_unix_ms;
   return is_behind ? offsets[offsets.size() / 2] : lower;
 }

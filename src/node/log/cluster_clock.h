@@ -36,7 +36,7 @@ class ClusterClock {
   void record_voter_wall_time(base::NodeId voter, std::int64_t unix_ms, SteadyTime now);
   // Discards the clocks of nodes that are not voters in `configuration`, such as learners and removed nodes.
   void retain_voters(const raft::Configuration& configuration);
-  // Records the median that the leader sent in its heartbeat.
+  // Records the wall time that the leader sent in its heartbeat, which is the median of the voters' clocks.
   void record_leader_wall_time(std::int64_t unix_ms, SteadyTime now);
 
   // Returns the timestamp for a command that the leader proposes now. Its cluster time never goes back. The

@@ -146,7 +146,8 @@ void RaftLog::submit_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  // If another node has just asked for a pre-vote, send the response before starting a campaign of our own.
+  // Do not start a campaign in this call if another node has just asked for a pre-vote. If the response below
+  // grants that pre-vote, this node postpones its own campaign (give_way()), so that the two do not compete.
   if (!std::exchange(has_new_pre_vote_request_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }

@@ -1,7 +1,7 @@
 // RaftLog implements OrderedLog on top of raft::Core. The core loop passes in messages, ticks and disk
-// completions. take_output() then passes the core's messages and disk requests to RaftPorts, and shows in
-// which order entries are sent, stored and applied. RaftLog also tracks leader eligibility, and starts an
-// early election when the leader's connection is lost.
+// completions. take_output() then passes the core's messages and disk requests to RaftPorts. Read that
+// function to see in which order entries are sent, stored and applied. RaftLog also tracks leader
+// eligibility, and starts an early election when the leader's connection is lost.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -87,8 +87,9 @@ class RaftLog final : public OrderedLog {
   // Sends the core's messages, submits its disk requests, and returns the committed entries and barrier
   // results.
   [[nodiscard]] LogOutput take_output(SteadyTime now);
-  // Returns the time of a scheduled early election, at which take_output() must be called even if no event
-  // arrives. Returns nullopt if the next regular tick is soon enough.
+  // Returns the time at which this node plans to campaign ahead of its normal election timeout (see
+  // `ranked_campaign_`). take_output() must be called at that time, even if no event arrives. Returns nullopt
+  // if no such campaign is planned.
   [[nodiscard]] std::optional<SteadyTime> next_wakeup() const;
 
   // Returns true once the log on disk has switched to the most recently installed snapshot.

@@ -21,8 +21,8 @@ void AddressBook::on_hello(const Hello& hello) {
   std::erase_if(from_hellos_, [&](const HelloAddress& known) { return known.id == hello.self.id; });
   from_hellos_.push_back({hello.self.id, hello.peer_address, hello.has_cluster_id()});
   if (from_hellos_.size() > kMaxHelloAddresses) {
-    // Evict the oldest unlisted peer, so that made-up ids cannot push out a listed one. An evicted peer that
-    // really exists will send another Hello.
+    // Evict the oldest peer that is not in the `--cluster` list, so that Hellos with made-up ids cannot push
+    // out a peer that is in the list. An evicted peer that really exists will send another Hello.
     const auto oldest = std::ranges::find_if(
         from_hellos_, [this](const HelloAddress& known) { return !is_listed(known.id); });
     from_hellos_.erase(oldest == from_hellos_.end() ? from_hellos_.begin() : oldest);
@@ -54,7 +54,8 @@ std::vector<ListedNode> AddressBook::addresses_to_relay(const std::map<base::Nod
 void AddressBook::on_announced(std::vector<chat::NodeAddresses> nodes) {
   for (chat::NodeAddresses& node : nodes) {
     const base::NodeId id = node.node;
-    // A new announcement is more recent than an address that was relayed before it.
+    // If the node has announced a different address, forget the address that another peer relayed for that
+    // node earlier, because the announcement is more recent.
     if (const auto* before = find_announced(id);
         before != nullptr && before->peer_address != node.peer_address) {
       relayed_.erase(id);
@@ -112,8 +113,9 @@ std::vector<PeerAddresses> AddressBook::peers_to_dial(const raft::Configuration&
       ids.insert(node.id);
     }
   }
-  // The leader may be in neither the configuration nor the `--cluster` list. This node must still dial it, to
-  // answer the entries or the snapshot that it sends.
+  // Also dial the leader, even if this node's configuration or `--cluster` list does not name it yet.
+  // Otherwise this node could not answer the entries or the snapshot that the leader sends. While this node
+  // has no state or knows no leader, it dials every peer whose Hello says that it has a state.
   for (const HelloAddress& node : from_hellos_) {
     if (node.has_state && (!has_state || !leader || leader->id == node.id)) {
       ids.insert(node.id);

@@ -59,7 +59,8 @@ class AddressBook {
   const base::NodeId self_;
   const std::vector<ListedNode> cluster_list_;
   const std::vector<std::string> join_addresses_;
-  // The newest is last. The size is bounded, because a node with an empty log can send a Hello under any id.
+  // The addresses that peers sent in their Hellos, oldest first. The list's size is bounded, because a node
+  // with an empty log can send a Hello under any node id.
   std::vector<HelloAddress> from_hellos_;
   std::map<base::NodeId, std::string> relayed_;
   std::map<base::NodeId, chat::NodeAddresses> announced_;

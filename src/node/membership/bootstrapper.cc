@@ -9,7 +9,9 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxEmptyPeers = 64;  // Beyond this number, only the Hellos of listed nodes are kept.
+// The limit on the peers with an empty log whose Hellos are kept. Beyond it, only the Hellos of nodes in the
+// `--cluster` list are added.
+constexpr std::size_t kMaxEmptyPeers = 64;
 
 bool contains_member(const std::vector<raft::Member>& members, const raft::Member& member) {
   return std::ranges::find(members, member) != members.end();
@@ -37,8 +39,8 @@ void Bootstrapper::on_hello(const Hello& hello) {
   const base::NodeId peer = hello.self.id;
   if (hello.has_cluster_id()) {
     empty_peers_.erase(peer);
-    // If the list names only this node and a peer with a log dials it, this node must have been a member of
-    // that peer's cluster and lost its own log.
+    // A peer with a log dials the members of its cluster. So if such a peer dials this node although the
+    // `--cluster` list names only this node, this node must have been a member and lost its own log.
     if (is_listed(peer) || cluster_list_.size() == 1) {
       bootstrapped_peers_.insert(peer);
     }

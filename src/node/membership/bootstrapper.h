@@ -27,7 +27,8 @@ namespace parley::node {
 // The random values in entry 1, which come from the operating system.
 struct BootstrapSecrets {
   base::ClusterId cluster_id;
-  std::string state_seed;  // 32 bytes.
+  // 32 random bytes that are stored in the state as its seed (see chat::derive_token_key()).
+  std::string state_seed;
 };
 
 class Bootstrapper {
@@ -62,8 +63,8 @@ class Bootstrapper {
   // Returns the peers to which entry 1 should be offered now. A peer is returned once for each Hello that it
   // sends.
   [[nodiscard]] std::vector<raft::Member> take_offers();
-  // Queues an offer again because there was no link to send it on. This is needed because a Hello arrives
-  // before its link is up, and the peer may never send another Hello.
+  // Queues an offer of entry 1 again, after it could not be sent because the outgoing link to `peer` was
+  // down. The peer's Hello can arrive before that link is up, and the peer may never send another Hello.
   void requeue_offer(const raft::Member& peer);
 
   // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The

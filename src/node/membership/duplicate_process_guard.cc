@@ -4,7 +4,9 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMaxReplacedProcesses = 64;
-constexpr std::size_t kMaxGuardedMembers = 64;  // Each incarnation counts as a separate member.
+// Once this many members are tracked, a new one makes the guard drop those that have no link. Each
+// incarnation counts as a separate member.
+constexpr std::size_t kMaxGuardedMembers = 64;
 
 }  // namespace
 

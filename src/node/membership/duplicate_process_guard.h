@@ -29,8 +29,8 @@ class DuplicateProcessGuard {
   struct MemberProcesses {
     std::uint64_t current = 0;
     bool is_linked = false;
-    // Ids of replaced processes. The ids are random and do not show their age, so an arbitrary one is dropped
-    // when the set is full.
+    // The ids of this member's earlier processes, which are never accepted again. The ids are random and do
+    // not show their age, so an arbitrary one is dropped when the set is full.
     std::set<std::uint64_t> replaced;
   };
   std::map<raft::Member, MemberProcesses> known_;

@@ -18,8 +18,8 @@ constexpr std::size_t kMaxTrackedNodes = 16;
 // Limits `last_hellos_`, because a node with an empty log can send a Hello under any id.
 constexpr std::size_t kMaxRememberedHellos = 64;
 constexpr std::size_t kMaxActiveOperations = 16;
-constexpr std::chrono::seconds kJoinRequestExpiry{
-    15};  // A node that still wants to join keeps repeating its Hello.
+// A request to join is forgotten after this long. A node that still wants to join keeps repeating its Hello.
+constexpr std::chrono::seconds kJoinRequestExpiry{15};
 // Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
 // still forward them.
 constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
@@ -92,9 +92,11 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
-// Returns true if the Hello is from a former member and must be ignored. Peers can still forward the Hello of
-// an incarnation that no longer runs, and the leader may even have replaced the running incarnation because
-// of such a stale Hello. A former member may therefore rejoin, but only if all of these hold:
+// Returns true if the Hello is from a former member and must be ignored, because peers can still forward the
+// Hello of an incarnation that no longer runs.
+//
+// There is one exception. A stale Hello may have made the leader replace the incarnation that is really
+// running, which then needs a way back. A former member may therefore rejoin if all of these hold:
 // - It sends the Hello itself, which proves that it is running.
 // - Its id is still in the configuration.
 // - Its log is empty, so it has no data that could be wrong.
@@ -155,18 +157,19 @@ void MembershipManager::on_non_member(const raft::Member& member, SteadyTime now
   }
 }
 
-// Only an established leader with no change in progress knows for certain who the members are. Any other
-// node's log may be out of date.
+// Returns true if this node knows for certain who the members are. That requires a leader that is still in
+// contact with a majority, has committed an entry in its term, and has no membership change in progress. Any
+// other node's log may be out of date.
 bool MembershipManager::is_membership_certain() const {
   const raft::Status status = log_.core().status();
   return status.role == raft::Role::leader && status.lease_holds && status.term_has_commit &&
          !status.change_under_way;
 }
 
-// Returns true if a member with this id has recently responded to this leader. A non-member with the same id,
-// which is another incarnation, is contacted only while that member is unreachable. The member's disk may
-// then be gone for good, and the non-member may be its replacement, whose configuration entry was lost in a
-// change of leader.
+// Returns true if a member with this id has recently responded to this leader. As long as that is so, the
+// leader does not query a non-member that has the same id but another incarnation. Once the member is
+// unreachable, the query is worthwhile: the member's disk may be gone for good, and the non-member may be its
+// replacement, whose configuration entry was lost in a change of leader.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -174,8 +177,8 @@ bool MembershipManager::has_live_member(base::NodeId id) const {
   });
 }
 
-// Asks each non-member for its last committed entry. on_removal_message() decides from the answer whether the
-// node was removed.
+// A non-member is a node that has sent a Hello but is not in the configuration. Asks each non-member for its
+// last committed entry. on_removal_message() decides from the answer whether the node was removed.
 void MembershipManager::query_non_members(SteadyTime now) {
   const raft::Configuration& members = log_.core().configuration();
   std::erase_if(non_members_, [&](const auto& item) {
@@ -232,8 +235,9 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
       break;
     case RemovalMessage::Kind::commit_report:
     case RemovalMessage::Kind::never_a_member:
-      // The leader can confirm a removal only if its own log has the sender's last committed entry. An entry
-      // before the compaction point is known to be committed, and its term is not compared.
+      // The leader confirms that the sender was removed only if the leader's own log contains the sender's
+      // last committed entry. If that entry is before the compaction point, it is known to be committed, so
+      // its term is not compared.
       if (!is_membership_certain() || raft::is_member(core.configuration(), from) ||
           (message.commit_index >= core.compaction().index &&
            core.term_at(message.commit_index) != message.term)) {
@@ -329,7 +333,8 @@ void MembershipManager::process_join_requests(SteadyTime now) {
 
 void MembershipManager::forward_join_request(TrackedNode& joiner, SteadyTime now) {
   const auto leader = log_.core().leader();
-  // A leader of an older release would close the connection on receiving this unknown message.
+  // Do not forward the request to a leader of an older release (`peer_protocol` 0). Such a leader does not
+  // know the JoinRequest message, and would close the connection.
   if (!leader || now - joiner.last_sent_at < kMembershipResendInterval ||
       last_hellos_[leader->id].peer_protocol == 0) {
     return;
@@ -466,8 +471,8 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
   if (const auto* transfer = std::get_if<TransferLeadership>(&operation)) {
     return policy_.transfer(core, candidacies_, transfer->to);
   }
-  // The node to be added must first send a Hello. Until then, the transient error keeps the operation
-  // waiting.
+  // The node to be added must first send a Hello. Until then, return `change_under_way`, which counts as a
+  // transient error and so keeps the operation waiting.
   const auto joiner = joiners_.find(std::get<AddNode>(operation).id);
   return joiner == joiners_.end() ? std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way})
                                   : policy_.add(core, joiner->second.hello.self);

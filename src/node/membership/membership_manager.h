@@ -48,8 +48,8 @@ class MembershipManager {
   // removed after its last Hello.
   void on_non_member(const Hello& hello, SteadyTime now);
   void on_non_member(const raft::Member& member, SteadyTime now);
-  // Handles a message of the exchange by which a node learns that it was removed, or that it may wipe its
-  // data.
+  // Handles a peer's RemovalMessage. Through these messages a node finds out that it was removed while it was
+  // offline, or that it may wipe its rolled-back log and rejoin.
   [[nodiscard]] MembershipNews on_removal_message(const raft::Member& from, const RemovalMessage& message,
                                                   SteadyTime now);
   // Records whether a node, which may be this one, has enough free space and a usable state.
@@ -74,7 +74,8 @@ class MembershipManager {
   // Returns the ids and addresses of the non-members that the leader must dial: nodes that an operator is
   // adding, and nodes that may not know that they were removed.
   [[nodiscard]] std::map<base::NodeId, std::string> non_members_to_dial() const;
-  // Returns the Hellos of the joining nodes that are already in the configuration.
+  // Returns the Hellos of the nodes that have asked to join, and that have since been added to the
+  // configuration.
   [[nodiscard]] std::vector<Hello> newly_added_members() const;
 
  private:
@@ -83,13 +84,16 @@ class MembershipManager {
   struct TrackedNode {
     Hello hello;
     SteadyTime last_hello_at;
-    SteadyTime last_sent_at;  // When the last message about this node was sent.
+    // For a joining node, when its request was last forwarded to the leader. For a non-member, when it was
+    // last asked for its last committed entry, which shows whether it was removed.
+    SteadyTime last_sent_at;
     HelloSource source = HelloSource::direct;
-    bool has_logged_cluster_full =
-        false;  // The warning that the cluster is full has been logged for this node.
+    // Whether the warning that the cluster is full has been logged for this node.
+    bool has_logged_cluster_full = false;
   };
-  // An admin operation in progress. While `change` and `next_leader` are both empty, it is waiting for an
-  // earlier change to finish, or for the node to be added to connect.
+  // An admin operation in progress. While `change` and `next_leader` are both empty, the operation has not
+  // started. It is then waiting for an earlier configuration change to finish, or for a connection to the
+  // node that it adds.
   struct ActiveOperation {
     PendingAdminOperation pending;
     std::optional<EntryId> change;  // The entry that changes the configuration.
@@ -127,11 +131,12 @@ class MembershipManager {
   raft::Configuration committed_;  // The newest committed configuration as of the last tick.
   // When each id last left the configuration without being replaced by a new incarnation.
   std::map<base::NodeId, SteadyTime> removed_at_;
-  // Members that have left the cluster for good. They are tracked because nodes that were offline may still
-  // forward their old Hellos. The configuration in the log lists them too, once every member's release can
-  // read that list.
+  // Members that have left the cluster for good. A node that was offline may still forward an old Hello of
+  // such a member, and that Hello must not count as a request to join. The configuration in the log lists
+  // these members too, once every member's release can read that list.
   std::set<raft::Member> former_members_;
-  raft::Configuration logged_configuration_;  // The configuration that was last written to the log output.
+  // The configuration that was last reported in a log message to the operator.
+  raft::Configuration logged_configuration_;
 };
 
 }  // namespace parley::node

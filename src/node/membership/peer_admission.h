@@ -30,18 +30,19 @@ class Admission {
   // Sets the non-members that are admitted anyway, for example so that the leader can notify them of their
   // removal.
   void set_allowed_non_members(std::set<base::NodeId> ids);
-  // Sets whether this node's configuration may be out of date, as when it has no leader or does not know its
-  // leader as a member. While that is so, every node of this cluster is admitted, because it may be a new
-  // member that has to lead.
+  // Sets whether this node's configuration may be out of date, as when it has no leader or its leader is not
+  // in that configuration. While that is so, every node with this cluster's id is admitted. An unknown node
+  // may be a member that was added in the meantime, and may have become the leader.
   void set_configuration_outdated(bool is_outdated);
 
-  // These pass this node's outgoing links to the DuplicateProcessGuard, which detects two processes that run
-  // as the same member from copies of one data folder.
+  // The next two methods report the state of this node's outgoing links to the DuplicateProcessGuard. The
+  // guard detects two processes that run as the same member from copies of one data folder.
   void on_link_up(const PeerIdentity& to);
   void on_link_down(const raft::Member& to);
   [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
 
-  // Returns the member that has this id in the newest configuration. Other nodes can be admitted too.
+  // Returns the member that has this id in the newest configuration, or nullopt if there is none. This is not
+  // an admission test, because check() also admits some nodes that are not members.
   [[nodiscard]] std::optional<raft::Member> find_member(base::NodeId id) const;
 
   // Returns an error if the peer is rejected. The message is meant for the operators of both nodes.

@@ -27,8 +27,8 @@ std::optional<VoteClaim> vote_claim_of(const raft::MessageBody& body) {
   return std::nullopt;
 }
 
-// Vote responses carry the durable positions too, so that a candidate passes them on to the nodes that it
-// asks next.
+// Vote responses carry the durable positions too. A candidate thus collects them, and passes them on in its
+// later vote requests, from which another node may detect that its own log was rolled back.
 bool is_vote_response(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
          std::holds_alternative<raft::VoteResponse>(body);
@@ -53,8 +53,8 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
     return false;
   }
   const raft::MessageBody& body = message.message.body;
-  // Read barriers cause extra heartbeats, so only the first heartbeat to each peer in a tick carries the
-  // positions.
+  // Attach the durable positions to all vote messages, and to the first heartbeat to each peer in a tick.
+  // Read barriers cause many more heartbeats, which need not repeat the positions.
   if (vote_claim_of(body) || is_vote_response(body) ||
       (std::holds_alternative<raft::HeartbeatRequest>(body) &&
        sent_this_tick_.insert(message.message.to.id).second)) {

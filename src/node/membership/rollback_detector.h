@@ -33,13 +33,14 @@ class RollbackDetector {
         persisted_(persisted),
         persist_(std::move(persist)) {}
 
-  // Must be called on each of Raft's ticks.
+  // Updates the known durable positions from the Raft core, and periodically writes them to the log if they
+  // have changed. Must be called on each of Raft's ticks.
   void tick(SteadyTime now);
 
   // Adds the known durable positions to an outgoing message, if its type carries them. Returns false if this
   // node's log was rolled back, in which case the message must not be sent.
   [[nodiscard]] bool prepare_outgoing(RaftMessage& message);
-  // Returns the message that must be sent first on each new link.
+  // Returns a message with all known durable positions. It must be the first message on each new link.
   [[nodiscard]] PeerGossip positions_message() const { return {positions_.all()}; }
   void on_message(const PeerGossip& gossip);
   // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log

@@ -44,14 +44,16 @@ class FormatNegotiation {
     return newest;
   }
 
-  // `default_if_unseen` is assumed to be the member's newest command if the member has not sent a Hello.
+  // Returns whether the member supports the command with the number `command`. If the member has not sent a
+  // Hello, its newest command is assumed to be `default_if_unseen`.
   [[nodiscard]] bool supports_command(const raft::Member& member, std::uint32_t command,
                                       std::uint32_t default_if_unseen) const {
     const auto found = versions_.find(member.id);
     return (found == versions_.end() ? default_if_unseen : found->second.newest_command) >= command;
   }
 
-  // `default_if_unseen` says whether a member that has not sent a Hello counts as supporting `protocol`.
+  // Returns whether all members support the peer protocol version `protocol`. `default_if_unseen` says
+  // whether a member that has not sent a Hello counts as supporting it.
   [[nodiscard]] bool all_support_protocol(std::uint32_t protocol, const raft::Configuration& members,
                                           const raft::Member& self, bool default_if_unseen) const {
     return std::ranges::all_of(raft::all_members(members), [&](const raft::Member& member) {

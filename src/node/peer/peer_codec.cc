@@ -411,7 +411,8 @@ ForwardReply get(wire::ForwardReply& in) {
   ForwardReply reply{.forward_id = in.forward_id()};
   switch (in.answer_case()) {
     case wire::ForwardReply::kFailure:
-      // A failure that this release does not recognize is treated as `lost`, which is always safe.
+      // A failure that this release does not recognize is treated as `lost`. That is always safe, because
+      // `lost` leaves open whether the write took effect.
       reply.answer = in.failure() == static_cast<std::uint32_t>(ForwardFailure::not_proposed)
                          ? ForwardFailure::not_proposed
                          : ForwardFailure::lost;
@@ -466,7 +467,8 @@ CallReply get(wire::CallReply& in) {
   CallReply reply{.forward_id = in.forward_id()};
   switch (in.answer_case()) {
     case wire::CallReply::kFailure:
-      // A failure that this release does not recognize is treated as `lost`, which is always safe.
+      // A failure that this release does not recognize is treated as `lost`. That is always safe, because
+      // `lost` leaves open whether the call took effect.
       reply.answer = in.failure() == static_cast<std::uint32_t>(CallFailure::not_served)
                          ? CallFailure::not_served
                          : CallFailure::lost;

@@ -1,6 +1,7 @@
-// PeerFormats records which state formats each peer supports, according to its Hello. Some peer messages were
-// introduced together with a state format, and an older peer would close the connection if it received one.
-// Thread-safe. FormatNegotiation is the core loop's counterpart for commands in the log.
+// PeerFormats records which state formats each peer supports, according to its Hello. Senders need this
+// because some peer messages were introduced together with a state format, and an older peer would close the
+// connection if it received one. FormatNegotiation makes the corresponding decision for commands in the log.
+// Thread-safe.
 #pragma once
 
 #include <map>
@@ -15,7 +16,8 @@ namespace parley::node {
 
 class PeerFormats {
  public:
-  // Call this only for peers that passed admission.
+  // Records the newest command that the peer's release supports. Call this only for peers that passed
+  // admission.
   void on_hello(const Hello& hello) {
     const std::scoped_lock lock(mutex_);
     newest_commands_.erase(hello.self.id);
@@ -33,7 +35,8 @@ class PeerFormats {
     }
     return peers;
   }
-  // Returns nullopt if the peer has not sent a Hello with a cluster id yet.
+  // Returns whether the peer supports `format`, or nullopt if the peer has not sent a Hello with a cluster id
+  // yet.
   [[nodiscard]] std::optional<bool> supports(base::NodeId peer, chat::StateFormat format) const {
     const std::scoped_lock lock(mutex_);
     const auto found = newest_commands_.find(peer);

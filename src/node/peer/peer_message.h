@@ -44,9 +44,11 @@ struct Hello {
   std::string peer_address;  // The sender's address. Peers try it in addition to the addresses they know.
   std::vector<ListedNode> cluster_list;  // The sender's `--cluster` list, sorted by id. May be empty.
   std::uint64_t process_run_id = 0;      // Random for each process run. Zero if not reported.
-  std::uint32_t newest_command = 0;      // The sender's chat::kNewestCommand. Zero from old releases.
-  std::uint32_t peer_protocol = 0;       // The sender's kPeerProtocol.
-  std::uint32_t priority = 0;            // The sender's ReplicaOptions::priority.
+  // The number of the newest command type that the sender supports (chat::kNewestCommand). Zero from old
+  // releases.
+  std::uint32_t newest_command = 0;
+  std::uint32_t peer_protocol = 0;  // The sender's kPeerProtocol.
+  std::uint32_t priority = 0;  // The sender's priority for becoming the leader (ReplicaOptions::priority).
   bool operator==(const Hello&) const = default;
 
   [[nodiscard]] bool has_cluster_id() const { return !cluster_id.is_none(); }
@@ -65,7 +67,7 @@ struct PeerIdentity {
 struct RaftMessage {
   raft::Message message;
   std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
-  // How far the members' logs were on disk, as known to the sender (rule 14).
+  // The members' durable positions, as far as the sender knows them (rule 14).
   std::vector<raft::DurablePosition> durable_positions{};
   bool is_ineligible = false;  // In a heartbeat response: the sender is not eligible to lead.
   SpaceLevel space_level = SpaceLevel::ample;
@@ -85,7 +87,8 @@ struct ForwardWrite {
   // Matches the reply to the request, and is unique within the sender's process run. Resending after a
   // timeout keeps the id. Every other retry of the write gets a new id.
   std::uint64_t forward_id = 0;
-  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
+  // How long the leader has for the write, counted from when it receives this message.
+  std::uint32_t deadline_ms = 0;
   base::Payload command;
   bool operator==(const ForwardWrite&) const = default;
 };
@@ -104,8 +107,9 @@ struct ForwardReply {
 // An API call that a node with an unusable state forwards to the leader (rule 16). The receiver never
 // forwards it again.
 struct ForwardCall {
-  std::uint64_t forward_id = 0;   // Works like ForwardWrite::forward_id, but has its own counter.
-  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
+  std::uint64_t forward_id = 0;  // Works like ForwardWrite::forward_id, but has its own counter.
+  // How long the leader has for the call, counted from when it receives this message.
+  std::uint32_t deadline_ms = 0;
   ApiCall call;
   bool operator==(const ForwardCall&) const = default;
 };
@@ -131,7 +135,8 @@ struct SnapshotRequest {
   std::uint64_t offset_bytes = 0;
   bool operator==(const SnapshotRequest&) const = default;
 };
-// A piece is small enough not to delay a heartbeat that is queued behind it for long.
+// The maximum size of a snapshot piece. It is small, so that a heartbeat that is queued behind a piece is not
+// delayed for long.
 inline constexpr std::size_t kSnapshotPieceBytes = 128UL * 1024;
 struct SnapshotPiece {
   std::uint64_t snapshot_id = 0;
@@ -150,18 +155,19 @@ struct JoinRequest {
   bool operator==(const JoinRequest&) const = default;
 };
 
-// Tells a node that it is no longer a member. The message is used in three exchanges:
+// Settles whether a node is still a member, and whether it may rejoin. The message is used in three
+// exchanges:
 //
 // 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
-// last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that entry,
-// because a leader that was restored from an old copy may just not know the member.
+//    last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that
+//    entry, because a leader that was restored from an old copy may just not know the member.
 //
 // 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
-// answers the query with `never_a_member`, and the leader adds it again.
+//    answers the query with `never_a_member`, and the leader adds it again.
 //
 // 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
-// repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
-// `wipe_and_rejoin` (rule 14).
+//    repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
+//    `wipe_and_rejoin` (rule 14).
 struct RemovalMessage {
   enum class Kind : std::uint8_t {
     commit_query = 1,
@@ -172,8 +178,9 @@ struct RemovalMessage {
     wipe_and_rejoin
   };
   Kind kind = Kind::commit_query;
-  raft::Index commit_index;  // The last committed entry of the node in question.
-  raft::Term term;           // The term of that entry.
+  // The index of the last committed entry of the node whose membership is being decided.
+  raft::Index commit_index;
+  raft::Term term;  // The term of the entry at `commit_index`.
   bool operator==(const RemovalMessage&) const = default;
 };
 

@@ -28,7 +28,9 @@
 namespace parley::node {
 
 struct PeerAddresses {
-  base::NodeId id;                     // If none, any node is accepted. Several entries may have no id.
+  // The node that is expected at these addresses. If none, any node is accepted. A list of peers may have
+  // several entries without an id.
+  base::NodeId id;
   std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
   bool operator==(const PeerAddresses&) const = default;
 };
@@ -53,18 +55,19 @@ class PeerHandler {
   // node was dialled without an id.
   virtual void on_refused(base::NodeId peer, const std::string& reason) = 0;
   // Delivers messages that arrived together, in order. They never include a Hello. `from` is the identity in
-  // the connection's Hello. An empty vector shows that the peer is alive while a large frame is still
-  // arriving.
+  // the connection's Hello. While a large frame is still arriving, this is called with no messages, to show
+  // that the peer is alive.
   virtual void on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) = 0;
   // Called when this node's link to `peer` becomes usable. Later calls to Transport::send() use that link.
   virtual void on_link_up(const PeerIdentity& peer) = 0;
   // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not have arrived, and
-  // no more of them will arrive. It is not called if an immediate reconnect reaches the same process run of
-  // the same node and stays open.
+  // no more of them will arrive. A brief interruption does not cause this call, if the transport immediately
+  // reconnects to the same process run of the peer and the new connection stays open.
   virtual void on_link_down(const raft::Member& peer, LinkLoss cause) = 0;
 };
 
-// Thread-safe. No method blocks, except that stop() waits for running handler calls.
+// Carries peer messages between this node and the other nodes. Thread-safe. No method blocks, except that
+// stop() waits for running handler calls.
 class Transport {
  public:
   virtual ~Transport() = default;

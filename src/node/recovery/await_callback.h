@@ -10,8 +10,8 @@
 
 namespace parley::node {
 
-// Calls `start` with a function that accepts the result, and waits for that result. Returns nullopt if a stop
-// is requested first. The function may still be called safely after that.
+// Calls `start` with a callback, and blocks until that callback is called. Returns the callback's argument,
+// or nullopt if a stop is requested first. The callback remains safe to call after such a stop.
 template <class T, class Start>
 [[nodiscard]] std::optional<T> await_callback(const std::stop_token& stop, const Start& start) {
   struct Slot {

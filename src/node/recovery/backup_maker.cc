@@ -20,7 +20,8 @@ std::unexpected<base::Error> backup_error(const std::string& reason) {
 
 constexpr const char* kNodeStoppingReason = "the node is stopping";
 constexpr std::chrono::milliseconds kSinkPollInterval{1};
-// Snapshots number their files from 1 upwards, so they never reach these numbers.
+// The numbers in the file names of the state copies for the two kinds of backup. Snapshot files are numbered
+// from 1 upwards, so they never collide with these very large numbers.
 constexpr std::uint64_t kStreamedCopyNumber = kBackupCopyId;
 constexpr std::uint64_t kScheduledCopyNumber = kBackupCopyId - 1;
 

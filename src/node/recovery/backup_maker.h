@@ -32,7 +32,7 @@ class BackupMaker {
   // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
   // backup runs at a time.
   void start(std::shared_ptr<BackupSink> sink);
-  // See Replica::open_backup_source().
+  // Copies and verifies the state for a scheduled backup. Replica::open_backup_source() has the details.
   [[nodiscard]] backup::SourceResult open_source(const std::stop_token& stop);
   void on_copied(const StateCopied& copied);
   // Cancels a streamed backup and rejects all later ones.
@@ -41,12 +41,14 @@ class BackupMaker {
  private:
   [[nodiscard]] backup::Status stream_backup(BackupSink& sink, const std::stop_token& stop);
   [[nodiscard]] bool pass_read_barrier(const std::stop_token& stop);
-  // `file_number` distinguishes the file of this copy from that of another backup.
+  // Copies the state to a new file, and returns a backup source that reads from the copy. `file_number`
+  // becomes part of the file's name, so that the copies of two backups do not collide.
   [[nodiscard]] backup::SourceResult open_copy(std::uint64_t file_number, const std::stop_token& stop);
   // Returns the size of the finished copy in bytes.
   [[nodiscard]] std::expected<std::uint64_t, std::string> make_copy(const std::string& file,
                                                                     const std::stop_token& stop);
-  // Blobs are not deleted while a copy is open, because the copy may still refer to them.
+  // Adds `change` to the number of state copies that backups have open. The deletion of blobs is paused while
+  // that number is above zero, because a copy may still refer to blobs that the live state no longer needs.
   void count_open_copies(int change);
 
   ChatNode& node_;
@@ -59,7 +61,9 @@ class BackupMaker {
   std::condition_variable_any copy_changed_;
   bool is_copying_ = false;
   std::optional<StateCopied> copied_;
-  std::string abandoned_file_;  // Set if the backup that started the running copy has been cancelled.
+  // If a backup is cancelled while the state is still being copied for it, this is the name of the copy's
+  // file, which is deleted when the copying ends. Empty otherwise.
+  std::string abandoned_file_;
   int open_copies_ = 0;
   bool is_streaming_ = false;
   bool is_stopped_ = false;

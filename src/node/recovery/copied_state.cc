@@ -56,7 +56,9 @@ std::expected<std::string, std::string> CopiedState::read_blob(const base::BlobH
                                                                const std::stop_token& stop) {
   constexpr std::chrono::seconds kBlobTimeout{5};
   constexpr std::chrono::milliseconds kPauseWhenOverloaded{100};
-  constexpr int kMaxAttempts = 50;  // A burst of downloads should not end a backup that has run for hours.
+  // A read is retried while the node is overloaded, so that a burst of downloads by clients does not end a
+  // backup that has run for hours.
+  constexpr int kMaxAttempts = 50;
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     const auto data = await_callback<base::Result<base::Payload>>(stop, [&](auto done) {
       blobs_.get(hash, std::chrono::steady_clock::now() + kBlobTimeout, std::move(done));

@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::uint64_t kNewClusterPositionGap = 1ULL << 32U;
 
-// Gives the state the new cluster id in `point`, and advances its position by 2^32. Fills in the index and
-// the state seed of `point`.
+// Moves the state to the new cluster whose id is in `point`. The state's position jumps ahead by 2^32, so
+// that the new cluster does not reuse positions that the old cluster may have given out. Stores the new
+// position and the state's random seed in `point`.
 chat::StateResult<void> rebase_state(const chat::StateOptions& options, raft::CompactionPoint& point) {
   auto state = chat::StateMachine::open(options);
   if (!state) {

@@ -9,8 +9,8 @@
 
 namespace parley::node {
 
-// Returns the options for the next state file in the folder. A node ignores that file until its log refers to
-// it.
+// Returns the options for opening the state file that will replace the current one in the data folder at
+// `path`. The new file has a different name, and a node ignores it until the node's log refers to that name.
 [[nodiscard]] chat::StateOptions next_state_options(const DataFolder& folder, const std::string& path);
 
 // Makes the folder a new cluster whose only member is this node. The cluster's state is the file given by

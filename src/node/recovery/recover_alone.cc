@@ -74,7 +74,7 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
   }
   const auto names = files.list(options.data_folder);
   if (!names || std::ranges::find(*names, "log") == names->end()) {
-    // Opening the folder would create an empty log.
+    // Check this before opening the folder, because opening it would create an empty log.
     return std::unexpected(options.data_folder + " contains no node data");
   }
   auto folder =
@@ -101,7 +101,8 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
   }
   // The folder may be marked for a wipe because other nodes had newer data. Now it is the best copy that is
   // left, so cancel the wipe. This comes after all checks, so that a refused recovery leaves the wipe
-  // pending, and before the switch, so that a crash cannot leave the new cluster marked.
+  // pending. It comes before become_new_cluster(), so that a crash cannot leave the new cluster marked for a
+  // wipe.
   if (std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
     if (auto removed = files.remove(options.data_folder + "/" + kWipeMarkerFile); !removed) {
       return std::unexpected(removed.error().describe());

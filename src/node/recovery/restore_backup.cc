@@ -110,8 +110,8 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
       std::filesystem::remove(data_folder + "/" + name, ignored);
     }
   }
-  // Blobs are written directly to their final folder, which may be on a separate disk. If the restore fails,
-  // no state refers to them.
+  // Blobs are written directly to their final folder instead of the staging folder, because the final folder
+  // may be on a separate disk. That is harmless if the restore fails, because no state then refers to them.
   blobs::Store store(files, data_folder);
   auto contents = build_restored_folder(files, reader, staging_folder + "/data", id, store);
   if (!contents && !has(blobs::kFolder)) {

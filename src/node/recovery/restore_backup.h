@@ -17,8 +17,8 @@ struct BackupReader {
   std::function<std::expected<backup::Contents, std::string>(const backup::Unpacker::Sink&)> read;
 };
 
-// Fails without changing anything if the folder already holds a node's data. The error is a message for the
-// operator.
+// Restores the backup that `reader` supplies into `data_folder`, as the node `id`. Fails without changing
+// anything if the folder already holds a node's data. The error is a message for the operator.
 [[nodiscard]] std::expected<backup::Contents, std::string> restore_backup(wal::FileSystem& files,
                                                                           const BackupReader& reader,
                                                                           const std::string& data_folder,

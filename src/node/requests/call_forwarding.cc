@@ -108,9 +108,13 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
   if (auto* response = std::get_if<base::Payload>(&reply.answer)) {
     call->done(std::string(response->view()));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
-    // A refusal of this attempt says nothing about an earlier attempt, unless the log decided it (rule 6).
+    // If an earlier attempt may have been executed, a refusal of this attempt leaves the call's outcome
+    // unknown. The exception is a final refusal, which the state machine made when it applied the command
+    // (rule 6).
     if (is_outcome_unknown(call->details) && error->reason == "REQUEST_ID_FORGOTTEN") {
-      error->position = {};  // This verdict is not final. See finish() for a PendingWrite.
+      // This refusal is not final although the log decided it, because an earlier attempt may have been
+      // executed and its stored result forgotten since.
+      error->position = {};
     }
     if (is_outcome_unknown(call->details) && !error->is_final()) {
       error->outcome = base::Outcome::unknown;
@@ -120,8 +124,8 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
     call->retry_at = now + limits_.retry_delay;
     retry_or_fail(std::move(call));
   } else {
-    // Delay the retry. This node still regards the sender as the leader, and would forward the call straight
-    // back to it.
+    // The node that replied could not serve the call. Delay the retry, because this node still regards that
+    // node as the leader, and would forward the call straight back to it.
     call->retry_at = now + limits_.retry_delay;
     waiting_.push_back(std::move(call));
   }

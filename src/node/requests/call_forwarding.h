@@ -70,7 +70,8 @@ class CallRouter {
 
   // Forwards or fails the call and returns true. Returns false if the call has to keep waiting.
   [[nodiscard]] bool try_dispatch(PendingCallPtr& call, SteadyTime now);
-  // Returns false if the call was not sent. The forward id may then be used again.
+  // Sends `call` to `leader` under `forward_id`. Returns false if it was not sent, in which case the forward
+  // id may be used again.
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
                           SteadyTime now);
   void dispatch_waiting(SteadyTime now);

@@ -13,7 +13,9 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kDirectHandlerThreads = 4;
-// The nine members of the largest cluster can fill this queue only with requests that have timed out.
+// The limit of the queue of received requests. It holds all the requests for which the nine members of the
+// largest cluster can be waiting at once, so it overflows only if it also contains requests whose senders
+// have timed out.
 constexpr std::size_t kMaxQueuedDirectRequests = 9 * DirectRequests::kMaxWaitingRequests;
 constexpr std::chrono::milliseconds kLongestDirectTimeout = std::chrono::hours(1);
 

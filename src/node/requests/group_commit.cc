@@ -5,9 +5,13 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxWaitingWrites = 1024;   // This many writes are released without further delay.
-constexpr std::size_t kMinWritersToEstimate = 8;  // With fewer writers, a batch has no target size.
-constexpr std::size_t kWriterEstimateCap = 128;   // Larger batches would save little more.
+// Once this many writes are waiting, they are released as a batch without further delay.
+constexpr std::size_t kMaxWaitingWrites = 1024;
+// With fewer concurrent writers than this, a batch does not wait for further writes.
+constexpr std::size_t kMinWritersToEstimate = 8;
+// The estimated number of concurrent writers is capped at this value, because larger batches would save
+// little more.
+constexpr std::size_t kWriterEstimateCap = 128;
 constexpr std::chrono::milliseconds kEstimateLifetime{1000};
 // An estimate of the number of writers that is sharply lower than the previous one expires sooner, because it
 // may have been taken during a brief stall.
@@ -28,7 +32,8 @@ std::size_t GroupCommit::target_batch_size(const Waiting& waiting, SteadyTime no
   if (now < estimate_expires_at_) {
     return batch_size_for(estimated_writers_);
   }
-  // The estimate has expired. If there seem to be many writers, wait for as many as possible to count them.
+  // The estimate of the number of writers has expired. If there seem to be many writers, wait for the largest
+  // possible batch, whose size becomes the new estimate.
   return waiting.writes < kMinWritersToEstimate ? 1 : kWriterEstimateCap;
 }
 

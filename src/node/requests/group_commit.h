@@ -2,8 +2,9 @@
 // is, it costs each node one sync, four wake-ups and four messages, so larger batches are cheaper per write.
 //
 // Writes wait until the previous batch has finished. If there are many concurrent writers, the leader also
-// waits until almost half of them have a write waiting. One half of the writers is then in the log while the
-// other half receives its results and writes again. A single writer, or a few, never wait for other writers.
+// waits until almost half of them have a write waiting. The writers then form two groups that alternate:
+// while the batch of one group is being replicated, the other group receives its results and sends its next
+// writes. A single writer, or a few, never wait for other writers.
 //
 // The number of writers is estimated from how many writes arrive within kMaxBatchDelay. The estimate is
 // updated whenever a batch misses its target size. Once a second, the leader also waits for as many writes as

@@ -70,12 +70,14 @@ void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
   if (has_leader_ && !status.leader) {
     leaderless_since_ = now;
   }
-  // Make the next tick send a probe to the new leader.
+  // There is a leader again, so make the next tick request a read barrier from it, even if no read is
+  // waiting.
   if (!has_leader_ && status.leader) {
     last_requested_at_ = now - limits_.probe_interval;
   }
   has_leader_ = status.leader.has_value();
-  // Barriers that were requested from the previous leader may never get a result.
+  // Retry the reads whose barriers were requested from the previous leader, because those requests may never
+  // get a result.
   for (auto& [id, request] : in_flight_) {
     move_reads(awaiting_retry_, request.reads);
   }

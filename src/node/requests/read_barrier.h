@@ -18,7 +18,9 @@ namespace parley::node {
 struct ReadLimits {
   std::chrono::milliseconds no_leader_timeout{2000};  // After this long without a leader, reads fail at once.
   std::chrono::milliseconds resend_interval{400};     // A barrier with no result by then counts as lost.
-  std::chrono::milliseconds probe_interval{500};      // The longest time between two barriers.
+  // The age of a stale read is counted from the last successful barrier. If no read needs a barrier for this
+  // long, one is requested anyway, so that the age stays low on an idle node.
+  std::chrono::milliseconds probe_interval{500};
 };
 
 class ReadRouter {

@@ -17,12 +17,13 @@ namespace parley::node {
 
 class Freshness {
  public:
-  // `clock` must keep running while the machine is suspended, because the state ages then too. It may be
-  // called on any thread.
+  // `clock` must keep running while the machine is suspended, because the state also grows stale during that
+  // time. `clock` must be safe to call from any thread.
   explicit Freshness(std::function<BootTime()> clock) : clock_(std::move(clock)) {}
 
   [[nodiscard]] BootTime now() const { return clock_(); }
-  // Records that the state has reached the position of a barrier that was requested at `requested_at`.
+  // Records that the state has reached the position of a read barrier that was requested at `requested_at`.
+  // The state therefore contains all writes that were committed by that time.
   void advance_to(BootTime requested_at) {
     const std::scoped_lock lock(mutex_);
     current_as_of_ = current_as_of_ ? std::max(*current_as_of_, requested_at) : requested_at;

@@ -30,13 +30,14 @@ void refuse_attempt(PendingWrite& write, base::Error error) {
   write.done(std::unexpected(std::move(error)));
 }
 
-// Returns true for commands that delete data. Once that data is swept, later writes can reuse its space in
-// the state.
+// Returns true for commands that delete data. Once Sweeps have removed that data, later writes can reuse its
+// space in the state.
 bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
-    // Accept a failed DeleteAccount whenever a successful one would be accepted. Otherwise a full disk would
-    // let an attacker test passwords without the failed logins being counted (rule 18).
+    // A DeleteAccount with a wrong password enters the log as WrongPassword. That frees no space, but must be
+    // accepted whenever DeleteAccount is. Otherwise a full disk would let an attacker test passwords without
+    // the failed logins being counted (rule 18).
     return failed_login->is_for_deletion;
   }
   if (const auto* const changed = command ? std::get_if<chat::ChangeMessage>(&*command) : nullptr) {
@@ -183,7 +184,7 @@ bool WriteRouter::send(std::uint64_t forward_id, const raft::Member& leader, con
 
 void WriteRouter::reply(const RemoteWriter& to, ForwardReply answer) {
   answer.forward_id = to.forward_id;
-  // If the reply is lost, the origin resends the write.
+  // A failure to send is ignored, because the node that forwarded the write resends it if no reply arrives.
   [[maybe_unused]] const bool sent = send_(to.origin.id, std::move(answer));
 }
 
@@ -196,7 +197,7 @@ void WriteRouter::on_forward(const raft::Member& origin, const ForwardWrite& for
   if (proposed_for_others_.contains(writer)) {
     return;  // This is a resend of a write that is already proposed. One reply answers both.
   }
-  // Keep a command that does not decode out of the log, because no node could apply it.
+  // Reject a command that cannot be decoded. It must not enter the log, because no node could apply it.
   if (const auto command = chat::decode_command(forward.command.view()); !command) {
     reply(writer, {.answer = base::refused(base::Code::invalid_argument, "BAD_COMMAND", command.error())});
     return;
@@ -229,7 +230,8 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
   if (auto* result = std::get_if<chat::CommandResult>(&reply.answer)) {
     finish(*write, std::move(*result));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
-    // The leader's refusal applies only to this attempt.
+    // The leader's refusal proves only that this attempt had no effect. If an earlier attempt may have been
+    // executed, the outcome of the write is still unknown.
     write->attempts.resolve_latest();
     if (write->attempts.may_have_happened()) {
       error->outcome = base::Outcome::unknown;
@@ -239,8 +241,8 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
     if (std::get<ForwardFailure>(reply.answer) == ForwardFailure::not_proposed) {
       write->attempts.resolve_latest();
     }
-    // Do not dispatch the write now. This node still regards the sender as the leader, and would forward the
-    // write straight back to it. The next tick or change of leader dispatches the write.
+    // Do not dispatch the write now. This node still regards the node that sent this reply as the leader, and
+    // would forward the write straight back to it. The next tick or change of leader dispatches the write.
     waiting_.push_back(std::move(write));
   }
 }
@@ -350,9 +352,11 @@ void WriteRouter::expire(SteadyTime now) {
   }
 }
 
-// Resends forwarded writes whose reply is overdue. If the leader is unchanged, the write keeps its forward
-// id, so a reply to any copy counts. With a new id each time, every reply from a slow leader would come too
-// late to match. If that node is no longer the leader, the write returns to the queue.
+// Resends the forwarded writes whose reply is overdue:
+// - If the node to which a write was forwarded is still the leader, the write goes there again under the same
+//   forward id, so that a reply to any copy counts. With a new id each time, every reply from a slow leader
+//   would come too late to match.
+// - Otherwise the write returns to the queue, to be sent to the new leader.
 void WriteRouter::resend_overdue(SteadyTime now) {
   requeue_forwarded(
       [&](const Forwarded& forwarded) {

@@ -49,7 +49,8 @@ class WriteRouter {
   WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
               std::uint64_t first_forward_id, SteadyTime now);
 
-  // Accepts a write from a local client, or takes back a write that this node could not apply.
+  // Accepts a write from a local client. It is also called to retry a write that was committed, but has no
+  // result because this node could not apply it (see ReturnedWrites).
   void submit(PendingWritePtr write, SteadyTime now);
   // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
   // leader or the log cannot accept the command now.
@@ -59,10 +60,12 @@ class WriteRouter {
   void on_reply(const raft::Member& from, ForwardReply reply);
   void on_link_up(SteadyTime now);
   void on_link_down(const raft::Member& peer, SteadyTime now);
-  // At SpaceLevel::critical, the leader refuses all client writes except those that free space. At
-  // SpaceLevel::exhausted, it refuses those too. `reason` is the error message for the clients.
+  // Sets the free-space level by which writes are admitted. At SpaceLevel::critical, the leader refuses all
+  // client writes except those that free space. At SpaceLevel::exhausted, it refuses those too. `reason` is
+  // the error message for the clients.
   void set_space_level(SpaceLevel level, std::string reason);
-  // Call this whenever LogOutput::status_changed is set.
+  // Passes the log's new status, such as a change of leader, to this class. Call this whenever
+  // LogOutput::status_changed is set.
   void on_status(const LogStatus& status, SteadyTime now);
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
@@ -93,8 +96,8 @@ class WriteRouter {
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
                           SteadyTime now);
   void resend_overdue(SteadyTime now);
-  // Handles a proposal whose result this node will not see. A local write is queued again, and the origin of
-  // a forwarded write is told to retry.
+  // Handles a proposed write whose result this node will not see. A local write is queued again. For a
+  // forwarded write, the node that forwarded it gets a reply that makes it retry.
   void retry_writer(Writer writer);
   void requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now);
   void reply(const RemoteWriter& to, ForwardReply answer);
@@ -112,19 +115,22 @@ class WriteRouter {
   std::string disk_full_message_;
   std::deque<PendingWritePtr> waiting_;
   std::deque<Proposed> proposed_;  // Ordered by position. All entries have the same term.
-  // The remote writers in proposed_. A write that is resent with the same forward id is not proposed twice.
+  // Identifies the forwarded writes in proposed_, so that a write that a follower resends with the same
+  // forward id is not proposed twice.
   std::unordered_set<RemoteWriter, RemoteWriterHash> proposed_for_others_;
   std::unordered_map<std::uint64_t, Forwarded> forwarded_;
   std::uint64_t next_forward_id_;
   SteadyTime next_expiry_check_;
 };
 
-// Completes a write with the result of applying it. A verdict that rejects the request id as too far ahead or
-// as forgotten says nothing about earlier attempts. If one of those is unresolved, the outcome is unknown.
+// Completes a write with the result of applying it. If the state machine rejected the request id as forgotten
+// or as too far ahead, it could not check whether an earlier attempt of the same write took effect. In that
+// case the write's outcome is unknown if any earlier attempt is still unresolved, which means that it may
+// have reached a leader's log and has no result.
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
-// Completes a write with an error. The outcome is unknown if any attempt is unresolved, and otherwise
-// refused.
+// Completes a write with an error. The outcome is unknown if any attempt may have reached a leader's log and
+// has no result. Otherwise the outcome is refused.
 void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
 void fail(PendingWrite& write, base::NodeProblem trouble, std::string message);
 

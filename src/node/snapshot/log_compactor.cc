@@ -63,8 +63,8 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
 std::optional<raft::CompactionPoint> compaction_point_at(const raft::Core& core, raft::Index index,
                                                          const raft::BootstrapRecord& bootstrap) {
   const auto term = core.term_at(index);
-  // There is no check against the commit index. An entry that the state has applied is committed, even if
-  // Raft has not learned that since the restart.
+  // `index` is deliberately not compared with the commit index. The state has applied this entry, so it is
+  // committed, even if the core's commit index is still lower after a restart.
   if (index.is_none() || !term) {
     return std::nullopt;
   }

@@ -39,8 +39,8 @@ class LogCompactor {
   void set_space_level(SpaceLevel level);
 
   // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.
-  // `synced` is the last position that is synced to the state file. `snapshot` describes an outgoing
-  // snapshot, whose following entries should be kept.
+  // `synced` is the last position that is synced to the state file. `snapshot` is set while this node sends a
+  // snapshot. The entries after that snapshot should be kept, because its receiver needs them next.
   [[nodiscard]] std::optional<raft::Index> choose_compaction_index(
       const raft::Core& core, raft::Index synced, const std::optional<SnapshotSender::LogHold>& snapshot,
       const CompactionLimit& limit_keeping) const;

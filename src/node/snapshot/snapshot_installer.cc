@@ -26,10 +26,12 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   receiver_.tick(now);
   try_install_replacement();
   const auto leader = log_.core().leader();
-  // Request a snapshot from the leader if the state is unusable. Even an uncompacted log needs one, because
-  // it can rebuild only a state that is missing. Such a log must wait until entry 1 has been applied: the new
-  // state file's name can be recorded only in a compaction point, so installing the snapshot compacts the log
-  // up to entry 1.
+  // Request a snapshot from the leader if the state is unusable. This is necessary even if the log has never
+  // been compacted, because replaying the log only rebuilds a state that is missing, and cannot replace an
+  // existing one.
+  //
+  // A node with an uncompacted log must first have applied entry 1. The name of the new state file can be
+  // recorded only in a compaction point, so installing the snapshot has to compact the log up to entry 1.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool may_request =
       can_leader_send &&
@@ -72,16 +74,18 @@ bool SnapshotInstaller::install_snapshot(const SnapshotFinalized& finalized) {
   raft::CompactionPoint point = finalized.job.point;
   last_received_index_ = point.index;
   point.state_file = finalized.job.file;
-  // While compaction is not allowed, an uncompacted log must keep all its entries. It gets missing entries by
-  // normal replication instead, unless the leader no longer has them.
+  // Installing a snapshot compacts the log, which is not allowed while a member may still run a release
+  // without compaction. While that is so, a log that has never been compacted gets its missing entries by
+  // normal replication instead. The exception is a snapshot that the Raft core requested, because the leader
+  // no longer has those entries.
   const bool must_stay_uncompacted = !may_compact_ && !std::exchange(is_requested_by_raft_, false) &&
                                      log_.core().compaction().index.is_none();
   if (!pending_switch_ && !must_stay_uncompacted && log_.install_snapshot(point)) {
     begin_switch(point.state_file, point.index);
     return true;
   }
-  // The snapshot was not installed through Raft, but it can still replace an unusable state if the log has
-  // all entries after it.
+  // The Raft core did not install the snapshot in place of its log. The snapshot can still replace an
+  // unusable state, provided that the log has all entries after it.
   if (apply_health_.needs_snapshot && !pending_switch_ && point.index >= log_.core().compaction().index) {
     replacement_ = std::move(point);
     try_install_replacement();

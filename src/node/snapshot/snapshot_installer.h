@@ -45,9 +45,10 @@ class SnapshotInstaller {
     receiver_.on_piece_written(written, now);
   }
   void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
-  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the log now
-  // restarts after the snapshot. The snapshot then includes all committed entries that are still waiting to
-  // be applied.
+  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
+  // snapshot was ahead of this node's committed entries, so that the log has been discarded and now begins
+  // after the snapshot. In that case the snapshot includes all committed entries that are still waiting to be
+  // applied.
   [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
 
   // Returns the name of the current state file, as the log records it.
@@ -76,7 +77,7 @@ class SnapshotInstaller {
   std::string state_file_;   // The current state file, as the log records it.
   std::string newest_file_;  // The last name that was assigned to a state file.
   ApplyHealth apply_health_;
-  // A received snapshot that will replace an unusable state without restarting the log.
+  // A received snapshot that will replace an unusable state while the log keeps its entries.
   std::optional<raft::CompactionPoint> replacement_;
   std::optional<StateSwitch> pending_switch_;
   raft::Index last_received_index_;

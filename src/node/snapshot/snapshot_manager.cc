@@ -30,12 +30,14 @@ void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap
   }
 }
 
-// The disk thread and Raft learn of the compaction in the same loop iteration. Raft therefore never offers an
-// entry that is being deleted, and forgets its pending disk reads of such entries.
+// Compacts the log, if the compactor chooses an index. The compaction is passed to the disk thread and to
+// Raft in the same loop iteration. Raft therefore never sends an entry that is being deleted, and drops its
+// pending disk reads of such entries.
 void SnapshotManager::compact(const raft::BootstrapRecord& bootstrap) {
   const raft::Index applied(progress_.applied.load(std::memory_order_acquire));
   const raft::Index synced(std::min(progress_.synced.load(std::memory_order_acquire), applied.value()));
-  log_.on_applied(applied);  // The apply thread may have advanced since Raft was last updated.
+  // Pass the current applied index to Raft, because the apply thread may have advanced since the last update.
+  log_.on_applied(applied);
   const auto hold = sender_.log_hold();
   const auto index = compactor_.choose_compaction_index(
       log_.core(), synced, hold,
@@ -52,7 +54,7 @@ void SnapshotManager::compact(const raft::BootstrapRecord& bootstrap) {
 
 void SnapshotManager::on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap,
                                 SteadyTime now) {
-  // The point names no state file, because the receiver chooses its own file name.
+  // The snapshot's compaction point names no state file, because the receiver chooses its own file name.
   sender_.on_copied(copied, compaction_point_at(log_.core(), copied.position, bootstrap), now);
 }
 

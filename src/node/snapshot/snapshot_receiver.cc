@@ -13,8 +13,8 @@ namespace {
 constexpr std::uint64_t kSnapshotWindow_bytes = 4 * kSnapshotPieceBytes;
 constexpr std::chrono::milliseconds kSnapshotRequestTimeout{1000};
 constexpr std::chrono::seconds kSnapshotReceiveRetryDelay{5};
-// A download switches to another peer after this long without progress. The same peer is never timed out,
-// because creating a snapshot can take long.
+// A download may switch to another sender after this long without progress. It is not restarted with the same
+// sender, because that sender may need a long time to create the snapshot.
 constexpr std::chrono::seconds kSnapshotStallTimeout{5};
 
 }  // namespace
@@ -34,8 +34,9 @@ void SnapshotReceiver::request_snapshot(const raft::Member& from, raft::Index mi
   resend_requests(download, now);
 }
 
-// Sends requests until the window is full. The sender answers each request with one piece, in order. Only the
-// first piece is requested until the snapshot's id and size are known.
+// Requests pieces until the requests are kSnapshotWindow_bytes ahead of what is written to disk. The sender
+// answers each request with one piece, in order. Only the first piece is requested until the snapshot's id
+// and size are known.
 void SnapshotReceiver::send_requests(Download& download, SteadyTime now) {
   const bool is_size_known = download.id != 0;
   while (download.requested_bytes < (is_size_known ? download.size_bytes : 1) &&
@@ -93,8 +94,8 @@ void SnapshotReceiver::on_piece(const raft::Member& from, SnapshotPiece piece, S
   }
 }
 
-// No snapshot is requested again until there is enough free space, because each attempt can make the sender
-// copy its whole state.
+// Abandons the download, because the snapshot does not fit on the disk. No snapshot is requested again until
+// there is enough free space, because each attempt can make the sender copy its whole state.
 void SnapshotReceiver::abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason,
                                                SteadyTime now) {
   spdlog::warn("cannot receive a snapshot: {}", reason);
@@ -128,7 +129,8 @@ void SnapshotReceiver::finalize(const Download& download) {
 
 void SnapshotReceiver::on_failed(SteadyTime now) {
   if (const auto* finalizing = std::get_if<Finalizing>(&transfer_)) {
-    // If this message is lost, the sender offers the same snapshot once more.
+    // Report to the sender that its snapshot is unusable. If this rejection is lost, the sender offers the
+    // same snapshot once more.
     [[maybe_unused]] const bool sent = ports_.send(finalizing->from.id, finalizing->rejection);
   }
   transfer_ = std::monostate();

@@ -27,9 +27,9 @@ class SnapshotReceiver {
   SnapshotReceiver(SnapshotPorts& ports, std::function<std::string()> next_file)
       : ports_(ports), next_file_(std::move(next_file)) {}
 
-  // Starts downloading a snapshot from `from` that has applied at least `min_index`. The caller repeats this
-  // call for as long as it needs a snapshot. A running download switches to a different peer only after it
-  // has stalled.
+  // Starts downloading a snapshot from `from`. The snapshot must include all entries up to `min_index`. The
+  // caller repeats this call for as long as it needs a snapshot. A running download switches to a different
+  // peer only after it has stalled.
   void request_snapshot(const raft::Member& from, raft::Index min_index, SteadyTime now);
   void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now);
   void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now);

@@ -9,8 +9,9 @@ namespace {
 
 constexpr std::chrono::seconds kSnapshotIdleTimeout{15};
 constexpr std::chrono::seconds kSnapshotCreateRetryDelay{5};
-// The assumed speed at which a receiver verifies a complete snapshot. The receiver sends no requests during
-// that time but needs the following log entries afterwards, so a large snapshot is kept longer.
+// The assumed speed at which a receiver verifies a complete snapshot. The receiver sends no requests while it
+// verifies, so the sender adds the expected time of that check to the snapshot's idle timeout. Otherwise the
+// sender could drop a large snapshot too early, and compact the log entries that the receiver needs next.
 constexpr std::uint64_t kVerifiedBytesPerSecond = 50ULL * 1000 * 1000;
 
 std::chrono::seconds snapshot_idle_timeout(std::uint64_t size_bytes) {
@@ -29,7 +30,8 @@ std::optional<SnapshotSender::LogHold> SnapshotSender::log_hold() const {
   return std::nullopt;
 }
 
-// If the job queue is full, the file stays until the next start deletes it.
+// Queues the deletion of a snapshot's file. If the job queue is full, the file stays until the next start
+// deletes it.
 void SnapshotSender::delete_file(std::uint64_t id) {
   SnapshotJob job = DeleteStateFile{file_name(id)};
   [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
@@ -43,7 +45,9 @@ void SnapshotSender::drop_snapshot() {
 }
 
 void SnapshotSender::create_snapshot(const raft::Core& core, SteadyTime now) {
-  // Avoid attempts that are likely to fail again. Each one would use disk bandwidth and log another warning.
+  // After a failed copy of the state, do not start another until the retry delay has passed and the disk has
+  // the space that was missing. A copy that fails again would only use disk bandwidth and log another
+  // warning.
   if (now < retry_at_ || (needed_bytes_ > 0 && ports_.check_free_space(needed_bytes_))) {
     return;
   }
@@ -81,7 +85,7 @@ void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest&
                                                 .point = ready->point,
                                                 .size_bytes = ready->size_bytes,
                                                 .offset_bytes = std::min(offset_bytes, ready->size_bytes)}};
-  // If the job queue is full, the receiver repeats its request.
+  // A full job queue is ignored, because the receiver repeats a request that gets no response.
   [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
 }
 

@@ -120,14 +120,16 @@ FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::
           .was_bootstrapped_alone = bootstrap && bootstrap->configuration.voters.size() == 1};
 }
 
-// Returns true if the state has applied no entry. A start before the bootstrap creates such a file.
+// Returns true if the state has applied no entry. A node leaves such an empty state file if it starts, and
+// then stops again before the cluster has bootstrapped.
 bool is_empty_state(const chat::StateOptions& options) {
   const auto opened = chat::StateMachine::open(options);
   return opened && (*opened)->applied().is_none();
 }
 
-// A state must not be used after its log was lost, because the entries of the new log may belong to a
-// different history. Only the log recorded which state file was current, so all of them are kept.
+// Renames all state files that are not empty, after the log was lost. Such a state must not be used, because
+// the entries of the new log may belong to a different history. Only the log recorded which state file was
+// current, so all of them are kept.
 std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& files, const std::string& path,
                                                               chat::StateOptions state) {
   const auto names = files.list(path);
@@ -176,7 +178,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
                              folder.cluster_id())) {
     return opened;
   }
-  opened->reset();  // An open database must never be renamed.
+  opened->reset();  // Close the database first, because an open database must never be renamed.
   if (auto done = set_state_aside(files, path,
                                   {.state_file = state_file,
                                    .suffix = "of-another-cluster",
@@ -214,11 +216,14 @@ wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::stri
   return files.sync_folder(path);
 }
 
-// Deletes the log first and the state second, and replaces the wipe marker last. After a power failure at any
-// point, the next start therefore repeats the wipe and uses none of the old data.
+// Carries out the wipe that kWipeMarkerFile requests. Deletes the log first and the state second, and only
+// then renames that marker to kJoinMarkerFile. After a power failure at any point, the next start therefore
+// repeats the wipe and uses none of the old data.
 wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
-  const auto lock = files.lock_folder(log);  // The process that wrote the marker may still be running.
+  // Lock the log's folder first, so that nothing is deleted while the process that wrote the marker is still
+  // running.
+  const auto lock = files.lock_folder(log);
   if (!lock) {
     return std::unexpected(lock.error());
   }

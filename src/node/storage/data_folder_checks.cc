@@ -119,8 +119,8 @@ std::string describe_folder_error(const std::string& path, const wal::DiskError&
     case EACCES:
     case EPERM: {
       const std::string reason = std::generic_category().message(error.errno_value);
-      // The message shows the absolute path, because a system service starts in the root folder, where it may
-      // not write.
+      // Show the absolute path, because a relative path may not lead where the operator expects: a system
+      // service starts in the root folder, where it may not write.
       const std::string absolute_path = std::filesystem::absolute(path).lexically_normal().string();
       return error.path == path
                  ? fmt::format("cannot create the data folder {}: {}; choose a different folder with --data",

@@ -20,7 +20,7 @@ class DiskQuota {
   void set_own_space(SpaceReport report) { own_ = std::move(report); }
   // Records the level that a peer reported for its own disks.
   void on_peer_report(const raft::Member& from, SpaceLevel level) { peer_levels_[from] = level; }
-  // Records the majority's level, as determined by the leader.
+  // Records the space level that a majority of the voters reaches, as determined by the leader.
   void set_majority_level(SpaceLevel level) { last_majority_level_ = level; }
   // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
   // the last known level of the majority.
@@ -33,7 +33,8 @@ class DiskQuota {
   // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
   // string.
   [[nodiscard]] std::string rejection_message(const raft::Core& core) const;
-  // Only a leader knows about other members' disks. On a follower, this is false for every other member.
+  // Returns true if the space level of `member` is critical or exhausted. Only a leader uses the levels that
+  // its peers report, so on a follower this is false for every other member.
   [[nodiscard]] bool is_full(const raft::Core& core, const raft::Member& member) const;
   // Returns a message for the operator if one of this node's disks is full, or else an empty string.
   [[nodiscard]] std::string problem() const {

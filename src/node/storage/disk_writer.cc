@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::size_t kMaxQueuedBatches = 4096;
 constexpr std::chrono::milliseconds kSealAfter{10};
-// Deleting a segment needs a sync, which takes a few milliseconds.
+// The pause between the deletions of two compacted segments. Each deletion needs a sync, which holds up log
+// writes for a few milliseconds.
 constexpr std::chrono::milliseconds kSegmentDeletionInterval{20};
 constexpr std::chrono::milliseconds kBlockedWriteRetryInterval{100};  // For writes that wait for free space.
 

@@ -11,7 +11,8 @@
 namespace parley::node {
 namespace {
 
-// A fast disk writes a few hundred MiB per second, so it cannot use up the reserve between two polls.
+// How often the free space is measured. Even a fast disk writes only a few hundred MiB per second, so the
+// space that the node keeps in reserve cannot be used up between two measurements.
 constexpr std::chrono::milliseconds kFreeSpacePollInterval{200};
 constexpr std::uint64_t kMebibyte = 1024ULL * 1024;
 
@@ -83,8 +84,9 @@ SpaceLevel FreeSpaceMonitor::poll_state_disk() {
   return state_disk_.gauge.update(*usage);
 }
 
-// The log's disk needs only half of the usual reserve, because compaction soon frees any excess. Doubling the
-// free bytes has that effect.
+// The log's disk needs only half as much free space in reserve as the state's disk, because compaction soon
+// shrinks a log that has grown. Reporting twice the free bytes to the gauge has the same effect as halving
+// its thresholds.
 SpaceLevel FreeSpaceMonitor::poll_log_disk() {
   auto usage = files_.disk_space(log_disk_.folder);
   if (!record_measurement(log_disk_, usage)) {

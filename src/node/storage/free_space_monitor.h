@@ -33,7 +33,8 @@ class FreeSpaceMonitor {
 
   void stop();
 
-  // Returns the free bytes on the fuller disk, or nullopt if they have not been measured.
+  // Returns the free bytes on the log's disk or the state's disk, whichever has fewer. Returns nullopt before
+  // the first measurement.
   [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
   // Returns an error message if writing `more_bytes` to the state's disk would cut into its reserve of free
   // space.

@@ -79,8 +79,8 @@ wal::DiskResult<void> quarantine_state_file(wal::FileSystem& files, const std::s
   const auto exists = [&](const std::string& name) {
     return std::ranges::find(*names, name) != names->end();
   };
-  // The database is renamed last. If this is interrupted, no companion file is left that SQLite could mistake
-  // for part of a new database with the same name.
+  // The database file is renamed last. If it were renamed first, an interruption could leave a companion file
+  // such as "-wal" behind, which SQLite could mistake for part of a new database with the same name.
   for (const char* const suffix : {"-shm", "-wal", "-sums", ""}) {
     const std::string target = kQuarantinedFile + std::string(suffix);
     wal::DiskResult<void> done;
@@ -195,8 +195,8 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(QuarantineStateFile& job, const st
   return {};
 }
 
-// Fails if the free space has dropped below the reserve, which the rest of the node needs more than the
-// snapshot does. This can happen during a transfer, because other programs may write to the same disk.
+// Fails if the disk's free space has dropped below the reserve that is kept for the log and the state. This
+// can happen in the middle of a snapshot transfer, because other programs may write to the same disk.
 wal::DiskResult<void> SnapshotFiles::check_reserve() const {
   const auto usage = files_.disk_space(folder_);
   if (usage && usage->free_bytes < UINT64_MAX && usage->free_bytes < reserve_bytes(*usage)) {
@@ -206,8 +206,8 @@ wal::DiskResult<void> SnapshotFiles::check_reserve() const {
   return {};
 }
 
-// Errors are ignored. A file may not exist, and a file that cannot be deleted now is deleted at the next
-// start.
+// Deletes a database file and its companion files, such as SQLite's WAL. Errors are ignored: a file may not
+// exist, and a file that cannot be deleted now is deleted at the next start.
 void SnapshotFiles::remove_with_companions(const std::string& file) {
   for (const char* const suffix : {"", "-wal", "-shm", "-sums"}) {
     [[maybe_unused]] const auto removed = files_.remove(path_of(file) + suffix);

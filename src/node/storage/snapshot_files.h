@@ -22,8 +22,8 @@ inline constexpr const char* kRemovedMarkerFile = "removed";
 inline constexpr const char* kSearchFile = "search.db";
 // Marks a node whose log was rolled back. The next start deletes the log and the state.
 inline constexpr const char* kWipeMarkerFile = "begin-anew";
-// Replaces kWipeMarkerFile once the folder is wiped, until the node has rejoined its cluster. While it
-// exists, the node must not bootstrap a new cluster.
+// Marks a node that has wiped its folder because of kWipeMarkerFile, and has not rejoined its cluster yet.
+// While this file exists, the node must not bootstrap a new cluster.
 inline constexpr const char* kJoinMarkerFile = "joins";
 // The folder in which a backup is unpacked. Once the files are complete they move to the data folder, the log
 // last.

@@ -63,7 +63,8 @@ inline constexpr std::uint64_t kBackupCopyId = UINT64_MAX;
 struct StateCopied {
   std::uint64_t id = 0;
   base::Position position;  // The copy's applied position. None if the copy failed.
-  // The copy's size. After a failure it is zero, unless there was no free space for a copy of this size.
+  // The copy's size. If the copy failed for lack of free space, this is the size that it would have had.
+  // After any other failure, it is zero.
   std::uint64_t size_bytes = 0;
   std::string error;  // Why the copy failed. Empty on success.
 };

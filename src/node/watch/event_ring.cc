@@ -25,8 +25,8 @@ std::size_t size_bytes(const chat::Event& event) {
   if (const auto* changed = std::get_if<chat::MessageChanged>(&event.payload)) {
     bytes += changed->message.size_bytes();
   }
-  // Events share a room's list of members, so its size is charged only to the room changes that create a new
-  // list.
+  // Many events point to the same list of a room's members. To count that list only once, add its size only
+  // to the room change that created it.
   if (const auto* changed = std::get_if<chat::RoomChanged>(&event.payload);
       changed != nullptr && event.room_members) {
     bytes += changed->room.topic.size() + event.room_members->size() * sizeof(chat::RoomMember);
@@ -177,8 +177,9 @@ void EventRing::replace_copy_at(base::Position position, const chat::Message& cu
     }
     if (message->id == current.id) {
       *message = current;
-      // Update `references_`, because the new copy can quote different messages than the old copy did. Do not
-      // erase the entries for `current` itself, because the calling function is iterating over them.
+      // `references_` records which events contain or quote each message. Update it, because the new copy can
+      // quote different messages than the old copy did. Do not erase the entries for `current` itself,
+      // because the calling function is iterating over them.
       for_each_reference(*stored, [&](chat::MessageId id) {
         if (id != current.id) {
           references_.erase({id, position});

@@ -25,7 +25,8 @@ namespace parley::node {
 // must hide a room's events from before the account's last departure.
 class Departures {
  public:
-  // Both ignore an event that is not a departure. Events are added and forgotten in order of position.
+  // add() records a departure when its event enters the ring, and forget() removes it when the event is
+  // dropped. Both ignore other kinds of event, and must be called in order of position.
   void add(const chat::Event& event);
   void forget(const chat::Event& event);
   // Copies the departures of one account.
@@ -60,7 +61,8 @@ class EventRing {
  private:
   void append(chat::SharedEvent event);
   void drop_oldest();
-  // Replaces the older copies and quotes of a message, so that a resuming watch cannot read deleted content.
+  // Overwrites the copies and quotes of a message in older events with its `current` content, so that a
+  // resuming watch cannot read deleted content.
   void replace_copies(const chat::Message& current);
   void replace_copy_at(base::Position position, const chat::Message& current);
 

@@ -185,8 +185,8 @@ bool WatchHub::run_iteration() {
   if (has_lost_events) {
     resume_live_watches_from_state();
   }
-  // Deliver typing notices first. A client hides the typing indicator when the author's message arrives, and
-  // a later notice would show the indicator again.
+  // Deliver typing notices before the messages. A client hides the typing indicator when the author's message
+  // arrives, so a notice that was delivered after that message would show the indicator again.
   deliver_typing(typing_notices);
   deliver_live(new_events);
   delivered_ = ring_end;
@@ -253,15 +253,16 @@ void WatchHub::catch_up() {
     base::Position first = delivered_;
     for (const WatchPtr& watch : catching_up) {
       if (watch->cursor < ring_.floor()) {
-        queue_session_check(
-            watch);  // The ring has dropped events that this watch needs, so it must replay them.
+        // The ring has dropped events that this watch needs, so it must replay them.
+        queue_session_check(watch);
       } else {
         first = std::min(first, watch->cursor);
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring cannot return events from below its floor. `first` is that low only if the ring has dropped
-    // events after `delivered_`, and then no watch is left to catch up from the ring.
+    // The ring cannot return the events up to its floor position, because it has dropped them. If `first` is
+    // below the floor, then the loop above has sent every watch to replay from the state, so no events are
+    // needed.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }
@@ -404,9 +405,9 @@ void WatchHub::send_heartbeats() {
     if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
       present.push_back(account);
     }
-    // A watch that started with another cluster's position gets no heartbeat before its resync notice. If it
-    // were disconnected in between, the client would resume with this cluster's id and the other cluster's
-    // position.
+    // A watch that started with another cluster's position gets no heartbeat before its resync notice. A
+    // heartbeat would give the client this cluster's id. If the watch were then disconnected before the
+    // notice, the client would resume with this cluster's id and the other cluster's position.
     if (!watch->is_foreign) {
       send_heartbeat(*watch);
     }

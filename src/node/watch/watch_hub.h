@@ -47,7 +47,9 @@ struct WatchLimits {
   std::size_t ring_events = 65'536;
   std::size_t ring_bytes = 32UL * 1024 * 1024;
   std::size_t replay_page_size = 500;  // The most events or rows that one query of a replay reads.
-  // The assumed cost of replaying one account's events individually, in rows of a shared scan.
+  // The assumed cost of replaying one account's events with a query of its own. The unit is one row of the
+  // scan that resuming watches can share. The hub uses this figure to choose between an individual replay and
+  // the shared scan.
   std::size_t individual_replay_cost_rows = 2'000;
   std::chrono::milliseconds heartbeat_interval{2000};
   // The most typing notices that may wait for delivery. Further notices are dropped.
@@ -64,7 +66,8 @@ class WatchHub {
     virtual ~Ports() = default;
     // Runs `done` with a read snapshot that includes every position passed to publish() so far.
     virtual void read_applied(ReadCallback done) = 0;
-    [[nodiscard]] virtual AsOf as_of() const = 0;  // The hub ignores the position in the result.
+    // Returns the age of this node's state. The hub ignores the position in the result.
+    [[nodiscard]] virtual AsOf as_of() const = 0;
     [[nodiscard]] virtual bool is_writable() const = 0;
     // Called at each heartbeat with the accounts that have a watch on this node, sorted by id.
     virtual void publish_presence(std::vector<chat::AccountId>&& /*accounts*/) {}
@@ -108,8 +111,8 @@ class WatchHub {
   void resume_live_watches_from_state();
   void end_cancelled();
   void remove_ended();
-  // Delivers `events` to those of `watches` that are at `stage`, except for the events that `departures`
-  // hides.
+  // Delivers `events` to those of `watches` that are at `stage`. A room's event is skipped if `departures`
+  // shows that the watch's account has left the room since that event.
   void deliver_missed(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
                       WatchStage stage, const Departures& departures = {});
   // Each of these two returns false if the watch has ended.
@@ -149,12 +152,19 @@ class WatchHub {
   std::vector<WatchPtr> waiting_;  // Watches whose start position this node has not applied yet.
   std::deque<WatchPtr> to_check_;
   std::size_t check_batches_in_flight_ = 0;
-  std::vector<WatchPtr> to_replay_;              // Checked watches whose cursor is older than the ring.
-  bool is_scanning_ = false;                     // A page of the shared scan is being read.
+  // Watches whose session has been checked, and that missed events which are no longer in the event ring.
+  std::vector<WatchPtr> to_replay_;
+  // True while a page of the shared scan is being read. That scan reads stored events once, and replays them
+  // to many watches.
+  bool is_scanning_ = false;
   std::optional<base::Position> scan_position_;  // The position that the shared scan has reached.
-  std::size_t individual_replays_ = 0;           // The number of individual replay pages being read.
-  std::vector<WatchPtr> catching_up_;            // Checked watches whose missed events are all in the ring.
-  // Watches for which the readable state is too far behind. They are retried at the next heartbeat.
+  // The number of pages being read for watches that are replayed individually, because they are too far
+  // behind for the shared scan.
+  std::size_t individual_replays_ = 0;
+  // Watches whose session has been checked, and whose missed events are all in the event ring.
+  std::vector<WatchPtr> catching_up_;
+  // Watches that cannot continue yet, because the state that reads can see has not reached the events that
+  // they need. They are retried at the next heartbeat.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
   // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so

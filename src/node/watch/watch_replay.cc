@@ -13,7 +13,8 @@
 namespace parley::node {
 namespace {
 
-// While this many batches of session checks are in flight, further watches accumulate for the next batch.
+// The sessions of open watches are checked in batches. While this many batches are in flight, further watches
+// accumulate for the next batch.
 constexpr std::size_t kMaxSessionCheckBatches = 2;
 constexpr std::size_t kSessionChecksPerBatch = 256;
 constexpr std::size_t kMaxIndividualReplays = 2;
@@ -75,8 +76,10 @@ void WatchHub::on_session_checked(const SessionCheck& checked) {
     mark_ended(watch);
     return;
   }
-  // A failed SQLite commit has rolled the state back to before the watch's cursor. The check may then have
-  // missed the end of the session, whose event will not be published again. So the check is repeated later.
+  // The watch's cursor is the position up to which it has received events. If the session was checked at an
+  // earlier position, a failed SQLite commit has rolled the state back. The session may have ended between
+  // the two positions: the check did not see that, and the event for it will not be published again. So the
+  // check is repeated later.
   if (!checked.snapshot.is_none() && checked.snapshot < watch.cursor && !watch.is_foreign) {
     watch.stage = WatchStage::replaying;
     stalled_.push_back(checked.watch);
@@ -120,10 +123,13 @@ void WatchHub::on_session_checked(const SessionCheck& checked) {
   }
 }
 
-// Starts the next pages of replays. A shared scan runs page by page from its oldest cursor up to the ring,
-// and picks up every watch whose cursor it has not passed yet. A watch that arrives with an older cursor
-// waits for the next scan, so that new arrivals cannot keep a scan from finishing. A watch that is too far
-// behind for a scan to pay off is replayed individually.
+// Starts the next database reads (pages) for watches whose missed events are no longer in the event ring. A
+// watch's cursor is the position up to which it has received events.
+//
+// Watches share one scan, which runs page by page from the oldest cursor up to the start of the ring, and
+// serves every watch whose cursor it has not passed yet. A watch that arrives with an older cursor waits for
+// the next scan, so that new arrivals cannot keep a scan from finishing. A watch that is too far behind for a
+// scan to pay off is replayed individually.
 void WatchHub::start_replays() {
   std::erase_if(to_replay_, [this](const WatchPtr& watch) {
     if (watch->stage == WatchStage::to_replay && watch->is_cancelled) {

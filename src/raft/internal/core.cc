@@ -39,8 +39,8 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     return true;  // A pre-vote request never raises the term, and is handled whatever its term is.
   } else if (message.term > state.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
-      // Drop a granted pre-vote from a voter in a newer term. It answers an old attempt, for a term that has
-      // already begun.
+      // Drop a granted pre-vote from a voter in a newer term. The grant answers an earlier request of this
+      // node, for a term that has already begun.
       if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {
@@ -50,11 +50,13 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
                     is_from_leader<Body> ? std::optional<Member>(message.from) : std::nullopt);
     return true;
   } else if (message.term < state.term()) {
-    // The voter may be in an older term. A grant still counts, because it names the term that it is for.
+    // A voter that grants a pre-vote may itself be in an older term than this node. Its grant still counts,
+    // because the response names the term that it is for.
     if constexpr (is_one_of<Body, PreVoteResponse>) return body.granted;
-    // Inform a stale leader of the newer term. Otherwise this node would ignore that leader forever. The
-    // response waits until the newer term is stored: while its disk hangs, this node cannot request votes,
-    // and it must not depose a leader that the cluster still needs.
+    // Inform a stale leader of the newer term, which makes it step down. Otherwise this node would ignore
+    // that leader forever. The response is held back until the newer term is stored, so a node whose disk
+    // hangs never sends it. Such a node cannot campaign itself, and must not depose a leader that the cluster
+    // still needs.
     if constexpr (is_from_leader<Body>) state.send_once_stored(message.from, HeartbeatResponse{.round = 0});
     return false;
   }
@@ -72,8 +74,8 @@ void step_message(CoreState& state, const Message& message) {
       message.body);
 }
 
-// Moves the messages whose batch is now stored to the output. A message to this node itself, which is a
-// candidate's own vote, is processed directly.
+// Moves the messages that were waiting for a disk write to the output, once that write is stored. A message
+// to this node itself, which is a candidate's own vote, is processed directly.
 void release_held_messages(CoreState& state) {
   for (Message& message : state.durability.release()) {
     if (message.to == state.self()) {
@@ -98,7 +100,8 @@ bool is_deliverable(const CoreState& state, Index index) {
   return index <= std::min(state.commit, state.log.stored());
 }
 
-// An entry that exceeds the limit is delivered alone, when all earlier entries have been applied.
+// Whether `entry` can be delivered without exceeding the limit on delivered but unapplied bytes. An entry
+// that exceeds the limit by itself is delivered alone, when all earlier entries have been applied.
 bool fits_unapplied_limit(const CoreState& state, const Entry& entry) {
   const std::size_t size_bytes = state.unapplied.size_bytes;
   return size_bytes == 0 || size_bytes + entry_size_bytes(entry) <= state.config.flow.max_unapplied_bytes;
@@ -265,7 +268,8 @@ bool Core::install(const CompactionPoint& point) {
       become_follower(*state_, state_->term(), std::nullopt);
     }
     state_->durability.truncate_from(Index(1));
-    state_->durability.drop_held();  // These messages refer to the discarded log.
+    // The messages that are waiting for a disk write refer to the discarded log, so they must not be sent.
+    state_->durability.drop_held();
   }
   state_->commit = point.index;
   state_->unapplied = {.applied = point.index};
@@ -314,8 +318,9 @@ Output Core::take_output() {
   start_batch(*state_);
   release_held_messages(*state_);
   deliver_committed(*state_);
-  // Committed entries are evicted even if they have not been delivered yet, because the state machine may be
-  // stuck indefinitely (docs/protocol.md, rule 16). They are fetched from disk when it resumes.
+  // Trim the entry cache. Committed entries are evicted even if they have not been delivered yet, because the
+  // state machine may be stuck indefinitely (docs/protocol.md, rule 16), and the cache must stay bounded.
+  // They are fetched from disk when the state machine resumes.
   state_->log.trim_cache(state_->commit, state_->config.flow.max_cached_bytes);
   const LeadershipStatus leadership = state_->leadership_status();
   state_->output.leadership_changed = leadership != state_->reported_leadership;

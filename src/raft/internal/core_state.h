@@ -46,14 +46,15 @@ struct PreCandidate {
 
 struct Candidate {
   std::vector<Vote> votes;
-  bool by_operator = false;  // Copied from the TimeoutNow message that started this election.
+  // True if an operator requested the leadership transfer that started this election (see TimeoutNow).
+  bool by_operator = false;
   bool operator==(const Candidate&) const = default;
 };
 
 // A leadership transfer in progress.
 struct Transfer {
   Member target;
-  std::uint64_t started_at = 0;  // A tick.
+  std::uint64_t started_at = 0;  // The tick at which the transfer began.
   bool by_operator = false;      // True if an operator requested the transfer.
   bool operator==(const Transfer&) const = default;
 };
@@ -101,9 +102,11 @@ struct CoreState {
   Durability durability;
   Index commit;
   UnappliedEntries unapplied;
-  bool fetching_for_self = false;           // A FetchRequest for the local state machine is outstanding.
-  std::uint64_t self_fetch_not_before = 0;  // A tick. Delays the retry of a fetch that returned nothing.
-  // The last fetched entries exceeded max_unapplied_bytes, so the next fetch waits for Core::applied().
+  bool fetching_for_self = false;  // A FetchRequest for the local state machine is outstanding.
+  // The earliest tick at which to retry a fetch for the local state machine that returned nothing.
+  std::uint64_t self_fetch_not_before = 0;
+  // True if delivering the entries that were fetched for the local state machine would have exceeded
+  // max_unapplied_bytes. No further fetch starts until Core::applied() reports progress.
   bool self_fetch_waits_for_apply = false;
   RoleState role;
   std::uint64_t now = 0;  // The current tick.
@@ -114,8 +117,9 @@ struct CoreState {
   Random random;
   std::uint64_t next_read_request_id = 0;    // The id of the next ReadIndexRequest.
   std::optional<CompactionPoint> installed;  // An installed snapshot that the next StorageBatch must record.
-  LeadershipStatus reported_leadership;      // As of the last Output.
-  Output output;                             // Accumulates until Core::take_output().
+  // The leadership status at the time of the last Output, against which the next Output detects a change.
+  LeadershipStatus reported_leadership;
+  Output output;  // Accumulates until Core::take_output().
 
   bool operator==(const CoreState&) const = default;
 

@@ -13,12 +13,13 @@
 
 namespace parley::raft {
 
-// Leaves the current role and fails its pending reads. If `term` is newer, also clears the vote and drops the
-// messages that are waiting for the disk.
+// Makes this node a follower in `term`, and fails the pending reads of its previous role. If `term` is newer,
+// also clears the vote, and drops the outgoing messages that were being held back until a disk write is
+// synced.
 void become_follower(CoreState& state, Term term, std::optional<Member> leader);
 
-// Starts a pre-vote, unless this node is the leader or may not lead. While disk_is_behind(), the attempt is
-// postponed from tick to tick.
+// Starts a pre-vote, unless this node is the leader or may not lead. While this node has changes that are not
+// synced yet (see disk_is_behind()), the pre-vote is postponed to the next tick.
 void campaign(CoreState& state);
 
 // Returns true if this node has entry 1, is allowed to campaign, and is a voter in its last committed

@@ -71,7 +71,8 @@ void handle(CoreState& state, const Message& message, const AppendRequest& reque
   if (!is_well_formed(message, request)) return;
   follow_leader(state, message.from);
   const Index end = index_plus(request.prev_index, request.entries.size());
-  // Committed entries match every leader's log, so they need no check and may already be compacted.
+  // Check that the logs match at prev_index, unless that entry is committed. A committed entry matches every
+  // leader's log, and may already be compacted.
   if (request.prev_index > state.commit && !state.log.matches(request.prev_index, request.prev_term)) {
     reject_append(state, message, request);
     return;

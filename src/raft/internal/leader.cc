@@ -63,8 +63,9 @@ bool has_uncommitted_change(const CoreState& state) {
   return state.membership.current_index(state.log.compaction().index) > state.commit;
 }
 
-// Sends the commit index now, even if the caller allowed commit notices to be deferred, because some peers
-// will get no further messages from this leader.
+// Sends the commit index now, even if the caller allowed commit notices to be deferred. It is used just
+// before the leader drops removed peers or steps down, after which no later message could carry the commit
+// index to those peers.
 void replicate_with_commit_notice(CoreState& state) {
   const bool may_wait = std::exchange(state.may_defer_commit_notice, false);
   replicate(state);
@@ -143,8 +144,9 @@ bool is_recently_active(const CoreState& state, const Progress& peer) {
   return state.now - peer.last_heard < state.config.timing.election_timeout_ticks;
 }
 
-// A peer with an empty log is never caught up, however short the leader's log is, because a node without
-// entry 1 does not vote.
+// Returns true if the peer is at most one append behind the commit index, and needs no snapshot. A peer with
+// an empty log is never caught up, however short the leader's log is, because a node without entry 1 does not
+// vote.
 bool is_caught_up(const CoreState& state, const Progress& peer) {
   return !peer.match.is_none() && state.log.term_at(peer.match).has_value() &&
          state.commit <= index_plus(peer.match, state.config.flow.max_append_entries);

@@ -87,9 +87,8 @@ void send_commit_notice(CoreState& state, Progress& peer) {
   state.send(peer.member, HeartbeatRequest{.commit = commit, .round = 0});
 }
 
-// Sends an append without entries, even if the in-flight window is full. If the last entry that was sent has
-// since been compacted, offers a snapshot instead, because the leader could not resend that entry if it was
-// lost.
+// Sends an append without entries, even if the in-flight window is full. Every append must name the term of
+// the entry before peer.next. If compaction has removed that term, this offers a snapshot instead.
 void send_empty_append(CoreState& state, Progress& peer) {
   peer.wants_empty_append = false;
   if (const std::optional<Term> prev_term = state.log.term_at(previous_index(peer.next)); prev_term) {
@@ -148,7 +147,8 @@ void send_fetched(CoreState& state, const FetchRequest& request, std::vector<Ent
   peer->fetching = false;
   if (peer->next != request.first || !peer->may_send(state.config.flow)) return;
   const std::optional<Term> prev_term = state.log.term_at(previous_index(peer->next));
-  if (!prev_term) return;  // Compacted since the request. The next Output offers a snapshot.
+  // The log was compacted while the entries were being read. The next Output offers the peer a snapshot.
+  if (!prev_term) return;
   if (entries.empty()) {
     peer->fetch_not_before = state.now + 1;
     return;

@@ -13,7 +13,8 @@ namespace parley::raft {
 // One node's report about itself. A node that has not reported counts as suitable, with priority 0.
 struct Candidacy {
   std::uint32_t priority = 0;  // Config::priority. The highest priority should lead.
-  bool is_fit = true;          // The result of LeaderEligibility::is_fit().
+  // Whether the node's disk and state machine are healthy enough to lead (LeaderEligibility::is_fit()).
+  bool is_fit = true;
   // True if the node has enough free disk space and an intact state. A node that is not sound leads only if
   // no node is sound. Empty if the current leader has not received this value yet.
   std::optional<bool> is_sound{};
@@ -31,13 +32,13 @@ using Candidacies = std::map<NodeId, Candidacy>;
   return candidacy == candidacies.end() || candidacy->second.is_fit;
 }
 
-// Returns true unless the node has reported that it is not sound.
+// Returns true unless the node has reported that it lacks free disk space or an intact state.
 [[nodiscard]] inline bool is_sound(const Candidacies& candidacies, NodeId id) {
   const auto candidacy = candidacies.find(id);
   return candidacy == candidacies.end() || candidacy->second.is_sound.value_or(true);
 }
 
-// Returns true only if the node has reported that it is sound.
+// Returns true only if the node has reported that it has enough free disk space and an intact state.
 [[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
   const auto candidacy = candidacies.find(id);
   return candidacy != candidacies.end() && candidacy->second.is_sound.value_or(false);

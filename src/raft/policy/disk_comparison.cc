@@ -7,13 +7,16 @@
 namespace parley::raft {
 namespace {
 
-// A follower's disk counts as better only if the leader's write is still blocked this long after the follower
+// A leader whose log write is blocked appends an empty entry, the probe, to test the followers' disks. A
+// follower's disk counts as better only if the leader's write is still blocked this long after the follower
 // stored the probe. The margin is needed because disks that stall together do not all resume in the same
 // tick.
 constexpr std::uint64_t kMinLeadTicks = 2;
-// How long a follower's slowest write is remembered, in election timeouts. This is five minutes by default.
+// A follower's slowest recent write is the measure of its disk's speed. That write is forgotten after this
+// many election timeouts, which is five minutes by default.
 constexpr std::uint64_t kSlowWriteMemoryTimeouts = 1'000;
-// The longest that a follower's slow writes can delay a handover, in election timeouts.
+// A leader with a blocked disk waits longer before it hands over to a follower whose own writes have been
+// slow. This is the limit of that wait, in election timeouts.
 constexpr std::uint64_t kMaxDelayTimeouts = 3;
 
 }  // namespace

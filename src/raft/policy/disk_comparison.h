@@ -17,15 +17,17 @@ namespace parley::raft {
 
 class DiskComparison {
  public:
-  // Call once per tick in every role. `blocked_ticks` is how long this node's disk has had a write pending
-  // without completing any. May append a probe to a leader's log.
+  // Call this once per tick, whatever the node's role. `blocked_ticks` is the number of ticks for which this
+  // node's disk has had writes pending and has completed none of them. On a leader, this may append a probe
+  // (an empty entry) to the log.
   void tick(Core& core, std::uint64_t blocked_ticks);
   // Call this when this node's disk completes a write. It discards the current probe, because the disk is no
   // longer blocked.
   void own_write_completed();
 
-  // Returns true if the voters with a better disk form a majority without this node. Fewer voters could not
-  // elect a leader, because votes must be stored too.
+  // Returns true if the voters with a better disk form a majority without this node. A smaller group could
+  // not elect a new leader, because each voter must write its vote to disk, and the remaining voters' disks
+  // are blocked too.
   [[nodiscard]] bool are_others_better() const { return are_others_better_; }
 
  private:

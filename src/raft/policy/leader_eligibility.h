@@ -26,8 +26,8 @@ class LeaderEligibility {
   void batch_leaves(std::uint64_t number);
   // Call this when the batch `number` and all earlier ones are stored.
   void batch_stored(std::uint64_t number);
-  // Reports whether the state machine can apply committed entries. The core learns of the change at the next
-  // look() or tick().
+  // Records whether the state machine can apply committed entries. The change is passed to the core at the
+  // next look() or tick().
   void can_apply(bool can) { can_apply_ = can; }
   // Re-evaluates eligibility without waiting for the next tick, and enables or disables the core's campaigns.
   void look(Core& core);
@@ -57,8 +57,9 @@ class LeaderEligibility {
   std::deque<Batch> in_flight_;  // Oldest first.
   bool can_apply_ = true;
   bool is_disk_stalled_ = false;
-  bool is_ineligible_by_disk_ = false;  // Once set, stays set until the stall ends.
-  bool may_campaign_ = true;            // The value that was last passed to Core::may_campaign().
+  // Whether a disk stall has made this node ineligible. Once set, it stays set until the stall ends.
+  bool is_ineligible_by_disk_ = false;
+  bool may_campaign_ = true;  // The value that was last passed to Core::may_campaign().
 };
 
 }  // namespace parley::raft

@@ -37,8 +37,8 @@ const PeerStatus* find_peer(const Status& status, const Member& member) {
   return peer == status.peers.end() ? nullptr : &*peer;
 }
 
-// The leader is not in status.peers. It always counts as healthy here, because LeaderEligibility makes an
-// unhealthy leader resign.
+// Returns true if the member has responded recently and is caught up. The leader itself is not in
+// status.peers. It always counts as healthy here, because LeaderEligibility makes an unhealthy leader resign.
 bool is_healthy(const Status& status, const Member& member) {
   const PeerStatus* peer = find_peer(status, member);
   return peer == nullptr ? status.leader == member : peer->recently_active && peer->is_caught_up;
@@ -150,7 +150,9 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
   return *next ? Decision(HandOver{.to = **next}) : StepDown{};
 }
 
-// Every node counts how often each node has lost leadership, so that any future leader has the counts.
+// Notices a change of leader, and counts it as a loss of leadership for the previous leader. Each loss
+// doubles the time that a node must wait before its priority makes it leader again. Every node keeps these
+// counts, because any node may become the leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
   if (!leader || (tenure_ && tenure_->term == core.term())) return;
@@ -171,7 +173,7 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
   // than promoting a former voter late.
   const bool is_new = std::exchange(tenure_->has_observed_peers, true);
   for (const PeerStatus& peer : status.peers) {
-    // A new peer counts as just heard from, so it gets the full timeout.
+    // A new peer counts as just heard from, so it gets the full `gone_ticks` before it can be demoted.
     PeerHealth& health =
         peer_health_.try_emplace(peer.member, PeerHealth{.last_active_tick = now_, .is_new = is_new})
             .first->second;
@@ -225,7 +227,8 @@ bool MembershipPolicy::may_promote(const Status& status, const Member& learner) 
   const PeerStatus* peer = find_peer(status, learner);
   if (health == peer_health_.end() || peer == nullptr) return false;
   if (health->second.is_new) return was_healthy_for(learner, limits_.settled_ticks);
-  // A node that is not eligible to lead can still vote, if it shows that its disk stores the log.
+  // A former voter that is not eligible to lead may still be promoted, but only if it has stored all
+  // committed entries, which shows that its disk works.
   return was_healthy_for(learner, 0) || (is_healthy(status, learner) && peer->match >= status.commit);
 }
 

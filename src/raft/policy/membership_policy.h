@@ -46,7 +46,8 @@ struct MembershipPolicyLimits {
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
   // doubles each time that the node loses leadership.
   std::uint64_t patience_ticks = 1'500;
-  // A node's earlier losses of leadership stop doubling its wait once it has led for this long.
+  // Once a node has led for this long, its earlier losses of leadership no longer lengthen the wait of
+  // `patience_ticks`.
   std::uint64_t forgiven_ticks = 90'000;
 };
 
@@ -101,8 +102,10 @@ class MembershipPolicy {
   [[nodiscard]] std::optional<Decision> tick(const Core& core, const Candidacies& candidacies);
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
-  // handover is pending. tick() does this too. Call it between ticks as soon as the node becomes ineligible,
-  // so that writes which the node returns for a retry are not appended to its own log again.
+  // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
+  // tick() to make the same decision. The delay matters because a leader that cannot apply its entries
+  // retries their writes. For as long as it still accepts proposals, it would append those writes to its own
+  // log again.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If an inactive member has the same
@@ -162,8 +165,9 @@ class MembershipPolicy {
 
   MembershipPolicyLimits limits_;
   std::uint64_t now_ = 0;
-  std::optional<Tenure> tenure_;              // Of the most recent known leader.
-  std::map<Member, PeerHealth> peer_health_;  // Filled only while this node leads.
+  std::optional<Tenure> tenure_;  // The period in office of the most recent leader that this node knows.
+  // The observations of each peer. Filled only while this node leads.
+  std::map<Member, PeerHealth> peer_health_;
   std::map<NodeId, NodeHistory> histories_;
   std::optional<Member>
       handover_target_;  // The target of an automatic handover whose outcome is not known yet.

@@ -19,7 +19,8 @@ std::int64_t RankedCampaign::jitter_us() {
 
 void RankedCampaign::begin(const Core& core, const Member& lost, const Candidacies& candidacies,
                            std::int64_t now_us) {
-  // The remaining voters are ranked by descending priority, and then by ascending id.
+  // The voters other than the lost leader take turns to campaign, in order of descending priority, and then
+  // of ascending id.
   const auto comes_before = [&](NodeId one, NodeId other) {
     const std::uint32_t priority = priority_of(candidacies, one);
     const std::uint32_t other_priority = priority_of(candidacies, other);
@@ -42,11 +43,11 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
   term_ = core.term();
 }
 
-// Postpones this node's next attempt, so that the node to which it has just granted a pre-vote can finish its
-// election. The attempt moves to a fifth of an election timeout from now, or to the time of the last attempt
-// if that is sooner, plus jitter. It never moves to an earlier time. The usual gap between two followers'
-// attempts, kRankStep_us, would be too short, because a candidate must sync its disk before it requests
-// votes.
+// Postpones this node's next campaign attempt, so that the node to which it has just granted a pre-vote can
+// finish its election. The attempt moves to a fifth of an election timeout from now, plus jitter, but not
+// past the time that is planned for the final attempt (`last_attempt_at_us_`, plus jitter). It never moves to
+// an earlier time. The usual gap between two followers' attempts, kRankStep_us, would be too short, because a
+// candidate must sync its disk before it requests votes.
 void RankedCampaign::give_way(std::int64_t now_us) {
   if (due_us_) {
     due_us_ =

@@ -20,9 +20,10 @@ namespace parley::raft {
 
 class RankedCampaign {
  public:
-  // `election_timeout_us` is the core's minimum election timeout. The last attempt comes shortly after that
-  // time, when the lease has also expired on followers that did not lose their connection. After that, only
-  // the core's own election timer applies.
+  // `election_timeout_us` is the core's minimum election timeout, and determines when the early attempts end.
+  // A follower that still has its connection to the leader refuses pre-votes until its lease expires, which
+  // takes that long. So the last early attempt comes shortly after this timeout. From then on, only the
+  // core's own election timer applies.
   RankedCampaign(std::uint64_t seed, std::int64_t election_timeout_us);
 
   // Schedules the first attempt. Call this after Core::forget_leader(), when the connection to the leader

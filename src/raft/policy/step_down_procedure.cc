@@ -25,8 +25,9 @@ std::vector<PeerStatus> active_voters(const Status& status) {
 std::optional<std::optional<Member>> StepDownProcedure::next(const Status& status, std::uint64_t now_ticks,
                                                              std::uint64_t timeout_ticks,
                                                              const IsBetter& is_better) {
-  // The next handover must begin in the same tick in which the core abandons the previous one. Otherwise the
-  // core would accept the waiting proposals in between.
+  // Wait for exactly `timeout_ticks`, so that the next handover begins in the same tick in which the core
+  // abandons the previous one. The core accepts no proposals during a handover. In a pause between two
+  // handovers it would accept the waiting ones, although this node is trying to stop leading.
   if (!tried_.empty() && now_ticks - last_attempt_tick_ < timeout_ticks) return std::nullopt;
   last_attempt_tick_ = now_ticks;
   const std::vector<PeerStatus> voters = active_voters(status);

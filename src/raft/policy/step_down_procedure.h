@@ -27,8 +27,8 @@ class StepDownProcedure {
   void end() { tried_.clear(); }
 
  private:
-  // Returns true if the peer's log has grown since the current round of attempts began, or if the peer was
-  // not an active voter then.
+  // Returns true if the peer's log has grown since this node began trying each voter in turn, or if the peer
+  // was not an active voter then. Such a peer is worth another attempt at a handover.
   [[nodiscard]] bool has_advanced(const PeerStatus& peer) const;
 
   std::vector<Member> tried_;

@@ -75,8 +75,9 @@ std::shared_ptr<SessionLookup> make_session_lookup(const chat::SessionHash& sess
   return lookup;
 }
 
-// `permit`, if not null, covers only the first attempt. Second attempts go through BarrierReads, which has
-// its own limit.
+// Starts the lookup with a stale or a linearizable read. If a stale read does not find the session, a second
+// read follows after a read barrier. `permit`, if not null, covers only the first read. The second goes
+// through BarrierReads, which has its own limit.
 void start_session_lookup(Service::State& service, const std::shared_ptr<SessionLookup>& lookup, bool stale,
                           const std::shared_ptr<ReadThrottle::Permit>& permit) {
   // Capturing `service` by reference is safe. The lookup's two callbacks own the call or stream, which keeps

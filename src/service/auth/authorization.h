@@ -43,7 +43,8 @@ void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
 void read_as_admin(const CallBasePtr& call, Query query);
 [[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);
 
-using MakeCommand = std::function<chat::Command(const chat::Principal&)>;  // Called at most once.
+// Builds a write's command for the authenticated caller. It is called at most once for each write.
+using MakeCommand = std::function<chat::Command(const chat::Principal&)>;
 using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // Proposes the command that `make_command` builds for the caller's session, and calls `on_success` on the
 // call's executor if the verdict is `done`.

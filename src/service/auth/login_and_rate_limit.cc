@@ -21,7 +21,8 @@ namespace {
 struct PasswordAttempt {
   chat::LoginNameKey name;
   std::optional<chat::Credentials> credentials;  // Empty if no account has this name.
-  // Empty if the cluster's state format is too old to count failed logins.
+  // The client's address and network, under which a failed login is recorded. Empty if the cluster's state
+  // format is too old to count failed logins.
   std::optional<chat::Origin> origin;
 
   [[nodiscard]] chat::AccountId account() const {

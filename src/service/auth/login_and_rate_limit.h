@@ -31,8 +31,9 @@ void open_session(const CallBasePtr& call, chat::LoginNameKey name, FindCredenti
 // A write that requires the account's password as well as a session.
 struct PasswordWrite {
   std::string password;
-  // Builds the command for the verified password version. It is first called with an empty version, to look
-  // up a stored result before the token or the password can cause a refusal (rule 5).
+  // Builds the command, given the version of the password that was verified. It is also called once before
+  // any check, with an empty version. That command is used only to look up a stored result, so that a retry
+  // gets its original answer even if the token or the password is no longer valid (rule 5).
   std::function<chat::Command(const chat::Principal&, chat::PasswordVersion,
                               const std::optional<chat::Origin>&)>
       make_command;

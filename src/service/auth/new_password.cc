@@ -13,7 +13,9 @@ namespace {
 // Longer passwords are assumed not to be common. Checking them would also stall the network thread.
 constexpr std::size_t kMaxCommonPasswordBytes = 20;
 constexpr double kMinEntropyBits = 14;  // Corresponds to about 16,000 guesses.
-// A password of three or more parts needs less entropy, because password lists rarely contain such phrases.
+// The minimum entropy for a phrase, which is lower than for other passwords. A phrase is a password that the
+// strength estimator zxcvbn splits into three or more parts, such as words or digit sequences. Lists of
+// common passwords rarely contain such phrases.
 constexpr double kMinPhraseEntropyBits = 8;
 
 bool is_common_password(const std::string& password) {

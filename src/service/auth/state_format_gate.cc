@@ -7,8 +7,9 @@
 
 namespace parley::service {
 
-// If the state is already in this format, all members have supported it. That includes members that are
-// unreachable now and may never return.
+// A format is usable if the state is in that format already, or if all members report that they support it.
+// The first condition needs no reports, because every member supported the format when the state was
+// upgraded. It therefore also holds while some members are unreachable.
 bool is_format_usable(const CallBase& call, chat::StateFormat format) {
   return call.service().format >= format ||
          call.node().status().newest_common_command >= chat::newest_command_of(format);
@@ -59,7 +60,8 @@ void write_session_command(const CallBasePtr& call, const std::string& request_i
         command);
     return std::move(command);
   };
-  if (call->service().format >= format) {  // Fast path for most writes, which avoids another closure.
+  // This is the fast path, which most writes take. It skips require_format() and the closure that it needs.
+  if (call->service().format >= format) {
     write_as_session(call, std::move(make_command), std::move(on_success));
     return;
   }

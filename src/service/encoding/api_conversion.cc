@@ -321,7 +321,8 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
           change.set_conversation_id(content.conversation.value());
           change.set_message_id(content.message.value());
         } else {
-          static_assert(std::is_same_v<Content, chat::SessionsEnded>);  // Ends watches, and is never sent.
+          // The only remaining event type ends the affected watches, and is never sent to a client.
+          static_assert(std::is_same_v<Content, chat::SessionsEnded>);
         }
       },
       event.payload);

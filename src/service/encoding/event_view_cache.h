@@ -1,6 +1,7 @@
-// EventViewCache serializes an event once for all watchers that receive the same bytes. The node delivers
-// each event to all its watchers, in account order, before it delivers the next event. It is therefore enough
-// to cache the latest common view and the latest personal view. Thread-safe.
+// EventViewCache serializes an event once for all watchers that receive the same bytes. Most accounts get the
+// event's common view, but some, such as its author, get a personal view. The node delivers each event to all
+// its watchers before the next event, and to all watchers of one account in a row. It is therefore enough to
+// cache the latest common view and the latest personal view. Thread-safe.
 #pragma once
 
 #include <mutex>

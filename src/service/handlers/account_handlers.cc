@@ -56,7 +56,7 @@ void propose_account(const CreateAccountCall& call, chat::CreateAccount command)
   command.session = token->hash;
   command.origin = origin_if_supported(*call);
   if (!command.origin) {
-    command.invitation.reset();  // The cluster's state format is too old to have invitations.
+    command.invitation.reset();  // A state format without origins has no invitations either.
   }
   propose(call, with_content_digest(std::move(command)),
           [call, token = *std::move(token)](const chat::CommandResult& result) {

@@ -25,8 +25,9 @@ base::Error outcome_not_seen_error() {
                                "cluster status to see whether it completed.");
 }
 
-// Rewrites an error from forwarding. The node's call router words its errors for a node whose state is
-// unusable, which is not why an admin operation is forwarded.
+// Rewrites an error from forwarding an admin operation to the leader. Other calls are forwarded only when
+// this node's state is unusable, so the call router's messages describe that problem, and would mislead the
+// operator here.
 base::Error translate_forwarding_error(base::Error error) {
   if (error.outcome == base::Outcome::unknown) {
     return outcome_not_seen_error();
@@ -43,7 +44,8 @@ base::Error translate_forwarding_error(base::Error error) {
   return error;
 }
 
-// A node whose data the cluster loses through an admin operation.
+// The node that an admin operation removes or replaces. Its copies of uploaded files will no longer be
+// available to the cluster.
 struct DepartingNode {
   base::NodeId id;
   node::NodeDeparture departure = node::NodeDeparture::removal;
@@ -150,7 +152,9 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     } else if (node::is_state_broken(leader_response.error()) &&
                leader_response.error().outcome == base::Outcome::refused &&
                !std::exchange(has_retried_as_leader_, true)) {
-      begin();  // This node has become the leader in the meantime.
+      // The call router returns this error if this node has itself become the leader in the meantime. Start
+      // again, so that the operation runs here.
+      begin();
     } else {
       call_->fail(translate_forwarding_error(leader_response.error()));
     }

@@ -43,8 +43,9 @@ struct BatchSend {
   }
 
   SendMessagesCall call;
-  std::vector<chat::SendMessage> messages;    // Their principal is not set yet.
-  std::vector<WriteResult> results;           // Each write's callback sets only its own element.
+  std::vector<chat::SendMessage> messages;  // The `principal` field of these commands is not set yet.
+  // One result for each message. Each write's callback sets only its own element, so no lock is needed.
+  std::vector<WriteResult> results;
   std::atomic<std::size_t> pending_count{0};  // Writes of the current group that have no result yet.
   // After this time, all remaining messages are proposed at once, so that the call meets its deadline even
   // with a slow disk or network.
@@ -61,8 +62,9 @@ std::optional<base::Error> error_of_result(const SendMessagesCall& call, const W
                                                 : std::optional(call->error_for_verdict(*result));
 }
 
-// Returns true if all messages failed in the same way, and the log decided none of the failures. Such an
-// error is reported for the whole call, so that the client's normal retry logic handles it.
+// Returns true if all messages failed in the same way, and none of the failures is a final verdict of the
+// state machine. Such an error is reported for the whole call, so that the client's normal retry logic
+// handles it.
 bool is_call_wide_error(const std::vector<std::optional<base::Error>>& errors) {
   const auto& first = errors.front();
   return std::ranges::all_of(errors, [&](const auto& error) {
@@ -98,9 +100,10 @@ void respond_with_results(const BatchSend& batch) {
   call->succeed();
 }
 
-// Returns the index after the last message of the group that begins at `first`. The limits on a group's
-// messages and bytes are divided among the node's concurrent SendMessages calls, so that more such calls do
-// not put more messages ahead of another session's write.
+// A SendMessages call submits its messages in groups, one group after another. Returns the index after the
+// last message of the group that begins at `first`. The node's concurrent SendMessages calls share one
+// allowance of messages and bytes for their groups, so that more such calls do not put more messages ahead of
+// another session's write.
 std::size_t end_of_group(const BatchSend& batch, std::size_t first) {
   constexpr std::size_t kSharedMessages = 32;
   constexpr std::size_t kSharedBytes = 8UL * 1024;

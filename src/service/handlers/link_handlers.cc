@@ -141,8 +141,8 @@ void reset_password(const CallPtr<v1::ResetPasswordRequest, v1::ResetPasswordRes
   if (fail_if_error(*call, password, request_id)) {
     return;
   }
-  // No state format check is needed. A state in an older format has no links, so the precheck refuses the
-  // command.
+  // This handler need not check the state format. A state in an older format has no links, so
+  // precheck_command() finds no link for the code and refuses the command.
   const chat::ResetPassword command{
       {.id = *request_id}, call->origin(), chat::hash_link_code(call->request().code())};
   precheck_command(call, command, false, [call, command] {

@@ -63,8 +63,9 @@ base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& 
   return online;
 }
 
-// Resolves the mentions in all messages of one call, in steps that run as jobs or as read callbacks. The
-// class needs no mutex, because each step holds the session's permit, so that no two steps overlap.
+// Resolves the mentions in all messages of one call. It works in steps, each of which runs as a job of the
+// SessionJobQueue or as the callback of a read. The class needs no mutex: each step holds the queue's only
+// permit for this session, so no two steps overlap.
 class MentionResolution : public std::enable_shared_from_this<MentionResolution> {
  public:
   using PermitPtr = SessionJobQueue::PermitPtr;
@@ -81,9 +82,10 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // The state format that this node has cached is below 5, but the cached value may be out of date after a
-    // restart. require_format() reads the state, which updates that value. Requiring `teams` rejects no valid
-    // call, because mentions exist only in rooms, and rooms need that format.
+    // Mentions are resolved here only from state format 5 on. The service's cached format is lower than that,
+    // but may be out of date after a restart. Call require_format(), which reads the state and refreshes the
+    // cached format if that is below `teams`, the format that introduced rooms. Requiring `teams` rejects no
+    // valid call, because mentions exist only in rooms.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });
@@ -136,9 +138,9 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
   const chat::SessionHash session_;
   const std::vector<MentionTarget> targets_;
   std::move_only_function<void()> propose_;
-  std::size_t next_ = 0;  // The first target that is not resolved yet.
-  // Caches the online members of each room. An edit has no room id and is stored under id zero, which is safe
-  // because an edit is the only target of its call.
+  std::size_t next_ = 0;  // The index in `targets_` of the first message whose mentions are not resolved yet.
+  // Caches the online members of each room, for @here. A request to edit a message names no room, so its list
+  // is stored under room id zero. Rooms cannot be mixed up that way, because a call edits only one message.
   std::map<chat::RoomId, std::vector<chat::AccountId>> online_by_room_;
 };
 

@@ -253,8 +253,8 @@ void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessages
   if (fail_if_error(*call, query, check_page_size(call->request().page_size()), session)) {
     return;
   }
-  // The search runs after a linearizable read, which ensures that every acknowledged message has been
-  // committed to this node's state.
+  // Do a linearizable read first, and start the search from its callback. By then this node's state contains
+  // every message that was acknowledged before the call.
   read_as_session(
       call, false,
       [call, query, session](chat::Reader&, const chat::SessionInfo& caller, const node::AsOf& as_of) {

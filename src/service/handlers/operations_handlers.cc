@@ -1,5 +1,5 @@
 // The handlers of OperationsService. They check permissions and pass the call to the operations layer, whose
-// own threads do the blocking work. The method table admits only the operator to all methods but GetHealth.
+// own threads do the blocking work. The method table restricts every method except GetHealth to the operator.
 #include <utility>
 
 #include "service/auth/authorization.h"
@@ -35,7 +35,7 @@ void get_health(const CallPtr<v1::GetHealthRequest, v1::GetHealthResponse>& call
     pass_to_operations(call, &OperationsApi::get_health);
     return;
   }
-  // The read is stale, because an admin needs the findings most when the cluster has no majority.
+  // Use a stale read, because an admin needs the findings most when the cluster has no majority.
   read_as_session(call, true,
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf&) {
                     if (auto allowed = check_admin(reader, caller.account); !allowed) {

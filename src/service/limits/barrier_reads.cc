@@ -7,8 +7,8 @@
 namespace parley::service {
 namespace {
 
-// Limits the size of a batch, because all its queries run in one read snapshot, which must not stay open for
-// long.
+// Limits how many reads can wait, and so the size of the next batch. All queries of a batch run in one read
+// snapshot, which must not stay open for long.
 constexpr std::size_t kMaxWaiting = 4'096;
 // Limits the duration of a batch, because the deadlines of waiting reads are checked only when a batch ends.
 constexpr auto kMaxBatchTime = std::chrono::seconds(1);
@@ -42,7 +42,8 @@ void BarrierReads::read(node::Deadline deadline, node::ReadCallback done) {
   }
 }
 
-// The batch uses the latest deadline among its reads, so that one short deadline cannot fail all of them.
+// Starts one linearizable read on behalf of all reads in `batch`. It uses the latest deadline among them, so
+// that one short deadline cannot fail them all.
 void BarrierReads::start_batch(std::vector<PendingRead> batch) {
   const auto latest_deadline = std::ranges::max_element(batch, {}, &PendingRead::deadline)->deadline;
   const auto deadline = std::min(latest_deadline, clock_() + kMaxBatchTime);

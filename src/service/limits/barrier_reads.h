@@ -25,9 +25,9 @@ class BarrierReads : public std::enable_shared_from_this<BarrierReads> {
   explicit BarrierReads(node::ChatNode& node, Clock clock = std::chrono::steady_clock::now)
       : node_(node), clock_(std::move(clock)) {}
 
-  // Behaves like a linearizable ChatNode::read(). Fails with RESOURCE_EXHAUSTED if too many reads are
-  // waiting. An expired deadline is noticed only when the current batch ends, which can be up to a second
-  // late.
+  // Behaves like a linearizable ChatNode::read(), except that waiting reads are run together as one batch,
+  // with a single read barrier. Fails with RESOURCE_EXHAUSTED if too many reads are waiting. A read's
+  // deadline is checked only when the running batch ends, so a timeout can be reported up to a second late.
   void read(node::Deadline deadline, node::ReadCallback done);
 
  private:

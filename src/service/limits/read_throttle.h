@@ -20,7 +20,8 @@ namespace parley::service {
 
 class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
  public:
-  static constexpr std::size_t kMaxWaitingReads = 8'192;  // Per Key.
+  // The most reads that may wait for each Key (see below).
+  static constexpr std::size_t kMaxWaitingReads = 8'192;
 
   // A session's stale reads are throttled separately, so that they never queue behind linearizable reads that
   // are waiting for a leader.
@@ -30,8 +31,9 @@ class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
     auto operator<=>(const Key&) const = default;
   };
 
-  // The right to have one read in the node. Destroying a permit without release() means that the node has
-  // dropped the read because it is stopping; the reads that wait behind it are then dropped too.
+  // The right to have one read queued or running in the node. If a permit is destroyed without release(), the
+  // node has dropped the read because it is stopping. The reads that wait behind that read are then dropped
+  // too.
   class Permit {
    public:
     Permit(std::shared_ptr<ReadThrottle> throttle, const Key& key)

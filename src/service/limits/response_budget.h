@@ -70,7 +70,7 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
  public:
   explicit ResponseBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Returns the total for reads, streams and writes.
+  // Returns the bytes that the responses to reads, streams and writes occupy together.
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   // Returns true if a new write (or a new read, if `for_write` is false) must be refused.
   [[nodiscard]] bool is_exhausted(bool for_write) const {
@@ -167,8 +167,8 @@ void ResponseCharge::release() {
   }
 }
 
-// A serialized response with its charge. It converts implicitly to and from a plain string, which has no
-// charge.
+// A serialized response with its charge, which is the share of the response budget that it occupies. It
+// converts implicitly to and from a plain string, which has no charge.
 struct EncodedResponse {
   // NOLINTNEXTLINE(google-explicit-constructor)
   EncodedResponse(std::string initial_bytes, ResponseCharge initial_charge = {})

@@ -76,8 +76,9 @@ bool is_mention_char(char c) {
          c == '-';
 }
 
-// An "@" after a word is part of an email address, and after a slash it is part of a path. The exceptions are
-// an ellipsis, and a list of names such as "@ann/@bob".
+// Returns true if an "@" that follows the text `before` can start a mention. An "@" after a word is part of
+// an email address, and after a slash it is part of a path. It can still start a mention after an ellipsis,
+// and in a list of names such as "@ann/@bob".
 bool may_start_mention(std::string_view before, std::size_t previous_mention_end) {
   if (before.empty() || before.ends_with("..")) {
     return true;

@@ -9,8 +9,9 @@
 namespace parley::service {
 
 // Returns the distinct names that follow an "@" outside code, links and email addresses, in lower case and in
-// order. A name includes any trailing ".", "_" or "-", which may instead belong to the sentence. "all" and
-// "here" are returned like names. Returns at most base::kMaxMentions + 2 names.
+// order of appearance. A trailing ".", "_" or "-" is kept as part of the name, although it may be punctuation
+// of the sentence. "all" and "here" are returned like names, so the result has at most base::kMaxMentions + 2
+// entries.
 //
 // The web app must find the same names. Both are tested against tests/service/mention_examples.json.
 [[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);

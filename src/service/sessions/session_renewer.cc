@@ -10,8 +10,8 @@ namespace {
 
 // The timeout is short, so that renewals do not pile up while the cluster has no majority.
 constexpr std::chrono::milliseconds kRenewalTimeout{base::kNoLeaderTimeout_ms};
-// No renewal is proposed from a state that is more out of date than this. In a state that is stalled or
-// catching up, sessions appear older than they are.
+// No renewal is proposed from a state that is more out of date than this. A state that is stalled or catching
+// up lacks the latest renewals, so its sessions may appear to be due although they were already renewed.
 constexpr std::uint32_t kMaxStateAge_ms = 10'000;
 
 }  // namespace
@@ -69,10 +69,11 @@ void SessionRenewer::renew(const chat::SessionHash& session, const chat::Session
   }
   const auto status = node_.status();
   const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kMaxStateAge_ms;
-  // RenewSession may be proposed only if all members support it. Normally every member must have reported
-  // that in a Hello. But a session that was renewed before proves that all members supported the command at
-  // that time. Members that have sent no Hello since this node started, and may never return, are then
-  // ignored.
+  // RenewSession may be proposed only if all members support it. There are two ways to know that:
+  // - Normally, every member must have reported its support in a Hello.
+  // - If any session has been renewed before, all members supported the command at that time. It is then
+  //   enough to check the members that have sent a Hello since this node started, so that a member that
+  //   never returns does not block renewals.
   const auto newest_supported_command =
       was_any_renewed_ ? status.newest_common_command_of_seen : status.newest_common_command;
   if (status.writable && is_fresh && newest_supported_command >= chat::RenewSession::kNumber) {

@@ -35,7 +35,9 @@ class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
   void record_use(const chat::SessionHash& session, const chat::SessionInfo& info);
 
  private:
-  static constexpr std::size_t kMaxConcurrentChecks = 16;  // A check counts until its renewal has completed.
+  // Limits how many sessions are checked at once for whether they need a renewal. A check that proposes a
+  // renewal counts until that renewal has completed.
+  static constexpr std::size_t kMaxConcurrentChecks = 16;
 
   // Returns a permit if the session is due for a check and a permit is free. This succeeds at most once per
   // check interval for each session, so a session never has two renewals in progress.

@@ -17,7 +17,8 @@ namespace parley::sim {
 
 class ConsensusChecker {
  public:
-  // If `compares_iterations` is true, each core is also compared with a copy from its previous iteration.
+  // If `compares_iterations` is true, each core is also compared with a copy from its previous iteration, to
+  // detect changes that Raft forbids (see raft::broken_changes()).
   ConsensusChecker(HistoryChecker& history, LogChecker& log_checker, bool compares_iterations)
       : history_(history), log_checker_(log_checker), compares_iterations_(compares_iterations) {}
 
@@ -28,7 +29,8 @@ class ConsensusChecker {
   [[nodiscard]] std::uint64_t elections() const { return leaders_.size(); }
 
  private:
-  // One process's core as of the end of its previous iteration. Only `core` points to the current state.
+  // What the checker recorded about one process's core at the end of its previous iteration. The exception is
+  // `core`, which points to the live core.
   struct Observation {
     const raft::Core* core = nullptr;
     raft::Role role = raft::Role::follower;

@@ -48,7 +48,7 @@ class HistoryChecker {
   void count_event(std::string_view event) { ++event_counts_[std::string(event)]; }
   [[nodiscard]] const Counts& event_counts() const { return event_counts_; }
 
-  // Only the first violation of a run is kept.
+  // Records that the run has failed a check. Only the first violation of a run is kept.
   void report_violation(std::string description);
   [[nodiscard]] const std::optional<std::string>& violation() const { return violation_; }
   // Returns a hash over which node applied which entry, in order. Tests use it to verify that runs are

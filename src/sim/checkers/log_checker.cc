@@ -170,8 +170,8 @@ bool LogChecker::has_all_committed(const raft::Member& member) const {
   return disk->second.base > committed() || disk->second.term_at(committed()) == committed_.back().term;
 }
 
-// Log matching by induction: if every (index, term) has one content and one predecessor, then two logs that
-// share an (index, term) share everything before it.
+// Checks that every (index, term) always has the same content and the same preceding term. By induction this
+// proves log matching: two logs that share an (index, term) share everything before it.
 void LogChecker::check_entries(const raft::Member& member, const DiskModel& disk,
                                const raft::StorageBatch& batch) {
   if (batch.entries.empty()) {

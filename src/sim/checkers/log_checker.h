@@ -50,8 +50,8 @@ class LogChecker {
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
   void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
-  // The member has switched to a snapshot at `position`. If `position` is none, its applied index stays
-  // unchanged.
+  // Records that the member has switched to a snapshot, which advances its applied index to `position`. The
+  // applied index never goes back, so a lower `position` or none has no effect.
   void on_snapshot_installed(const raft::Member& member, raft::Index position);
   // The member's state machine is about to apply `entry`.
   void on_apply(const raft::Member& member, const raft::Entry& entry);
@@ -91,7 +91,8 @@ class LogChecker {
     raft::Index applied;
 
     [[nodiscard]] raft::Index last() const { return raft::Index(base.value() + terms.size()); }
-    [[nodiscard]] raft::Term term_at(raft::Index index) const;  // None if the entry is missing or compacted.
+    // Returns the term of the entry at `index`, or none if the entry is missing or compacted.
+    [[nodiscard]] raft::Term term_at(raft::Index index) const;
     void store(const raft::StorageBatch& batch);
     [[nodiscard]] bool matches(const DiskModel& found) const;
   };
@@ -99,7 +100,9 @@ class LogChecker {
     raft::Term term;
     raft::Term committed_in;  // The term of the leader that committed the entry.
   };
-  struct Content {  // The data and the predecessor of the entry with one (index, term).
+  // What the checker remembers about the entry with a given (index, term): a hash of its data, and the term
+  // of the entry before it.
+  struct Content {
     std::uint64_t hash = 0;
     raft::Term previous_term;
   };
@@ -122,7 +125,8 @@ class LogChecker {
   std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> configurations_;
   // Keyed by (index, term). Never iterated, so its order cannot affect a run.
   std::unordered_map<std::uint64_t, Content> contents_;
-  std::vector<Committed> committed_;  // Element 0 describes index 1.
+  // The committed entries, in log order. Element 0 describes the entry with index 1.
+  std::vector<Committed> committed_;
   raft::Term newest_applied_term_;
 };
 

@@ -80,7 +80,7 @@ class ActivityClient {
   bool has_reader_joined_ = false;
   chat::MessageId thread_;
   std::vector<chat::MessageId> mentions_;
-  View expected_;  // Includes the effect of the command in progress.
+  View expected_;  // What a read of the state should return once the command in progress has been applied.
   std::vector<CompletedWrite> completed_;
   std::uint64_t attempt_ = 0;
   bool is_running_ = false;

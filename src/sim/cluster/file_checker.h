@@ -39,7 +39,9 @@ class FileChecker {
     raft::Member member;
     std::uint64_t process = 0;
     Time at{0};
-    std::map<base::BlobHash, std::set<const SimulatedNode*>> holders;  // Emptied once the node is ready.
+    // For each chunk, the nodes that had it at the time `at`. The map is emptied once `member` has reported
+    // ready.
+    std::map<base::BlobHash, std::set<const SimulatedNode*>> holders;
   };
 
   [[nodiscard]] std::vector<const SimulatedNode*> members() const;

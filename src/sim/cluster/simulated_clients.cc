@@ -140,9 +140,10 @@ chat::Command SimulatedClients::draw_extra_command(Client& client) {
   }
 }
 
-// Returns the next command for the client's file: first CreateFile, then the two NoteChunk commands, and then
-// commands that use or delete the file. The chunk's bytes are never written to any disk, so the nodes
-// consider the chunk lost. Only the class Uploader stores real chunks.
+// Returns the next command for the client's file, which has one chunk. First comes CreateFile, then one
+// NoteChunk that announces the chunk and one that marks it as stored, and then commands that use or delete
+// the file. The chunk's bytes are never written to any disk, so the nodes consider the chunk lost. Only the
+// class Uploader stores real chunks.
 chat::Command SimulatedClients::draw_file_command(Client& client, const chat::RequestKey& request) {
   const chat::Principal self{client.account, client.session};
   if (client.file.is_none()) {

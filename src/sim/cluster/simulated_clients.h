@@ -28,7 +28,8 @@ class SimulatedClients {
   // Sends all further requests to these nodes. `nodes` must not be empty.
   void use_only(std::vector<SimulatedNode*> nodes) { nodes_ = std::move(nodes); }
   void also_use(SimulatedNode& node) { nodes_.push_back(&node); }
-  // Adds extra commands to the workload. The first of them raises the state format.
+  // Adds "extra commands" to the workload: random changes to rooms, profiles and files. The first of them
+  // raises the state format.
   void enable_extra_commands() { extra_commands_enabled_ = true; }
   // Lets the clients finish their current operations without starting new ones.
   void stop() { is_stopping_ = true; }
@@ -43,8 +44,9 @@ class SimulatedClients {
   struct Client {
     std::size_t number = 0;
     chat::SessionHash session;
-    chat::AccountId account;    // None until the account has been created.
-    std::uint64_t attempt = 0;  // Responses to earlier attempts are ignored.
+    chat::AccountId account;  // None until the account has been created.
+    // The number of the current attempt. Responses to earlier attempts are ignored.
+    std::uint64_t attempt = 0;
     std::uint64_t messages = 0;
     bool is_busy = false;
     bool has_progressed = false;
@@ -54,9 +56,10 @@ class SimulatedClients {
     std::string body;                  // The text of the message being sent. Empty for any other operation.
     base::Position observed_at_start;  // HistoryChecker::highest_observed() when the operation began.
     bool is_extra_command = false;
-    chat::FileId file;    // The file that it created last.
-    int chunk_notes = 0;  // How many NoteChunk commands it has sent for `file`.
-    // An earlier result of the current extra command, which each retry must repeat.
+    chat::FileId file;    // The file that this client created last.
+    int chunk_notes = 0;  // How many NoteChunk commands this client has sent for `file`.
+    // The result of an earlier attempt at the client's current extra command (a random change to a room,
+    // profile or file). Each retry must return the same result.
     std::optional<std::pair<chat::Verdict, base::Position>> previous_result;
   };
 

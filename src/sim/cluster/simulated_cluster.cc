@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::size_t kClientCount = 5;
 constexpr Duration kStartSpread{200'000};
-// Only one seed in this many compares each core with its previous state, because copying a core after every
-// loop iteration is expensive.
+// An optional check compares each Raft core with a copy from its previous loop iteration, to detect changes
+// that Raft forbids. Making those copies is expensive, so only one seed in this many enables the check.
 constexpr std::uint64_t kCompareIterationsOneIn = 8;
 
 std::vector<base::NodeId> node_ids(std::uint32_t count) {

@@ -20,7 +20,8 @@ struct ClusterOptions {
   WriteLatency log_write;
   node::LogRetention retention = kShortLog;
   raft::MembershipPolicyLimits membership_policy;
-  bool has_priorities = false;  // If true, each node's priority equals its id.
+  // If true, each node's priority for becoming the preferred leader equals its id.
+  bool has_priorities = false;
 };
 
 class SimulatedCluster {
@@ -42,7 +43,8 @@ class SimulatedCluster {
   // Returns the running leader with the highest term, or nullptr if no node leads.
   [[nodiscard]] SimulatedNode* leader() const;
 
-  // These members are declared in dependency order.
+  // Do not reorder these members. Each may refer to those above it, which must be constructed first and
+  // destroyed last.
   Rng rng;
   Scheduler scheduler;
   const Trace trace;

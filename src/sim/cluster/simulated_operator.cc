@@ -10,7 +10,9 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kOperationTimeout{400'000};
-constexpr Duration kMaxOperationTime = 3 * kOperationTimeout;  // Allows for a node with a slow clock.
+// How long the operator treats an admin operation as still in progress. This is longer than the operation's
+// timeout, because a node with a slow clock reaches that timeout late.
+constexpr Duration kMaxOperationTime = 3 * kOperationTimeout;
 constexpr Duration kReplaceDelay{1'000'000};
 constexpr std::size_t kMaxNodes = 9;  // The largest possible cluster.
 constexpr std::size_t kMaxAddedNodes = 4;
@@ -79,8 +81,8 @@ bool SimulatedOperator::may_wipe(const SimulatedNode& node) const {
   const auto has_all_entries = [&](const raft::Member& member) {
     return member.id != node.id() && cluster_.log_checker.has_all_committed(member);
   };
-  // Whether the other voters that have all committed entries are a majority. If the node to be wiped is only
-  // a learner, it may be promoted at any moment, so it is added to the number of voters.
+  // Returns true if, after the wipe, a majority of `voters` would still have all committed entries. If the
+  // node to be wiped is a learner, it may be promoted at any moment, so it counts as one more voter.
   const auto keeps_majority = [&](const std::vector<raft::Member>& voters) {
     const bool votes = has_id(voters, node.id());
     return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_all_entries)) >
@@ -170,8 +172,8 @@ std::vector<SimulatedNode*> SimulatedOperator::members() const {
   return all;
 }
 
-// Draws nodes at random until they are a majority in every configuration that may be in effect. Each learner
-// that was not drawn is added to the number of voters, because it may be promoted just as it fails.
+// Draws nodes at random until they are a majority in every configuration that may be in effect. A learner
+// that was not drawn counts as one more voter outside the majority, because it may be promoted at any moment.
 std::vector<SimulatedNode*> SimulatedOperator::draw_majority() {
   std::vector<SimulatedNode*> shuffled = cluster_.all_nodes();
   rng_.shuffle(shuffled);

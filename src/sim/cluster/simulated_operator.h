@@ -31,8 +31,8 @@ class SimulatedOperator {
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
   // committed entries, no other voter's disk is lost, no admin operation is pending, and files_allow_wipe().
   [[nodiscard]] bool may_wipe(const SimulatedNode& node) const;
-  // Returns true if the operator's manual allows giving up a disk now, as far as uploaded files are
-  // concerned.
+  // Returns true if a disk can be wiped now without losing uploaded files. As in the operator's manual, this
+  // requires that all members report ready.
   [[nodiscard]] bool files_allow_wipe() const { return files_ == nullptr || files_->are_all_members_ready(); }
   // Returns a random set of nodes that is just large enough to make progress.
   [[nodiscard]] std::vector<SimulatedNode*> draw_majority();
@@ -45,8 +45,9 @@ class SimulatedOperator {
 
  private:
   void submit(const node::AdminOperation& operation);
-  // Submits the operation unless the leader finds that files could be lost, as
-  // service/handlers/admin_operation_handlers.cc does.
+  // Submits an operation that takes node `leaving` out of the cluster. Like the real handler in
+  // service/handlers/admin_operation_handlers.cc, it first lets the leader check whether uploaded files could
+  // be lost without that node, and submits nothing if they could.
   void submit_departure(const node::AdminOperation& operation, base::NodeId leaving,
                         node::NodeDeparture departure);
   // Returns true if a member other than `other_than` still counts as a voter although its log is lost.

@@ -26,14 +26,15 @@ class Uploader {
   };
   using OnDone = std::move_only_function<void(const chat::CommandResult&)>;
 
-  // Schedules the next attempt, and ends the current one so that late responses to it are ignored.
+  // Ends the current upload attempt, so that late responses to it are ignored, and schedules the next
+  // attempt.
   void begin_later();
   void begin();
   void create_account();
   void create_file();
   void store_chunk(const Upload& upload);
   void delete_oldest_file();
-  // Calls `then` if the command succeeds within this attempt.
+  // Submits the command, and calls `then` if it succeeds before the current upload attempt has ended.
   void write(const chat::Command& command, OnDone then);
   [[nodiscard]] chat::NoteChunk make_chunk_note(const Upload& upload, bool is_stored) const;
   [[nodiscard]] chat::RequestKey new_request();

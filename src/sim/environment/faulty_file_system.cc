@@ -341,7 +341,8 @@ DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& p
   const std::scoped_lock lock(mutex_);
   if (const auto error = begin_operation()) return failed("list", path, *error);
   std::vector<std::string> names;
-  // Every path in a folder begins with the folder's path, unless the folder is ".".
+  // Scan only the names that begin with the folder's path. The names in the folder "." have no such prefix,
+  // so for that folder all names are scanned.
   const std::string prefix = path == folder_of("") ? "" : path;
   for (auto at = cached_names_.lower_bound(prefix);
        at != cached_names_.end() && at->first.starts_with(prefix); ++at) {
@@ -435,9 +436,9 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
   }
   Inode& inode = inodes_.at(id);
   if (error) {
-    // A failed sync writes a random part of the data, and the rest counts as clean from now on. If the
-    // process or the power is gone, the data stays dirty: the kernel still has it, or crash() decides its
-    // fate.
+    // A failed sync writes a random part of the data to the disk, and no later sync writes the rest. That
+    // does not apply if the error is due to a simulated kill or power failure. The data then stays unsynced:
+    // after a kill the kernel still caches it, and after a power failure crash() decides what survives.
     if (!power_is_off_ && !process_is_gone_) lose_unsynced(inode);
     return error;
   }

@@ -91,10 +91,10 @@ class FaultyFileSystem final : public wal::FileSystem {
   wal::DiskResult<void> make_folder(const std::string& path) override;
   wal::DiskResult<void> sync_folder(const std::string& path) override;
   wal::DiskResult<std::vector<std::string>> list(const std::string& path) override;
-  wal::DiskResult<wal::DiskSpace> disk_space(
-      const std::string& path) override;  // Does not count as an operation.
+  // Unlike the calls above, this one does not add to operation_count().
+  wal::DiskResult<wal::DiskSpace> disk_space(const std::string& path) override;
 
-  // Creates the file if it is missing and `may_create` is true.
+  // Opens a file for SQLite. Creates the file if it is missing and `may_create` is true.
   [[nodiscard]] wal::DiskResult<std::unique_ptr<RandomAccessFile>> open_random_access(const std::string& path,
                                                                                       bool may_create);
   [[nodiscard]] bool has_file(const std::string& path) const;
@@ -140,7 +140,8 @@ class FaultyFileSystem final : public wal::FileSystem {
   static void apply(Names& names, const NameChange& change);
   void lose_unsynced(Inode& inode);
   static void put_sector(std::string& content, std::uint64_t sector, std::string_view bytes);
-  // Must be called before the byte range is overwritten, so that it can save the old sectors.
+  // Marks the sectors in the byte range as unsynced. Must be called before the range is overwritten, so that
+  // it can save the sectors' old contents.
   static void mark_dirty(Inode& inode, std::uint64_t begin, std::uint64_t end);
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::optional<int> write(InodeId id, std::uint64_t offset_bytes, std::string_view bytes);

@@ -216,8 +216,9 @@ void SimulatedNetwork::deliver(const Pair& pair, std::uint64_t connection, Messa
   to->second.handler->on_messages(link.from, std::move(messages));
 }
 
-// Only Raft messages are reordered or duplicated, because the rest of the node relies on the guarantees of a
-// connection.
+// Delivers a batch's Raft messages late, either in place of the timely delivery or as duplicates. Other
+// messages are left alone, because the rest of the node relies on a connection to deliver them in order and
+// at most once.
 void SimulatedNetwork::deliver_late(const Pair& pair, Messages& messages) {
   const auto is_raft = [](const node::PeerMessage& message) {
     return std::holds_alternative<node::RaftMessage>(message);
@@ -255,8 +256,9 @@ void SimulatedNetwork::cut(base::NodeId from, base::NodeId to) {
   });
 }
 
-// If a node can reconnect at once to the same process, its messages in flight are lost but its PeerHandler is
-// not notified, as node/peer/transport.h specifies. Otherwise the link is closed.
+// Simulates a connection reset between two nodes, in both directions. If a node can reconnect at once to the
+// same process, its messages in flight are lost but its PeerHandler is not notified, as node/peer/transport.h
+// specifies. Otherwise the link is closed.
 void SimulatedNetwork::reset(base::NodeId one, base::NodeId other) {
   for (const Pair& pair : {Pair{one, other}, Pair{other, one}}) {
     const auto link = links_.find(pair);
@@ -303,7 +305,8 @@ void SimulatedNetwork::heal_all() {
   quality_.clear();
 }
 
-// Delivers the messages that a cut held back, ahead of any that are still in flight.
+// Delivers the messages that were held back while the two nodes were cut off from each other, ahead of any
+// that are still in flight.
 void SimulatedNetwork::deliver_held(const Pair& pair) {
   Link& link = links_.at(pair);
   for (Messages& messages : std::exchange(link.held, {})) {

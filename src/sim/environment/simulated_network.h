@@ -49,7 +49,7 @@ class SimulatedNetwork {
     quality_[{from, to}].max_unsent = max_unsent;
   }
   // Delays the Raft messages in `percent` of the deliveries on one link, so that they arrive out of order.
-  // Half of the delayed messages also arrive on time, and so twice.
+  // Half of the delayed messages arrive twice: once on time, and once late.
   void delay_and_duplicate(base::NodeId from, base::NodeId to, std::uint64_t percent) {
     quality_[{from, to}].late_percent = percent;
   }
@@ -66,7 +66,8 @@ class SimulatedNetwork {
   [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
 
  private:
-  using Pair = std::pair<base::NodeId, base::NodeId>;  // from, to
+  // The ids of the sending node and of the receiving node.
+  using Pair = std::pair<base::NodeId, base::NodeId>;
   using Messages = std::vector<node::PeerMessage>;
   // A running process.
   struct Endpoint {
@@ -75,7 +76,9 @@ class SimulatedNetwork {
     std::uint64_t generation = 0;
     bool is_frozen = false;
     Time thawed_at{0};
-    // The nodes that it dials. The value is false if it knows only the address, not the id.
+    // The nodes that this process dials. The value says whether the process itself knows which node id to
+    // expect. It is false if the process has only an address, which the simulator has mapped to the id in the
+    // key.
     std::map<base::NodeId, bool> peers{};
   };
   struct Link {

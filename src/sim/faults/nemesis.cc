@@ -365,7 +365,8 @@ bool Nemesis::partition_in_two() {
   return true;
 }
 
-// Splits the cluster into two halves that are connected only through node 0.
+// Splits the cluster into two halves that are connected only through one node, which is number 0 in
+// partition()'s random order.
 bool Nemesis::partition_with_bridge() {
   const std::size_t half = nodes_.size() / 2;
   partition([half](std::size_t from, std::size_t to) {
@@ -374,7 +375,8 @@ bool Nemesis::partition_with_bridge() {
   return true;
 }
 
-// Node 0 can reach only node 2, and node 1 can reach only node 3. All other nodes are fully connected.
+// The nodes are numbered in a random order. Node 0 can reach only node 2, and node 1 can reach only node 3.
+// All other nodes are fully connected.
 bool Nemesis::partition_with_two_leaves() {
   partition([](std::size_t from, std::size_t to) {
     const auto [low, high] = std::minmax(from, to);
@@ -476,8 +478,8 @@ bool Nemesis::fill_state_disk() {
   return true;
 }
 
-// A power failure follows the failed sync. It loses the data of that sync, unless the node has written the
-// data again by then.
+// Makes a node's next sync of its state file fail, and later cuts the node's power. The power failure loses
+// the data of the failed sync, unless the node has written the data again by then.
 bool Nemesis::fail_state_sync() {
   SimulatedNode& node = leader_or_any();
   context_.trace.record_for(node.id(), "will fail the next sync of its state");

@@ -116,8 +116,8 @@ class Nemesis {
   bool freeze_node(SimulatedNode* node);
   bool degrade_links(std::uint64_t loss_percent);
   bool change_speed(std::uint64_t percent);
-  // Shuffles the nodes and cuts every link that `allowed` rejects. If `first` is given, that node gets index
-  // 0.
+  // Shuffles the nodes, with `first` at the front if it is given. Then calls `allowed` for each link, with
+  // the indexes that its two nodes have in the shuffled list, and cuts the link if the result is false.
   void partition(const Allowed& allowed, const SimulatedNode* first = nullptr);
   void heal(SimulatedNode& node);
   [[nodiscard]] SimulatedNode* random_node() { return nodes_[rng_.below(nodes_.size())].get(); }
@@ -135,7 +135,9 @@ class Nemesis {
   std::vector<Fault> enabled_faults_;
   Counts counts_;
   std::uint64_t fault_count_ = 0;
-  std::uint64_t network_fault_count_ = 0;  // Only the newest network fault heals the network when it ends.
+  // The number of the newest network fault. When a network fault ends, it heals the network only if it still
+  // has this number, so that it does not cut a later fault short.
+  std::uint64_t network_fault_count_ = 0;
   bool has_stopped_ = false;
 };
 

@@ -62,9 +62,10 @@ void OldCopyRestorer::stall_followers(const std::shared_ptr<const Copy>& copy) {
         [this](const auto& same_copy) { restore_during_outage(same_copy); });
 }
 
-// Cuts the power of all nodes except the stalled followers and restores the copy, so that only rollback
-// detection keeps the outdated majority from electing a leader. If the preconditions no longer hold, tries a
-// restore without the outage.
+// Restores the old copy of a node's data folder at the worst moment. Some followers' disks have been stalled,
+// so they lack the newest entries too, and form a majority together with the restored node. All other nodes
+// lose power, so only rollback detection keeps that outdated majority from electing a leader. If the
+// preconditions no longer hold, tries a restore without the outage.
 void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& copy) {
   SimulatedNode* const leader = cluster_.leader();
   const bool is_rollback_detectable =
@@ -93,7 +94,8 @@ void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& c
   restore(*copy);
 }
 
-// Restores the copy only if all other nodes are running and know that its log is too short.
+// Restores the old copy of the data folder, but only if the rollback can be detected: all other nodes must be
+// running, and must have recorded that the node's log was longer than it is in the copy.
 void OldCopyRestorer::restore_without_outage(const Copy& copy) {
   const auto nodes = cluster_.all_nodes();
   const bool is_rollback_detectable = std::ranges::all_of(nodes, [&copy](const SimulatedNode* node) {

@@ -10,8 +10,8 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kBlobTaskDelay{100};
-// One step may write a blob and sync it twice. Instant steps would make every catch-up too short for faults
-// to hit.
+// The virtual time that one step of the blob service takes. A real step may write a blob and sync it twice.
+// If steps took no time, every catch-up would be too short for faults to hit it.
 constexpr Duration kBlobStepTime{2'000};
 
 }  // namespace

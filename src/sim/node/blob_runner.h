@@ -16,7 +16,7 @@ namespace parley::sim {
 
 class BlobRunner final : private blobs::Environment {
  public:
-  // The rest of the simulated process.
+  // The interface through which the BlobRunner reaches the rest of its simulated node.
   class Process {
    public:
     virtual ~Process() = default;
@@ -41,7 +41,7 @@ class BlobRunner final : private blobs::Environment {
   void describe(node::NodeStatus& status) const;
 
  private:
-  // blobs::Ports
+  // The implementation of blobs::Environment.
   [[nodiscard]] blobs::Time now() override { return process_.steady_now(); }
   [[nodiscard]] const blobs::Members& members() override;
   [[nodiscard]] blobs::CorrelationId next_correlation_id() override { return last_ask_ = last_ask_.next(); }
@@ -57,7 +57,8 @@ class BlobRunner final : private blobs::Environment {
   node::PeerFormats formats_;
   node::BlobReadiness readiness_;
   blobs::CorrelationId last_ask_;
-  std::optional<blobs::Members> members_;  // Cached for the duration of one step.
+  // Caches the result of members() until the next task or timer runs.
+  std::optional<blobs::Members> members_;
   bool has_files_ = false;
   std::uint64_t missing_blobs_ = 0;
   blobs::Time wakes_at_ = blobs::Time::max();

@@ -74,7 +74,7 @@ struct NodeContext {
   ConsensusChecker& consensus_checker;
   const Trace& trace;
   std::vector<node::ListedNode> listed;  // The node's --cluster list.
-  // The --join addresses of a node that is added later, instead of `listed`.
+  // The --join addresses. A node that is added to a running cluster has these instead of a --cluster list.
   std::vector<std::string> join{};
   raft::FlowConfig flow;
   WriteLatency log_write;

@@ -211,8 +211,8 @@ std::expected<void, std::string> SimulatedNode::ProcessRun::on_hello(const node:
 void SimulatedNode::ProcessRun::on_bootstrapped(const raft::BootstrapRecord& record) {
   cluster_id_ = record.cluster_id;
   if (folder_.must_join) {
-    // A crash may leave the join-only marker on disk. That is harmless, because the marker is ignored once
-    // the log has entries.
+    // Remove the marker file that makes a wiped node join its cluster instead of bootstrapping. If that fails
+    // or a crash undoes it, no harm is done, because the marker is ignored once the log has entries.
     [[maybe_unused]] const auto noted = node::clear_join_marker(*owner_.disk_, owner_.folder_);
   }
   if (!folder_.bootstrap) {
@@ -239,7 +239,8 @@ void SimulatedNode::ProcessRun::read_announced_addresses() {
        });
 }
 
-// Every Raft message is checked, but only election messages are traced.
+// Sends a message to a peer. The log checker examines every Raft message, but only election messages are
+// written to the trace.
 bool SimulatedNode::ProcessRun::send(base::NodeId to, node::PeerMessage message) {
   if (const auto* raft_message = std::get_if<node::RaftMessage>(&message)) {
     context_.log_checker.on_send(raft_message->message);
@@ -407,8 +408,9 @@ void SimulatedNode::ProcessRun::check_committed_state() {
   }
   if (const auto seen = hash_reader_.read()) {
     context_.history.on_state_committed(self_.id, seen->applied, seen->hash);
-    // Compaction relies on the position that the node reports as committed, so the file must have at least
-    // that. It may have more, if a sync failed after a commit.
+    // Compaction deletes log entries up to the position that the node reports as committed to its state, so
+    // the state file must have reached that position. The file may be further ahead, if a sync failed after a
+    // commit.
     if (seen->applied.value() < committed) {
       context_.history.report_violation(fmt::format(
           "node {} reports its state as committed up to position {}, but the file is at position {}",

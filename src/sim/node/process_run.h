@@ -48,7 +48,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   // Returns true while a log write is in progress.
   [[nodiscard]] bool is_writing() const { return !active_log_jobs_.empty(); }
   [[nodiscard]] std::vector<raft::StorageBatch> being_written() const;
-  // Runs the log write in progress right now, so that an injected disk fault can interrupt it.
+  // Carries out the pending log write immediately, so that an injected disk fault can interrupt it.
   void write_until_crash() {
     [[maybe_unused]] const auto interrupted = log_jobs_.run(std::exchange(active_log_jobs_, {}));
   }
@@ -73,7 +73,8 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   void write_log();
   void finish_writing();
   void begin_disk_work_for(const std::vector<node::LogJob>& jobs);
-  // Returns true if a log operation succeeded. A failure is allowed only if an injected crash has fired.
+  // Returns true if a log operation succeeded. Aborts the simulation if it failed although no injected crash
+  // is in progress.
   template <class Result>
   [[nodiscard]] bool succeeded(const Result& result) const {
     base::ensure(result.has_value() || owner_.is_crashing(),
@@ -89,7 +90,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   [[nodiscard]] raft::Core make_core();
   [[nodiscard]] std::uint32_t priority() const { return context_.has_priorities ? self_.id.value() : 0; }
 
-  // BlobRunner::Process
+  // These methods implement BlobRunner::Process.
   [[nodiscard]] blobs::Time steady_now() const override { return context_.now(); }
   [[nodiscard]] bool send_now(base::NodeId to, node::PeerMessage message) override {
     const bool is_sent = !owner_.is_crashing() && send(to, std::move(message));
@@ -97,7 +98,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
     return is_sent;
   }
 
-  // PeerHandler
+  // These methods implement PeerHandler.
   [[nodiscard]] std::expected<void, std::string> on_hello(const node::Hello& hello) override;
   void on_refused(base::NodeId peer, const std::string& reason) override {
     post(node::HelloRefused{peer, reason});
@@ -114,7 +115,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
     post(node::LinkDown{peer, loss});
   }
 
-  // CorePorts
+  // These methods implement CorePorts.
   [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message) override;
   void flush() override { context_.network.flush(self_.id); }
   [[nodiscard]] bool store(raft::StorageBatch& batch) override;
@@ -132,8 +133,8 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   }
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override;
   [[nodiscard]] bool apply(node::ApplyBatch& batch) override;
-  // Nodes with even ids pretend to have watchers, so that a run mixes nodes that apply entries at once with
-  // nodes that defer applying.
+  // A follower defers applying entries only if it has no watchers. Nodes with even ids pretend to have
+  // watchers, so that each run covers both behaviours.
   [[nodiscard]] bool has_watchers() const override { return self_.id.value() % 2 == 0; }
   [[nodiscard]] bool serve_call(const raft::Member&, node::ForwardCall&) override { return false; }
   void on_bootstrapped(const raft::BootstrapRecord& record) override;
@@ -157,7 +158,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   }
   [[nodiscard]] node::BootstrapSecrets make_bootstrap_secrets() override;
 
-  // ApplierPorts
+  // These methods implement ApplierPorts.
   void deliver_results(node::WriteResults results) override { post(std::move(results)); }
   void send_forward_reply(const node::RemoteWriter& writer, chat::CommandResult result) override {
     static_cast<void>(send(writer.origin.id, node::ForwardReply{writer.forward_id, std::move(result)}));

@@ -19,7 +19,9 @@ constexpr std::uint64_t kSegmentBytes = 16'384;  // Small, so that even a short 
 constexpr std::uint64_t kCheckpointBytes = 64UL * 1024;
 constexpr Duration kExitDelay{100'000};
 constexpr Duration kMaxDowntime{500'000};
-constexpr std::uint64_t kStartOperations = 60;  // Covers most of the disk operations of a start.
+// crash_during_start() crashes the node at a random disk operation whose number is below this limit. That
+// range covers most of a start.
+constexpr std::uint64_t kStartOperations = 60;
 
 std::string_view name_of(DiskWork work) {
   switch (work) {
@@ -37,7 +39,8 @@ std::string_view name_of(DiskWork work) {
   return "";
 }
 
-// Returns a number of disk operations that covers most of `work`. A random crash point is drawn below it.
+// Returns about how many disk operations `work` takes. A random crash happens at an operation whose number is
+// below this count.
 std::uint64_t typical_operation_count(DiskWork work) {
   switch (work) {
     case DiskWork::writes_log:
@@ -120,7 +123,9 @@ void SimulatedNode::on_rollback_detected() {
   if (!node::write_wipe_marker(*disk_, folder_)) {
     return;  // The node is crashing. It detects the rollback again after its restart.
   }
-  context_.log_checker.on_wiped(id_);  // The old log is now lost, whenever and however the process ends.
+  // With the wipe marker on disk, the next start discards the log, however this process ends. So the checker
+  // counts the log as lost from now on.
+  context_.log_checker.on_wiped(id_);
   context_.scheduler.after(kExitDelay, [this, process = process_.get()] {
     if (process_.get() == process) {
       crash(CrashKind::killed);

@@ -84,9 +84,8 @@ class SimulatedNode {
   void observe_status(StatusObserver observer) { status_observer_ = std::move(observer); }
 
   [[nodiscard]] base::NodeId id() const { return id_; }
-  [[nodiscard]] std::uint64_t process_runs() const {
-    return process_runs_;
-  }  // How often the node has started.
+  // Returns how often the node has started.
+  [[nodiscard]] std::uint64_t process_runs() const { return process_runs_; }
   [[nodiscard]] bool is_running() const { return process_ != nullptr; }
   // Returns the status that the process last published. The node must be running.
   [[nodiscard]] const node::NodeStatus& status() const;

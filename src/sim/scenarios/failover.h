@@ -20,13 +20,14 @@ struct FailoverResult {
 enum class LeaderFault : std::uint8_t {
   killed,
   disk_hangs,       // For three seconds (rule 11).
-  state_disk_full,  // Permanently (rule 16).
+  state_disk_full,  // The disk that holds the leader's state becomes full, and stays full (rule 16).
 };
 
 struct FailoverOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  // The last peer notices a closed connection up to this much later than the first.
+  // The peers notice a closed connection at different times. This is the longest time between the first peer
+  // and the last.
   Duration close_notice_spread{500};
   WriteLatency log_write{Duration(100), Duration(500)};
   TraceListener listener{};  // Receives the trace.
@@ -43,7 +44,8 @@ struct FailoverOptions {
 // nullopt if it never does.
 [[nodiscard]] std::optional<Duration> time_until_step_down_without_successor(std::uint64_t seed);
 struct FlakyPreferredLeaderResult {
-  std::vector<Duration> waits;  // For each stall, the time until the preferred node led again.
+  // For each stall of the preferred node's disk, the time until that node led again.
+  std::vector<Duration> waits;
   bool operator_choice_stays = false;
 };
 // In a cluster of three, stalls the disk of the node with the highest priority whenever it becomes the
@@ -61,7 +63,8 @@ enum class Traffic : std::uint8_t {
   steady,
   single_write,  // The cluster is idle, except for one write at time 0.
 };
-// Returns how long the leader kept its term, or nullopt if it kept the term beyond the end of all stalls.
+// Stalls the disks as `stalls` specifies, and returns the time until the leader resigns. Returns nullopt if
+// the leader is still in the same term after all stalls have ended.
 [[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
                                                                 Traffic traffic,
                                                                 const std::vector<DiskStall>& stalls);

@@ -1,6 +1,7 @@
 // A scenario of planned maintenance on a healthy cluster. The operator wipes, stops, adds and removes nodes,
-// and begins each step as soon as all members are ready. All members are rarely ready while the nemesis is
-// active, so this scenario provides most of the coverage of membership changes with uploaded files.
+// and begins each step as soon as all members are ready. In runs with a nemesis, the members are seldom all
+// ready at once, so such steps seldom begin. This scenario therefore provides most of the coverage of
+// membership changes with uploaded files.
 #pragma once
 
 #include "sim/cluster/file_checker.h"
@@ -8,7 +9,8 @@
 
 namespace parley::sim {
 
-// Returns after the last step has begun, or at the first violation.
+// Runs the scenario on `cluster`. Returns once the operator has begun the last maintenance step, or as soon
+// as a checker finds a violation.
 void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
                              FileChecker& files, Rng rng);
 

@@ -25,8 +25,8 @@
 namespace parley::sim {
 namespace {
 
-// An election takes only a few hundred milliseconds, but a node whose state could not be written retries with
-// a backoff of 1, 2, 4 … seconds.
+// How long the cluster may take to make progress. An election takes only a few hundred milliseconds, but a
+// node whose state could not be written retries with a backoff of 1, 2, 4 … seconds.
 constexpr Duration kProgressTimeout{40'000'000};
 constexpr Duration kVerifyInterval{3'000'000};
 // These limits are much shorter than the defaults, because a run lasts only seconds.
@@ -46,7 +46,8 @@ std::map<std::string, std::uint32_t> table_hashes(SQLite::Database& db) {
   std::map<std::string, std::uint32_t> hashes;
   while (tables.executeStep()) {
     const std::string table = tables.getColumn(0);
-    // NOT INDEXED yields the rows in primary key order.
+    // Read the rows in primary key order on every node. NOT INDEXED keeps SQLite from using an index with
+    // another order.
     SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" NOT INDEXED");
     std::uint32_t hash = 0;
     while (rows.executeStep()) {
@@ -103,15 +104,17 @@ raft::FlowConfig draw_flow(Rng rng) {
   return flow;
 }
 
-// Only half of the seeds change the membership, because runs with a fixed membership find different bugs.
+// Only half of the seeds change the membership. The others keep it fixed, because the two kinds of run find
+// different bugs.
 bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
-// Only every third seed uploads files. In a run with uploads, the operator wipes a disk only while all nodes
-// are ready, so such a run tests fewer wipes.
+// Only every third seed uploads files. The others do not, because in a run with uploads the simulated
+// operator wipes a disk only while all nodes are ready, so such a run tests fewer wipes.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
-// The seeds with seed % 4 == 1 send extra commands, and half of those seeds also run the ActivityClient. Its
-// commands raise the state to the newest format, so the other half run without it to test the older formats.
+// In the seeds with seed % 4 == 1, the clients also send commands that need a newer state format (see
+// SimulatedClients::enable_extra_commands). Half of those seeds also run the ActivityClient. Its commands
+// raise the state to the newest format, so the other half run without it to test the older formats.
 bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
 
 // Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
@@ -160,7 +163,7 @@ bool RandomFaultRun::are_states_equal() const {
 }
 
 // Checks that each acknowledged message is at its acknowledged position, and that no message occurs twice.
-// The query skips retracted messages.
+// The query skips retracted messages, which all have the body "(message deleted)".
 void RandomFaultRun::check_messages(const SimulatedNode& node) {
   SQLite::Database db = open_state(node);
   SQLite::Statement rows(db, "SELECT id, body FROM message WHERE body NOT LIKE '(%' ORDER BY id");
@@ -210,8 +213,9 @@ void RandomFaultRun::require_equal_states() {
   }
 }
 
-// In runs with extra commands, one chunk exists on no disk (see SimulatedClients::draw_file_command). That
-// must not keep any node from becoming ready.
+// Waits until every member is ready and has every acknowledged chunk. In some runs the clients deliberately
+// put the hash of a chunk into the log without storing its bytes on any disk (see
+// SimulatedClients::draw_file_command). That chunk must not keep any node from becoming ready.
 void RandomFaultRun::require_all_files() {
   Time next_check{0};
   const auto have_all = [this, &next_check] {
@@ -240,7 +244,9 @@ void RandomFaultRun::run_fault_phase() {
     activity_client_.start();
   }
   nemesis_.start();
-  if (options_.seed % 4 == 1) {  // The extra commands raise the state format during the faults.
+  // In a quarter of the runs, the clients start to use additional kinds of commands during the fault phase.
+  // These need a newer state format, so this tests raising the format under faults.
+  if (options_.seed % 4 == 1) {
     cluster_.scheduler.after(options_.fault_phase / 4, [this] { cluster_.clients->enable_extra_commands(); });
   }
   for (Duration left = options_.fault_phase; left > Duration(0); left -= kVerifyInterval) {
@@ -251,8 +257,8 @@ void RandomFaultRun::run_fault_phase() {
 }
 
 void RandomFaultRun::run_recovery_phases() {
-  // In runs that change the membership, the chosen nodes might stop being a majority, so those runs skip this
-  // phase.
+  // First heal only a bare majority, which must be enough for progress. Runs that change the membership skip
+  // this phase, because the healed nodes might stop being a majority.
   if (!changes_members(options_.seed)) {
     cluster_.clients->use_only(nemesis_.heal_only_majority());
     require_progress("the cluster made no progress although a majority was healthy");
@@ -265,7 +271,8 @@ void RandomFaultRun::run_recovery_phases() {
   require_progress("the cluster made no progress after all faults were healed");
   if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
     nemesis_.cancel_pending_crashes();
-    cluster_.clients->stop();  // Only the uploader continues, which halves the time of this phase.
+    // Stop the chat clients and leave only the uploader running, which halves the time that this phase takes.
+    cluster_.clients->stop();
     run_planned_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
   }
   require_equal_states();

@@ -20,7 +20,8 @@ namespace parley::sim {
 struct RunOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  Duration fault_phase{6'000'000};  // The length of phase 1, in virtual time.
+  // How long the nemesis injects faults, in virtual time. This is the first phase of the run.
+  Duration fault_phase{6'000'000};
   // The nemesis stops after this many faults. Up to that point, the run is unaffected by the limit.
   std::uint64_t max_faults = UINT64_MAX;
   PlantedBug planted_bug = PlantedBug::none;

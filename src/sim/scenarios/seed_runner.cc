@@ -160,7 +160,7 @@ class SeedRunner {
     }
   }
 
-  // Returns false if the child has closed the pipe.
+  // Reads the available output from the child's pipe. Returns false if the child has closed the pipe.
   bool read_from(ChildProcess& child) {
     std::array<char, 65'536> buffer{};
     const ssize_t count = ::read(child.pipe_fd, buffer.data(), buffer.size());

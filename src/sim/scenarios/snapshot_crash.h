@@ -11,13 +11,14 @@ namespace parley::sim {
 
 struct SnapshotCrashOptions {
   std::uint64_t seed = 1;
-  DiskWork work = DiskWork::receives_snapshot;  // Or installs_snapshot.
+  // The activity during which the node crashes: either receives_snapshot or installs_snapshot.
+  DiskWork work = DiskWork::receives_snapshot;
   std::uint64_t operation = 0;  // The disk operation of `work` at which the node crashes, counted from 0.
   CrashKind kind = CrashKind::killed;
 };
 
 enum class SnapshotCrashOutcome : std::uint8_t {
-  did_not_crash,  // The work finished before it reached that operation.
+  did_not_crash,  // The node finished `work` in fewer disk operations than the crash was set for.
   recovered,      // The node crashed, restarted and caught up with the leader.
   is_stuck,
 };

@@ -25,7 +25,8 @@ int fail(std::string_view reason) {
 int main(int argc, char** argv) {
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (arguments.size() != 2) return fail("expected the name of a preset and the name of a property");
-  // The regular tests run each quick preset on the unmodified core, which must pass it.
+  // Only a quick preset is accepted. The regular tests show that the unmodified core passes those presets, so
+  // any violation here must come from the planted bug.
   const checker::Preset* preset = checker::find_preset(arguments[0]);
   if (preset == nullptr || preset->size != checker::PresetSize::quick) {
     return fail(fmt::format("no quick preset is named '{}'", arguments[0]));

@@ -17,9 +17,9 @@ TEST(ModelChecker, OneElectionIsSafeAndTheReportCountsItsStates) {
   EXPECT_THAT(format_report(report), HasSubstr("All safety properties hold"));
 }
 
-// With one voter, the outcomes can be counted by hand. The first is the initial state. The voter then wins
-// the election and commits its no-op entry in one step. Each of the two learners is then in the old term, or
-// has the entry, or also knows that it is committed.
+// With one voter and two learners, the outcomes can be counted by hand. One outcome is the initial state. In
+// the others, the voter has won the election and committed its no-op entry, and each learner is in one of
+// three states: it is still in the old term, it has the entry, or it also knows that the entry is committed.
 TEST(ModelChecker, FindsEveryOutcomeOfASingleVoter) {
   EXPECT_EQ(check({.terms = 1, .voters = 1}).value().outcomes, 1 + 3 * 3);
 }

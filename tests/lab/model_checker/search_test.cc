@@ -1,4 +1,5 @@
-// Runs the quick presets on the unmodified Raft core, and tests that the reductions lose no outcome.
+// Runs the model checker on the unmodified Raft core, with the predefined bounds (presets) that take only
+// seconds. Also tests that the techniques that shrink the search (Reductions) do not change its result.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,7 +29,8 @@ TEST(ExhaustiveSearch, TheCoreIsSafeWithinEveryQuickPreset) {
   }
 }
 
-// Each outcome of a reduced search is also an outcome of the full search, so equal counts mean equal sets.
+// Compares the number of distinct outcomes that the search finds with and without the reductions. A reduction
+// can only lose outcomes and never add any, so equal numbers mean that it lost none.
 TEST(Reductions, AllTogetherLoseNoOutcome) {
   constexpr Reductions kNone{
       .symmetry = false, .term_order = false, .message_pruning = false, .subsumption = false};

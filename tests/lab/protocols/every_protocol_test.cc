@@ -26,7 +26,7 @@ TEST(Registry, FindsVariantsButDoesNotCompareThem) {
 
 class EveryProtocol : public testing::TestWithParam<std::string> {
  protected:
-  // Returns the response, or a refusal if no server answered.
+  // Executes the request, and returns its response, or a refusal if no server answered.
   Response execute(const Request& request) {
     if (restarts_between_requests_) {
       for (const NodeNumber server : {1U, 2U, 3U}) cluster_.crash(server);

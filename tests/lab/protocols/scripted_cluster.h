@@ -38,7 +38,7 @@ class ScriptedCluster {
   explicit ScriptedCluster(std::string_view protocol);
   ~ScriptedCluster();
 
-  // Server N has the address "host-N".
+  // Starts the server, and gives it the addresses of `known_servers`. Server N has the address "host-N".
   void start(NodeNumber server, const std::vector<NodeNumber>& known_servers = {1, 2, 3});
   void crash(NodeNumber server);
   // Drops the messages that travel from one node to the other.
@@ -53,7 +53,7 @@ class ScriptedCluster {
   void submit(NodeNumber client, Request request);
   std::optional<Response> await_response(NodeNumber client);
   std::optional<Response> execute(NodeNumber client, Request request);
-  // Returns true if the message was acknowledged.
+  // Sends a chat message as `client`, and returns true if the message was acknowledged.
   bool send(NodeNumber client, std::string text);
   // Passes a message directly to a replica, and returns the reply if the replica responds at once.
   std::optional<Message> deliver(NodeNumber server, const Message& message);
@@ -61,9 +61,10 @@ class ScriptedCluster {
   [[nodiscard]] SQLite::Database& database(NodeNumber server);
   [[nodiscard]] ChatSnapshot chat(NodeNumber server) { return ChatStore(database(server)).snapshot(); }
   [[nodiscard]] Texts texts(NodeNumber server);
-  // Returns 0 if the server knows no leader.
+  // Returns the server that `server` regards as the leader, or 0 if there is none.
   [[nodiscard]] NodeNumber leader_of(NodeNumber server);
-  // The addresses that the server has passed to its environment since its last start.
+  // Returns the addresses of other servers that `server` has learned and passed to its environment since its
+  // last start.
   [[nodiscard]] std::map<NodeNumber, std::string> addresses(NodeNumber server);
 
   // Returns and forgets the requests and replies that were not periodic, each as "1>2 Election".

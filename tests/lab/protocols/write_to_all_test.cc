@@ -10,7 +10,8 @@
 namespace parley::lab::write_to_all {
 namespace {
 
-// In a new ScriptedCluster, both clients send their next request to server 2.
+// The tests in this file rely on the fact that, in a new ScriptedCluster, both clients send their next
+// request to server 2.
 
 // Passes a message from Alice to the server at once, without a client.
 void send_at(ScriptedCluster& cluster, NodeNumber server, std::string text) {
@@ -137,7 +138,7 @@ TEST(WriteToAll, AWriteDuringAJoinReachesTheNewServer) {
 
 TEST(WriteToAll, AWriteThatIsForwardedAndAlsoInTheSnapshotIsStoredOnce) {
   ScriptedCluster cluster("write-to-all");
-  cluster.block(3, 1);  // Server 1 waits for server 3 before it takes the snapshot.
+  cluster.block(3, 1);  // Delays server 1's snapshot, which needs a reply from server 3.
   cluster.start(4, {1, 4});
   cluster.run_for(4 * kScriptedDelay);
   cluster.send(kAlice, "hello");

@@ -266,8 +266,8 @@ TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
       << "the next process run continues from this position";
 }
 
-// A transaction writes each changed page only once, so long transactions are cheaper. Only reads need an
-// early commit.
+// A transaction writes each changed page only once, so long transactions are cheaper. Only a read needs a
+// commit before the time limit, because readers see only committed rows.
 TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   limits_.max_transaction_age = 1s;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -369,8 +369,8 @@ TEST_F(ApplierTest, ReturnsWriteWhoseEntryIsAlreadyInState) {
 }
 
 // A comparison of state hashes finds that this node's state has diverged. The Applier must not reopen that
-// state. Once another state has replaced it, a repeated verdict about the old state must not affect the new
-// one.
+// state. Once another state has replaced it, a repeated report that the old state diverged must not affect
+// the new one.
 TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   append(chat::CompareStates{});
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -409,8 +409,9 @@ TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
   EXPECT_TRUE((*chat::StateMachine::open(options_))->hash().has_value());
 }
 
-// A probe is a read barrier without reads, which only updates the age of stale reads. Probes 2 and 3 are
-// dropped here, so applying entry 3 does not update the age.
+// A probe is a read barrier without reads, which only updates the age of stale reads. While the state lags,
+// the applier keeps only the oldest and the newest waiting probe. It thus drops probes 2 and 3 here, so
+// applying entry 3 does not update the age.
 TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   for (int probe = 1; probe <= 4; ++probe) {

@@ -70,8 +70,8 @@ class ReaderPoolTest : public ::testing::Test {
   std::optional<ReaderPool> pool_;
 };
 
-// A state that is ahead of the log would satisfy any read's minimum position, but with entries that this node
-// never stored.
+// A state that is ahead of the log contains the effects of entries that this node never stored. It must not
+// serve reads, although its position is high enough for them.
 TEST_F(ReaderPoolTest, RefusesToReadStateAheadOfLog) {
   ASSERT_NO_FATAL_FAILURE(apply_up_to(6));
   log_end_ = 5;

@@ -63,7 +63,8 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
 
 // During a rolling upgrade, no node may propose a command that some member does not support yet (rule 19).
 TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
-  constexpr std::uint32_t kOlder = 0;  // An older release leaves this field of its Hello unset.
+  // The value of `newest_command` in the Hello of an older release, which leaves that field unset.
+  constexpr std::uint32_t kOlder = 0;
   bool is_upgraded = false;
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.newest_command = options.id == base::NodeId(3) && !is_upgraded ? kOlder : chat::kNewestCommand;

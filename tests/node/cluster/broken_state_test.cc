@@ -202,7 +202,8 @@ TEST_F(BrokenState, AfterLeaderDiesReadIsResentButNonIdempotentWriteIsNot) {
   hold_everywhere();
   auto read = call_leader(full);
   auto write = call_leader(full, true);
-  std::uint32_t leader = 0;  // The node that receives both calls, even if leadership has changed.
+  // The node at which both calls arrive. It is looked up, because the leader may have changed by now.
+  std::uint32_t leader = 0;
   ASSERT_TRUE(wait_until([&] {
     for (const auto& [id, handler] : handlers_) {
       leader = handler->reads() > 0 && handler->writes() > 0 ? id : leader;
@@ -258,9 +259,9 @@ TEST_F(BrokenState, LimitsCallsInFlightAndFailsThemAtShutdown) {
   }
 }
 
-// The readers have the state file open when it fails. The operator moves the file away, and the node rebuilds
-// the state from the log. A reader that kept the old file open would return outdated data forever. The reads
-// are repeated so that they are likely to reach every reader thread.
+// The reader threads have the state file open when writes to that file start to fail. The operator moves the
+// file away, and the node rebuilds the state from the log. A reader that kept the old file open would return
+// outdated data forever. The reads are repeated so that they are likely to reach every reader thread.
 TEST_F(BrokenState, ReadersSwitchToRebuiltStateFile) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
@@ -352,7 +353,7 @@ TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
   const auto live = std::make_shared<AgeSink>();
   const auto subscription = cluster_.node(full).watch(make_watch_start(anna_), live);
   fill_state_disk(full);
-  // This watch resumes at a position that the node cannot reach while its state is full.
+  // This watch resumes at a position that the node cannot reach while the disk of its state is full.
   const base::Position far(cluster_.node(leader).status().applied_index + 1'000);
   const auto beyond = std::make_shared<AgeSink>();
   const auto waiting = cluster_.node(full).watch(make_watch_start(anna_, far), beyond);

@@ -237,10 +237,10 @@ bool is_healthy_voter(TestCluster& cluster, std::uint32_t id) {
   });
 }
 
-// J1: message X is stored on the leader and on one follower, while the other follower lags. The leader is
-// killed, and the first follower is wiped and restarted with the same options. It must not vote in place of
-// its old incarnation, because the lagging node could then be elected without X. It joins as a new member
-// once the old leader is back.
+// Scenario J1 of tests/scenarios.md. Message X is stored on the leader and on one follower, while the other
+// follower lags. The leader is killed, and the first follower is wiped and restarted with the same options.
+// It must not vote in place of its old incarnation, because the lagging node could then be elected without X.
+// It joins as a new member once the old leader is back.
 TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   TestCluster cluster(3);
   const TestUser anna = start_with_user(cluster);
@@ -277,8 +277,9 @@ TEST(Failover, J1NodeRejoinsAfterLosingOnlyItsLog) {
   EXPECT_THAT(cluster.inbox(3, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
 }
 
-// J1: node 1 bootstraps the cluster and is wiped after node 2 has stored entry 1, but before node 3 has. Node
-// 3 still reports an empty log, yet node 1 must not bootstrap a second cluster.
+// Scenario J1 of tests/scenarios.md. Node 1 bootstraps the cluster and is wiped after node 2 has stored entry
+// 1, but before node 3 has. Node 3 still reports an empty log, yet node 1 must not bootstrap a second
+// cluster.
 TEST(Failover, J1WipedBootstrapNodeDoesNotBootstrapSecondCluster) {
   StallingDisk slow;
   TestCluster cluster(3);
@@ -351,7 +352,8 @@ TEST(Failover, J20ClusterReconnectsAfterAllAddressesChange) {
   }));
 }
 
-// J4: a session is checked at every node immediately after its login, and again after its logout.
+// Scenario J4 of tests/scenarios.md. A session is checked at every node immediately after its login, and
+// again after its logout.
 TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
   TestCluster cluster(3);
   cluster.start_all();
@@ -381,8 +383,9 @@ TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
   }
 }
 
-// J16: the leader's wall clock jumps a year ahead, and later two days back. Clients with correct clocks can
-// still write, their session does not expire, and a request id dated next year is still refused.
+// Scenario J16 of tests/scenarios.md. The leader's wall clock jumps a year ahead, and later two days back.
+// Clients with correct clocks can still write, their session does not expire, and a request id dated next
+// year is still refused.
 TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
   constexpr std::int64_t kDay_ms = 24LL * 3600 * 1000;
   std::map<std::uint32_t, std::atomic<std::int64_t>> offsets_ms;
@@ -424,8 +427,8 @@ TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
   EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna), sent);
 }
 
-// J19, J3: the disk of the leader's state fills up. Another node takes over, no write is lost, and the full
-// node still serves stale reads.
+// Scenarios J19 and J3 of tests/scenarios.md. The disk of the leader's state fills up. Another node takes
+// over, no write is lost, and the full node still serves stale reads.
 TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
   for (std::uint32_t id = 1; id <= 3; ++id) {
@@ -455,7 +458,7 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   const auto linearizable = cluster.read(full, ReadMode::linearizable, [](chat::Reader&) {});
   ASSERT_FALSE(linearizable);
   EXPECT_EQ(linearizable.error().code, base::Code::unavailable);
-  // The full node still forwards writes.
+  // The node whose disk is full still forwards writes.
   const auto forwarded = cluster.write(full, cluster.message(anna, anna, "through the full node"));
   EXPECT_TRUE(forwarded && forwarded->verdict == chat::Verdict::done);
   disks.at(full)->set_full(false);
@@ -484,7 +487,8 @@ TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
     ASSERT_TRUE(cluster.write(1, second));
   }
   EXPECT_THAT(find_violations(cluster.inbox(1, ReadMode::linearizable, anna), histories), IsEmpty());
-  // The planted bug is a retry with a new request id.
+  // Plant a bug to show that the check above can fail: a retry with a new request id stores the message
+  // twice.
   auto with_new_id = second;
   with_new_id.request = cluster.new_request();
   ASSERT_TRUE(cluster.write(1, with_new_id));
@@ -520,7 +524,7 @@ std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chr
         node->read(
             mode, std::chrono::steady_clock::now() + std::chrono::seconds(5),
             [promise, before, account = anna.account](base::Result<chat::Reader*> reader, const AsOf&) {
-              // A failed read does not count as outdated.
+              // If the read failed, report the expected count, so that the read does not count as outdated.
               promise->set_value(reader ? count_messages(**reader, account) : before);
             });
       }
@@ -537,8 +541,9 @@ std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chr
       }
       return threads;
     }();
-    // With stale reads, the test expects an outdated read. It waits up to 30 s longer for the first one,
-    // because the reader threads may get little time on a busy machine.
+    // In stale mode the test must observe at least one read that returns outdated data. If there has been
+    // none by `end`, keep running for up to 30 s more, because the reader threads may get little CPU time on
+    // a busy machine.
     const auto end = std::chrono::steady_clock::now() + time;
     const auto last = end + std::chrono::seconds(mode == ReadMode::stale ? 30 : 0);
     for (auto now = std::chrono::steady_clock::now(); now < end || (outdated == 0 && now < last);
@@ -582,8 +587,8 @@ TEST(Failover, CheckerDetectsStaleReads) {
   EXPECT_GT(count_outdated_reads(cluster, ReadMode::stale, std::chrono::milliseconds(500), false), 0U);
 }
 
-// H2, rule 11: the leader blocks in fdatasync. Another node takes over, no write is lost, and the old leader
-// becomes healthy again when its disk recovers.
+// Scenario H2 of tests/scenarios.md, and rule 11. The leader blocks in fdatasync. Another node takes over, no
+// write is lost, and the old leader becomes healthy again when its disk recovers.
 TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
@@ -603,8 +608,8 @@ TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
   expect_exactly_once(cluster, load, anna);
 }
 
-// J3: the followers commit an entry that the leader's stalled disk has not stored. The leader must not apply
-// the entry yet, and must have it after a restart.
+// Scenario J3 of tests/scenarios.md. The followers commit an entry that the leader's stalled disk has not
+// stored. The leader must not apply the entry yet, and must have it after a restart.
 TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
@@ -625,8 +630,8 @@ TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   EXPECT_THAT(cluster.inbox(leader, ReadMode::linearizable, anna), ElementsAre("committed by the others"));
 }
 
-// J2: a failed fdatasync is fatal for the node. The acknowledged writes survive on the other nodes, and the
-// node catches up after a restart.
+// Scenario J2 of tests/scenarios.md. A failed fdatasync is fatal for the node. The acknowledged writes
+// survive on the other nodes, and the node catches up after a restart.
 TEST(Failover, J2FailedSyncStopsNodeAndLosesNothing) {
   std::atomic<std::uint32_t> failed_node{0};
   TestCluster cluster(3, [&](ReplicaOptions& options) {

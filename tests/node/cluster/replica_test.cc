@@ -192,7 +192,7 @@ class ReplicaTest : public ::testing::Test {
 // A node forwards a write, is killed and restarts. If it then reused its forward ids, the leader's reply to
 // the old write could be delivered to another client.
 TEST_F(ReplicaTest, EachProcessRunUsesDifferentForwardIds) {
-  // A random first id is below this only once in two billion starts.
+  // A process run's first forward id is random, and is below this value only once in two billion starts.
   constexpr std::uint64_t kSmall = 1ULL << 32;
   std::set<std::uint64_t> first_ids;
   ASSERT_NO_FATAL_FAILURE(start());
@@ -216,14 +216,14 @@ TEST_F(ReplicaTest, DropsPeerMessagesBeyondLimitAndRecovers) {
   ASSERT_NO_FATAL_FAILURE(follow());
   core_gate_.set_open(false);
   ASSERT_TRUE(wait_until([&] { return core_gate_.waiting() > 0; }));
-  // Earlier messages may still hold some of the permits, so fewer than kMaxPeerMessages of these may be
-  // accepted.
+  // Earlier messages may still hold some of the permits that limit queued peer messages, so the replica may
+  // accept fewer than kMaxPeerMessages of the messages below.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
     transport_->deliver(leader_, {forward(id)});
   }
   core_gate_.set_open(true);
-  // The replica is not the leader, so it rejects each forwarded write that it accepted with a reply. Once
-  // write 1000 has a reply, all earlier replies have been sent.
+  // The replica is not the leader, so it answers every forwarded write that was not dropped with a refusal.
+  // Once write 1000 has its reply, all earlier replies have been sent.
   ASSERT_TRUE(wait_until([&] {
     transport_->deliver(leader_, {forward(1'000)});
     const auto replied = transport_->replied();
@@ -259,7 +259,8 @@ TEST(Replica, StartsAfterEntryOneWasCompacted) {
     const auto first = opened->log.read(raft::Index(1), 1);
     const auto bootstrap = raft::decode_founding(first->front().data.view());
     const raft::RecoveredLog& log = opened->recovered.log;
-    ASSERT_TRUE(opened->log.compact({.index = before->position,  // Later entries may not be applied yet.
+    // Compact only up to this write, because later entries may not be applied yet.
+    ASSERT_TRUE(opened->log.compact({.index = before->position,
                                      .term = log.terms.back().term,
                                      .configuration = bootstrap->configuration,
                                      .founding = *bootstrap}));

@@ -170,9 +170,9 @@ class CoreLoopTest : public ::testing::Test {
                  now_};
 };
 
-// A peer sends its Hello only once, and the Hello can arrive just before the link to that peer accepts
-// messages. If entry 1 is offered in that interval, the offer must be repeated. Otherwise the cluster would
-// never get a leader.
+// A peer's Hello makes this node offer entry 1 to that peer, but the Hello can arrive just before the link to
+// the peer accepts messages. The peer sends no second Hello, so this node must retry the offer by itself.
+// Otherwise the cluster would never get a leader.
 TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
   bootstrap_cluster();
   run_iteration();
@@ -188,7 +188,8 @@ TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
 }
 
 // Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
-// Nodes 2 and 3 sent their Hellos before the bootstrap, and may never send another.
+// A node does that only if the leader's Hello shows that it supports such requests. Nodes 2 and 3, which lead
+// in turn, sent their only Hellos before the bootstrap, so those early Hellos must count.
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   bootstrap_cluster();
   ports_.has_links = true;
@@ -407,8 +408,8 @@ TEST_F(CoreLoopStateComparisonTest, ResendsHashToSupportingPeersUntilTheyReport)
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true), Pair(2U, false)));
 }
 
-// The older release cannot read a compacted log, and an operator may downgrade to it until all nodes are
-// upgraded.
+// A release from before log compaction cannot read a compacted log. An operator may downgrade to such a
+// release until all nodes are upgraded, so no node may compact its log before then.
 TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
   const raft::BootstrapRecord bootstrap{.configuration = {.voters = {member(1), member(2), member(3)}},
                                         .cluster_id = {{7}},
@@ -495,7 +496,9 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
     }
   }
 
-  static constexpr std::size_t kWrites = 3;  // So few that the disk does not yet count as stalled.
+  // The number of writes that a test makes while a queue is full. Each write advances the time by one tick,
+  // so many more would make the disk count as stalled.
+  static constexpr std::size_t kWrites = 3;
 
   const raft::FlowConfig flow_;
   SteadyTime now_{std::chrono::hours(1)};
@@ -563,8 +566,9 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
   expect_writes_applied(kWrites + 1);
 }
 
-// J16: everything that has an expiry must eventually expire. Cluster time that no entry records is lost when
-// the leader changes. An idle cluster has no other entries, so the leader must propose a Tick every hour.
+// Scenario J16 in tests/scenarios.md: everything that has an expiry must eventually expire. Cluster time that
+// no entry records is lost when the leader changes. An idle cluster has no other entries, so the leader must
+// propose a Tick every hour.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   now_ += std::chrono::hours(3);
@@ -615,7 +619,8 @@ class OneEntryInFlightCoreLoopTest : public SingleNodeCoreLoopTest {
   OneEntryInFlightCoreLoopTest() : SingleNodeCoreLoopTest({.max_uncommitted_bytes = 1}) {}
 };
 
-// J16: a rejected Tick records no cluster time. It must be proposed again soon, and not an hour later.
+// Scenario J16 in tests/scenarios.md: a Tick that the log rejects records no cluster time, so the leader must
+// propose it again soon, and not at the next hourly Tick.
 TEST_F(OneEntryInFlightCoreLoopTest, ProposesRejectedTickAgain) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;

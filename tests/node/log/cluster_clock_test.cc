@@ -34,8 +34,9 @@ TEST(ClusterClock, NeverFallsBehindTimestampOfEarlierLeader) {
   EXPECT_EQ(clock.make_timestamp(at_ms(1000)).cluster_time_ms, 9900);
 }
 
-// The log may reject a command after its timestamp was made. The elapsed time must then still count as
-// unlogged, because a change of leader would lose it.
+// The log may reject a command after its timestamp was made. The cluster time that has passed since the last
+// logged timestamp must then still count as not logged, because the next leader continues from the last
+// timestamp in the log.
 TEST(ClusterClock, TimeCountsAsLoggedOnlyOnceTimestampIsInLog) {
   ClusterClock clock({});
   clock.on_became_leader(at_ms(0));

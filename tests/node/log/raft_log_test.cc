@@ -16,7 +16,8 @@
 namespace parley::node::testing {
 namespace {
 
-constexpr int kStallTicks = 8;  // More than half an election timeout.
+// How many ticks a write must take for the disk to count as stalled: more than half an election timeout.
+constexpr int kStallTicks = 8;
 
 class RecordingRaftPorts final : public RaftPorts {
  public:
@@ -147,7 +148,8 @@ TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
   lead();
   ASSERT_TRUE(log_.propose(base::Payload("x")));
   process_output();
-  // However long the process was paused, the core loop calls tick() only once afterwards.
+  // One tick stands for a pause of the process with a write pending. However long the pause was, the core
+  // loop calls tick() only once afterwards.
   tick();
   EXPECT_EQ(log_.ineligibility_reason(), "");
   EXPECT_EQ(timeouts_now_, 0);

@@ -147,7 +147,7 @@ TEST(Bootstrap, J1NeverBootstrapsAfterHelloFromBootstrappedPeer) {
   bootstrapper.on_hello(bootstrapped_hello(member(2)));
   bootstrapper.on_hello(hello(member(3)));
   EXPECT_FALSE(bootstrapper.try_bootstrap(secrets()));
-  // That holds even if node 2 later reports an empty log under a new incarnation.
+  // The node must still not bootstrap if node 2 later reports an empty log under a new incarnation.
   bootstrapper.on_hello(hello(member(2, 55)));
   EXPECT_FALSE(bootstrapper.try_bootstrap(secrets()));
   EXPECT_THAT(bootstrapper.problem(), HasSubstr("but node 2 does"));

@@ -22,8 +22,8 @@ class Membership : public ::testing::Test {
  protected:
   Membership()
       : cluster_(3, [](ReplicaOptions& options) {
-          // Short timeouts make changes fast. The log is so short that a node which misses a hundred messages
-          // needs a snapshot.
+          // Short timeouts make membership changes fast. The nodes retain so little log that a node which
+          // misses a hundred messages needs a snapshot.
           options.limits.membership_policy = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
           options.log.segment_size_bytes = kSegmentBytes;
           options.limits.log = {
@@ -216,7 +216,8 @@ TEST_F(Membership, TransferToIneligibleNodeIsRefusedAsNotEligible) {
   cluster_.use_stalling_disks();
   cluster_.stalling_disk(target).set_free_bytes(32UL * 1024 * 1024);  // Too little free space to lead.
   cluster_.start(target);
-  // Until the target has reconnected and reported its free space, the transfer has other outcomes.
+  // Repeat the transfer until it is refused as not eligible. That refusal is possible only after the target
+  // has reconnected and reported its free space to the leader.
   EXPECT_TRUE(wait_until([&] {
     const AdminOutcome outcome = run_operation(TransferLeadership{.to = base::NodeId(target)});
     const auto* refused = std::get_if<AdminRefused>(&outcome);

@@ -235,7 +235,8 @@ TEST(PeerCodec, AHelloWithoutAnIncarnationIsRefused) {
   EXPECT_FALSE(decode_frame(encode_frame({&message, 1})).has_value());
 }
 
-// Anyone who can connect can send a Hello, and the addresses in it are stored and logged.
+// The addresses in a Hello must be validated, because anyone who can connect can send a Hello, and the
+// receiver stores and logs them.
 TEST(PeerCodec, HelloAddressesMustBeShortAndPrintable) {
   const auto is_accepted = [](const Hello& hello) {
     const PeerMessage message = hello;

@@ -185,7 +185,8 @@ TEST_F(CallRouterTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-// A refusal with a position was decided by the log, so it holds for all attempts.
+// A refusal with a log position is the state machine's verdict on the committed write. It therefore holds for
+// all attempts, including an earlier one whose reply was lost.
 TEST_F(CallRouterTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());

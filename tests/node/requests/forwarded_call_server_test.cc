@@ -84,7 +84,8 @@ TEST_F(ForwardedCallServerTest, RunsHandlerOnAnotherThreadAndRepliesWithForwardI
 }
 
 TEST_F(ForwardedCallServerTest, RepliesNotServedWithoutHandler) {
-  server_.set_handler(std::make_shared<HoldingHandler>());  // Held weakly, so it is destroyed at once.
+  // The server keeps only a weak pointer, so this handler is destroyed at once.
+  server_.set_handler(std::make_shared<HoldingHandler>());
   auto call = forward(7);
   ASSERT_TRUE(server_.serve(member(3), call));
   ASSERT_TRUE(wait_until([&] { return !replies().empty(); }));

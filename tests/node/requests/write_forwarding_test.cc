@@ -164,7 +164,8 @@ TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
   log_.follow(std::nullopt, 5);
   report_status();
   advance_time(milliseconds(2100));
-  // Sending would still succeed, but there is no leader to which the write could be resent.
+  // The write has failed by now, because no leader is known to which it could be resent. It makes no
+  // difference that the test's transport still accepts messages for the former leader.
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
@@ -183,7 +184,8 @@ TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
-// J6: the first leader receives the write and dies. The second leader refuses it because of overload.
+// Scenario J6 of tests/scenarios.md: the first leader receives the write and dies. The second leader refuses
+// it because of overload.
 TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
   log_.follow(member(2), 5);
   report_status();
@@ -340,8 +342,9 @@ TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
   EXPECT_TRUE(is_answered);
 }
 
-// The verdict that a request id is dated in the future can differ between attempts. So it is not final if an
-// earlier attempt may still be executed.
+// The verdict `request_id_ahead` means that the request id's timestamp is in the future. That refusal is not
+// final, because another attempt with the same id can get a different verdict. So if an earlier attempt may
+// still be executed, the write's outcome must be reported as unknown.
 TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult ahead = result(7);
   ahead.verdict = chat::Verdict::request_id_ahead;
@@ -360,8 +363,8 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
   EXPECT_EQ((*second)->error().reason, "REQUEST_ID_AHEAD");
 }
 
-// The first attempt may have been executed, and its stored result may be among those that the state has
-// forgotten.
+// A retry is refused because its request id is forgotten. The write's outcome must be reported as unknown:
+// the first attempt may have been executed, and its stored result may have been deleted since.
 TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult forgotten = result(7);
   forgotten.verdict = chat::Verdict::request_id_forgotten;

@@ -135,7 +135,7 @@ TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
 }
 
 // After a snapshot install, only the log records that the state is in state-2.db instead of state.db. If the
-// log is lost, that file must still be found and set aside.
+// log is lost, the node must still find that file, and rename it so that it is kept but no longer used.
 TEST_F(Snapshots, InstalledStateIsSetAsideWhenLogIsLost) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t victim = cluster_.other_than(leader);

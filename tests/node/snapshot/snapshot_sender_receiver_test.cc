@@ -76,7 +76,8 @@ class SnapshotSenderTest : public ::testing::Test {
   SnapshotSender sender_{ports_, 17};
 };
 
-// A receiver sends no requests while it verifies a snapshot, which takes long for a large one.
+// A receiver sends no requests while it verifies a snapshot, which takes long for a large one. The sender
+// must not take that silence to mean that the snapshot is no longer needed.
 TEST_F(SnapshotSenderTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
   create_snapshot(10 * kGigabyte, point());
   now_ += seconds(120);

@@ -45,7 +45,8 @@ TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
   }
 }
 
-// This node is the last of three members. It is started with its original list, and holds all of the data.
+// The other two of three members were removed, and this node is started with its original `--cluster` list.
+// It holds all of the cluster's data, so it must be allowed to start.
 TEST(DataFolderChecks, AcceptsLastRemainingMemberWithOriginalList) {
   FolderOwner owner = folder_of(1, {1});
   owner.was_bootstrapped_alone = false;

@@ -94,8 +94,9 @@ class InMemoryTransport final : public Transport {
   std::vector<PeerAddresses> peers_;
   std::map<base::NodeId, Link> links_;
 
-  // Only the transport's thread uses dials_ and admitted_.
-  // The key of dials_ is the peer's id, plus its first address if the peer has no id.
+  // Only the transport's thread uses the next two members. `dials_` holds when and at which address to dial
+  // each peer next. Its key is the peer's id, plus its first address if the peer has no id. `admitted_` holds
+  // the identity of each endpoint whose Hello was accepted.
   std::map<std::pair<base::NodeId, std::string>, Dial> dials_;
   std::map<EndpointPtr, PeerIdentity> admitted_;
   std::jthread thread_;

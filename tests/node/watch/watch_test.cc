@@ -84,8 +84,9 @@ TEST_F(WatchTest, SinkIsNotCalledAfterSubscriptionIsDestroyed) {
   EXPECT_EQ(cancelled->heartbeats(), heartbeats);
 }
 
-// The stalled follower still forwards writes, and the other nodes commit them. So only the age in its
-// heartbeats shows clients that they should move to another node.
+// A follower with a stalled disk still forwards writes, and the other nodes commit them, so its clients see
+// no errors. The only sign that they should move to another node is that the watch's heartbeats report ever
+// older data (`age_ms`).
 TEST_F(WatchTest, FollowerWithStalledDiskReportsGrowingAge) {
   start_cluster(3, [](ReplicaOptions& options) {
     options.limits.watch.heartbeat_interval = std::chrono::milliseconds(50);
@@ -129,9 +130,10 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   EXPECT_EQ(resumed->resyncs(), 0);
 }
 
-// The state cannot be opened at start-up, but can be a moment later. By then the core has delivered only a
-// few entries, because of the low flow limit, so the state is ahead of them. The event ring has none of the
-// state's events, so the watch must replay them from the state.
+// After a restart, the node can open its state only at a later attempt. The test sets a low limit on
+// unapplied bytes, so Raft has by then passed only the first few entries of the log to the applier. The state
+// already contains many more. The applier skips those entries, so their events never enter the event ring,
+// and the watch must replay them from the state.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;
@@ -149,7 +151,8 @@ TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   cluster_->start(1);
   ASSERT_TRUE(wait_until([&] { return !cluster_->node(1).status().trouble.empty(); }));
   auto sink = std::make_shared<WatchCollector>();
-  // Swap the two atomically. If the path were missing for a moment, the node would create a new state.
+  // Put the real state.db back in place of the directory that blocks it. The swap must be atomic: if state.db
+  // were missing for a moment, the node would create a new state.
   ASSERT_EQ(::renameat2(AT_FDCWD, (state + ".away").c_str(), AT_FDCWD, state.c_str(), RENAME_EXCHANGE), 0);
   static_cast<void>(cluster_->wait_for_leader());
   send(1, "after");
@@ -345,7 +348,8 @@ class BlockedReads final : public WatchHub::Ports {
   std::vector<ReadCallback> reads_;
 };
 
-// A node of an older release would close the connection if it received a typing notice.
+// Node 3 poses as an older release. It must not be sent typing notices, because such a node does not know
+// that kind of peer message and would close the connection.
 TEST(TypingNotices, ReachTheRecipientsAtEveryNodeThatKnowsTheMessage) {
   TestCluster cluster(3, [](ReplicaOptions& options) {
     if (options.id == base::NodeId(3)) {

@@ -56,7 +56,10 @@ class AcmeSoak(AcmeTest):
             print(f"renewal, leader killed {moment} the request '{request}': one certificate", flush=True)
 
     def test_issuance_and_renewal_with_a_dead_node_in_dns(self):
-        """DNS lists the dead node first for every second order, so each certificate takes a failed validation."""
+        """For every second ACME order, DNS lists the dead node first, so that order fails its validation.
+
+        Each certificate therefore needs a second order.
+        """
         self.start_servers(LIFETIME_S)
         self.enterContext(self.new_cluster(3))
         orders = []
@@ -81,7 +84,8 @@ class AcmeSoak(AcmeTest):
         attempts[:] = attempts[-1:]
         wait_until(lambda: len(attempts) >= 2, "a retry")
         issued = len(self.pebble.issued())
-        # The failover must not shorten the wait. The pause lets the leader save the failure first.
+        # Kill the leader, which must not shorten the back-off before the next retry. Sleep first, so that the leader
+        # has time to record the failed attempt.
         time.sleep(1)
         self.nodes.kill_node(wait_until(self.nodes.running_leader, "a leader"))
         wait_until(lambda: len(attempts) >= 4, "two more retries")

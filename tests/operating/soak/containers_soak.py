@@ -20,7 +20,8 @@ from manual import shell_blocks
 
 PROJECT = f"parley-test-{os.getpid()}"
 NODES = range(1, 6)
-# The page's commands in their order, as lists of words. A further block on the page makes this line fail.
+# The commands of docs/operate/containers.md in their order, as lists of words. If that page gets another block of
+# commands, this line fails, so that no block goes untested.
 COMPOSE_UP, COMPOSE_DOWN, BUILD_IMAGE = (script.split() for script in shell_blocks(["containers"]).values())
 
 
@@ -35,7 +36,7 @@ class Containers(ProgramTest):
         image = sys.argv[1] if sys.argv[1:] else "parley-test"
         if not sys.argv[1:]:
             subprocess.run([image if word == "parley" else word for word in BUILD_IMAGE], cwd=ROOT, check=True)
-        for node in NODES:  # podman-compose does not build an image whose tag exists.
+        for node in NODES:  # Tag the image in advance, so that podman-compose uses it instead of building its own.
             self.command("podman", "tag", image, f"{PROJECT}_node{node}")
             self.addCleanup(self.command, "podman", "untag", image, f"{PROJECT}_node{node}")
         namespace = self.enterContext(Namespace("containers"))

@@ -17,7 +17,9 @@ ATTEMPTS_PER_ADDRESS = 2_000
 
 class FailedLogins(ProgramTest):
     def try_wrong_passwords(self, name_of: Callable[[int], str], budget: int) -> None:
-        """Checks that at most `budget` of the wrong passwords are evaluated, and that the owner is not locked out."""
+        """Floods the cluster with wrong passwords. At most `budget` may get past the rate limit, and ann must still be
+        able to log in.
+        """
         cluster = self.cluster(3)
         cluster.start()
         register(cluster)

@@ -39,7 +39,7 @@ class OneServer(ManualTest):
         self.assertEqual(server.sh("systemctl is-enabled parleyd"), "enabled\n")
         self.assertIn("no changes were needed", server.sh("parley setup --domain chat.example.org"))
         self.chat_and_check(server, link)
-        # The unit must let the node write to a folder that the operator chooses later.
+        # The systemd unit must let the node write to a folder that the operator chooses later.
         server.sh("parley setup --backup-to '/srv/my backups' --encrypt-backups && parley cluster backups now")
         self.assertTrue(list((server.root / "srv/my backups").iterdir()))
 
@@ -56,7 +56,7 @@ class OneServer(ManualTest):
                       self.step("on the server, with the admin's link in LINK", server, prelude=TYPE_PASSWORD, LINK=link))
         server.retry(f"{DOCTOR} | grep '^ok *backups'")
         findings = re.findall(r"^(warning|wrong) +(\w+)", self.step("on the server, to check it", server), re.MULTILINE)
-        # The disk's speed and free space depend on the machine that runs the test.
+        # Ignore findings about the disk, because its speed and free space depend on the machine that runs the test.
         self.assertEqual([each for each in findings if each[1] != "disk"], [("warning", "majority"), ("warning", "backups")])
 
 
@@ -126,7 +126,9 @@ class Cluster(ManualTest):
         self.expect_all_vote()
 
     def restore_scheduled_backup(self) -> None:
-        """Loses the first machine, and restores the newest scheduled backup on a bare machine at its address."""
+        """Simulates the loss of the first machine, and restores the newest scheduled backup on a fresh machine with the
+        same address.
+        """
         maker = json.loads(self.nodes[1].sh("parley --json cluster backups now"))["lastGoodNodeId"]
         shutil.copytree(self.nodes[maker].root / "var/backups/parley", self.folder / "copied-backups")
         self.laptop.sh("parley send alice after the backup")

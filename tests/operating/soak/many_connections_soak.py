@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Measures sends to a node with TLS, beside 10,000 idle connections and 1,000 that never read their large response."""
+"""Measures the latency of sends to a node with TLS. Meanwhile 10,000 other connections are idle, and 1,000 more never
+read the large response that they requested.
+"""
 import contextlib
 import http.client
 import json

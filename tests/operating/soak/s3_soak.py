@@ -28,7 +28,8 @@ from scheduled_backup_fixture import ScheduledBackupTest
 TOTAL_BYTES = int(sys.argv[1] if sys.argv[1:] else 5_000) * 1_000_000
 FILE_BYTES = min(200_000_000, TOTAL_BYTES // 4)
 KEY_ID, SECRET = "parley", "se/cr+et-of-the-soak"
-PREFIX = "Köln chat+1~(a=b)"  # Each of these characters must be encoded in the way that the server signs it.
+# These special characters test that Parley encodes a signed URL exactly as the server does.
+PREFIX = "Köln chat+1~(a=b)"
 LONG_TIMEOUT_S = 3_600
 
 
@@ -154,7 +155,7 @@ class S3Soak(ScheduledBackupTest):
                                             "s3://backups/week", *self.access, code=1))
 
     def upload_files(self) -> dict[str, bytes]:
-        """Returns the hash of each file, by its name."""
+        """Uploads files of TOTAL_BYTES in all, and returns the hash of each file by its name."""
         self.run_as("ann", "register", "ann")
         self.parley("admin", "limits", "--data", "n1", "--file", "1GB", "--account", "9TB", "--cluster", "9TB")
         hashes = {}
@@ -197,7 +198,8 @@ class S3Soak(ScheduledBackupTest):
 
     def flip_bit(self) -> None:
         listing = self.s3("GET", f"?list-type=2&prefix={quote(PREFIX + '/data/', safe='')}").decode()
-        name = max(re.findall(r"(data/../\w+)</Key>.*?<Size>(\d+)<", listing), key=lambda found: found[1] == "262185")[0]  # An encrypted blob.
+        # Picks a data object that has the size of a full chunk after encryption.
+        name = max(re.findall(r"(data/../\w+)</Key>.*?<Size>(\d+)<", listing), key=lambda found: found[1] == "262185")[0]
         target = "/" + quote(f"{PREFIX}/{name}")
         damaged = bytearray(self.s3("GET", target))
         damaged[1_000] ^= 8

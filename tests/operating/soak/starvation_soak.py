@@ -32,7 +32,8 @@ ALLOWED_RATIO = 3
 ATTEMPTS = 3
 CHUNK = bytes(range(256)) * 1_024
 
-# A function that takes a duration in seconds and returns the bystander's latencies.
+# A function that runs a load for the given number of seconds, and returns the latencies of the bystander, an ordinary
+# client whose calls the load must not delay.
 Measurement = Callable[[float], list[float]]
 
 
@@ -78,10 +79,10 @@ class Starvation(ProgramTest):
         return self.beside(lambda: looping(self.port, request))
 
     def compare(self, name: str, expensive: Measurement, ordinary: Measurement) -> None:
-        """Records a failure if the expensive load causes an election, or raises the bystander's p99 too much.
+        """Records a failure if the expensive load causes an election, or slows another client down too much.
 
-        A few slow disk writes can spoil the p99 of a short run, so a result over the limit is measured again, for
-        longer.
+        That client is the bystander, and its p99 latency is compared with that under the ordinary load. A few slow disk
+        writes can spoil the p99 of a short run, so a result over the limit is measured again, for longer.
         """
         for attempt in range(ATTEMPTS):
             seconds = SECONDS * 2 ** attempt
@@ -99,7 +100,8 @@ class Starvation(ProgramTest):
             self.failures.append(line)
 
     def new_caller(self, name: str) -> tuple[str, dict[str, Any]]:
-        """Creates an admin, and returns its token and the largest valid field values.
+        """Creates an admin. Returns its token, and a map from the names of request fields to their largest valid
+        values.
 
         Each method needs a new caller, because methods such as LogOut invalidate the token.
         """

@@ -169,7 +169,7 @@ Case list_accounts(const CaseContext& context, const std::string& prefix) {
         }}}};
 }
 
-// The second-to-last step is scenario J21 of tests/scenarios.md.
+// Tests the deletion of an account. Its second-to-last step is scenario J21 of tests/scenarios.md.
 Case delete_account(const CaseContext& context, const std::string& prefix) {
   auto users = std::make_shared<TwoUsers>(context, prefix, "gone");
   auto again = std::make_shared<TestUser>(context, users->bob.name());

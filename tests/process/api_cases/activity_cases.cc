@@ -9,8 +9,9 @@
 namespace parley::testing {
 namespace {
 
-// Three accounts, of which ann and bob are in an open room. The placeholders "$ann", "$bob", "$cat" and
-// "$room" are their ids, and "@$prefixbob" mentions bob.
+// Three accounts, of which ann and bob are in an open room. In the text of a request passed to `calls`, the
+// placeholders "$ann", "$bob", "$cat" and "$room" stand for their ids. Account names begin with "$prefix", so
+// "@$prefixbob" mentions bob.
 struct SmallTeam {
   SmallTeam(const CaseContext& context, const std::string& prefix)
       : ann(context, prefix + "ann"),
@@ -185,8 +186,8 @@ void read_file_in_preview(SmallTeam& team) {
   calls.expect(cat, "ReadFile", "file_id: $file room_preview: true", "FILE_NOT_FOUND");
 }
 
-// Returns a function that builds a Step from a name and a function. All steps that it builds share one new
-// SmallTeam.
+// Creates a SmallTeam for one test case, and returns a factory for the case's steps. The factory takes a
+// step's name and body, and every body runs with that same team.
 auto step_maker(const CaseContext& context, const std::string& prefix) {
   return [team = std::make_shared<SmallTeam>(context, prefix)](std::string name, void (*run)(SmallTeam&)) {
     return Step{std::move(name), [team, run] { run(*team); }};

@@ -114,7 +114,8 @@ std::string Cluster::cluster_list(const std::vector<int>& nodes) const {
   return launcher::cluster_list(peers_of(*this, nodes));
 }
 
-// A node that joins gets only the address of the first member.
+// Returns the command line that starts `node`. An initial node gets the addresses of all `members`. A node
+// that joins later gets only the address of the first of them.
 std::vector<std::string> Cluster::command(int node, const std::vector<int>& members) const {
   const NodeAddresses& addresses = options_.addresses[index(node)];
   const bool joins = node > options_.initial_nodes;
@@ -214,7 +215,8 @@ void Cluster::wait_for_exit(int node, int signal) {
 }
 
 void Cluster::stop_all(int signal) {
-  // Wait for all nodes before signalling any, so that they receive the signal at nearly the same time.
+  // First wait until every node is able to handle the signal, and only then send it. This way all nodes
+  // receive the signal at nearly the same time.
   for (const int node : ids()) {
     if (is_running(node)) {
       wait_until_handles_signals(*processes_[index(node)], signal);

@@ -42,7 +42,7 @@ struct ClusterOptions {
   std::vector<NodeAddresses> advertised;
 };
 
-// Nodes are numbered from 1.
+// A cluster of parleyd processes. Its methods identify a node by its id, which starts at 1.
 class Cluster {
  public:
   explicit Cluster(ClusterOptions options);

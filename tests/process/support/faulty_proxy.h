@@ -15,7 +15,7 @@ struct ProxyRoute {
   std::string network_namespace;         // An `ip netns` name. Empty for the test's own namespace.
 };
 
-// All addresses must be numeric IPv4 addresses.
+// Forwards TCP connections along a ProxyRoute. All addresses must be numeric IPv4 addresses.
 class FaultyProxy {
  public:
   explicit FaultyProxy(ProxyRoute route);

@@ -11,7 +11,7 @@
 namespace parley::testing {
 namespace {
 
-// An admin operation normally succeeds within a few seconds.
+// How long to keep retrying an admin operation, which normally succeeds within a few seconds.
 constexpr std::chrono::minutes kAdminRetryTimeout{1};
 
 constexpr int kUnknownOutcomeExitCode =

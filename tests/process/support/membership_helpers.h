@@ -11,8 +11,8 @@
 
 namespace parley::testing {
 
-// Returns the ids of the healthy voters in `node`'s status. The node lists itself only if its current
-// incarnation is the voter.
+// Returns the ids of the healthy voters in `node`'s status. The set includes `node` itself only if the
+// configuration names its current incarnation, and not one from before a wipe.
 [[nodiscard]] std::set<int> healthy_voters(Cluster& cluster, int node);
 // Returns the ids of all voters in `node`'s status, including failed voters that have not been demoted yet.
 [[nodiscard]] std::set<int> all_voters(Cluster& cluster, int node);

@@ -47,9 +47,11 @@ class Network {
   void add_gateway();
 
   const int machines_;
-  const std::string prefix_;        // Starts the names of the namespaces and of the test's interface.
-  const std::string subnet_;        // The switch's subnet, such as "10.101.4.".
-  const std::string inner_subnet_;  // The subnet behind the gateway.
+  // The common prefix of the names of the namespaces and of the test's network interface.
+  const std::string prefix_;
+  const std::string subnet_;  // The switch's subnet, such as "10.101.4.".
+  // The subnet of the last machine, which is behind a gateway instead of being connected to the switch.
+  const std::string inner_subnet_;
   std::vector<std::string> namespaces_;
   std::vector<std::unique_ptr<FaultyProxy>> forwarders_;
 };

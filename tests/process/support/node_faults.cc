@@ -44,7 +44,9 @@ int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
   int pages = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder_.path() / "unsynced")) {
     if (entry.path().extension() == ".unfinished") {
-      continue;  // The node was killed while saving this page, before it overwrote the page.
+      // The node was killed while the old contents of this log page were being saved. The page had not been
+      // overwritten yet, so there is nothing to restore.
+      continue;
     }
     const std::string name = entry.path().stem().string();  // Has the form INODE-PAGE.
     const auto dash = name.find('-');

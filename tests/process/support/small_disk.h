@@ -19,8 +19,8 @@ class SmallDisk {
   SmallDisk(const SmallDisk&) = delete;
   SmallDisk& operator=(const SmallDisk&) = delete;
 
-  // Writes a filler file until at most `left_bytes` are free. The node can later regain only the little space
-  // that its own files release.
+  // Fills the disk by writing a filler file until at most `left_bytes` are free. Until remove_filler() is
+  // called, the node can gain free space only by deleting or shrinking its own files.
   void fill(std::uint64_t left_bytes = 0);
   // Deletes the filler file.
   void remove_filler();

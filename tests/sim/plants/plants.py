@@ -21,12 +21,13 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 SCRATCH = ROOT / "build/plants"
 COPIED = ["CMakeLists.txt", "CMakePresets.json", "cmake", "proto", "src"]
-# This environment stops git from treating the copy as part of the repository that surrounds it.
+# This environment stops git from treating the copy of the sources in SCRATCH as part of the repository that surrounds
+# it.
 GIT_ENVIRONMENT = {**os.environ, "GIT_CEILING_DIRECTORIES": str(SCRATCH.parent)}
 
 
 def copy_source(names: list[str]) -> None:
-    """Makes the copy of these files and folders equal to the originals. Unchanged files are not touched or recompiled."""
+    """Copies these files and folders to SCRATCH. Unchanged files are not touched, so they are not recompiled."""
     wanted = set()
     for name in names:
         path = ROOT / name
@@ -45,14 +46,14 @@ def copy_source(names: list[str]) -> None:
 
 
 def apply_patch(patch: Path, *options: str) -> str:
-    """Applies the patch to the copy. Returns an error message, or "" on success."""
+    """Applies the patch to the copy of the sources in SCRATCH. Returns an error message, or "" on success."""
     done = subprocess.run(["git", "apply", "-C1", "--recount", *options, str(patch)],
                           cwd=SCRATCH, env=GIT_ENVIRONMENT, capture_output=True, text=True)
     return "" if done.returncode == 0 else "does not apply: " + done.stderr.strip()
 
 
 def build(**environment: str) -> str:
-    """Builds the simulator from the copy. Returns an error message, or "" on success."""
+    """Builds the simulator from the copy of the sources in SCRATCH. Returns an error message, or "" on success."""
     folder = SCRATCH / "build/release"
     if not (folder / "build.ninja").is_file():
         done = subprocess.run(["cmake", "--preset", "release"], cwd=SCRATCH, capture_output=True, text=True)

@@ -11,7 +11,9 @@ namespace parley::testing {
 namespace {
 
 constexpr std::size_t kPage_bytes = 4096;
-constexpr int kMaxPagesSampled = 1000;  // Most of a log segment may be zeros.
+// How many random pages to search for a nonzero byte. The limit is high because most of a log segment may be
+// zeros.
+constexpr int kMaxPagesSampled = 1000;
 
 struct ByteLocation {
   std::uint64_t offset_bytes = 0;

@@ -33,7 +33,7 @@ struct Sent {
 };
 struct MarkedRead {
   std::vector<std::uint64_t> requested_ids;
-  // The ids that the call applied to. Empty if a log entry refused the call.
+  // The ids of the messages that the call applied to. Empty if the state machine refused the command.
   std::vector<std::uint64_t> applied_ids;
 };
 struct Deleted {

@@ -35,7 +35,8 @@ std::string name_of(const Operation& operation) {
 void check_real_time_order(const std::vector<Operation>& history, CheckResult& result) {
   struct TimelineEvent {
     std::chrono::steady_clock::time_point at;
-    bool is_end = false;  // Ends sort after starts of the same time, so those operations count as concurrent.
+    // At equal times, an operation's end sorts after another's start, so that the two count as concurrent.
+    bool is_end = false;
     std::size_t operation = 0;
   };
   std::vector<TimelineEvent> events;

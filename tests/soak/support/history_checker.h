@@ -22,8 +22,9 @@ enum class Anomaly : std::uint8_t {
   lost,        // A node lacks an acknowledged message.
   duplicated,  // A node has a message twice, or two writes returned the same position.
   reordered,   // The positions contradict real time, or a node's inbox is in the wrong order.
-  diverged,    // A node has a message that does not match the history.
-  misread,     // A response does not match the model at its position.
+  // A node has a message that the recorded operations do not explain, or one with the wrong read state.
+  diverged,
+  misread,  // A response differs from the one that executing all operations in position order gives.
   count,
 };
 

@@ -237,8 +237,8 @@ std::map<int, Inboxes> MixedWorkload::inboxes_at(Cluster& cluster, const std::ve
       auto& inbox = all[node][user];
       v1::ListMessagesRequest request;
       request.set_page_size(500);
-      // Use a stale read, because a node that cannot read its own state would forward a linearizable read to
-      // the leader.
+      // Use a stale read, so that the result comes from this node's own state. If the node could not read its
+      // state, it would forward a linearizable read to the leader, which would hide the problem.
       request.set_stale(true);
       do {
         const auto page = node_client->list_messages(request);

@@ -29,7 +29,7 @@ struct OperationMix {
 
 struct MixedWorkloadOptions {
   std::uint32_t users = 8;
-  std::uint32_t devices = 1;  // Per user.
+  std::uint32_t devices = 1;  // The number of devices of each user.
   OperationMix mix;
   std::uint64_t seed = 1;
   // If not empty, each user's second device calls only one of these nodes, even while that node is cut off.
@@ -45,7 +45,8 @@ class MixedWorkload {
   MixedWorkload(const MixedWorkload&) = delete;
   MixedWorkload& operator=(const MixedWorkload&) = delete;
 
-  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  // Counts only sends.
+  // Returns the number of acknowledged sends.
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   // Waits until `sends` further sends are acknowledged. Fails the test after two minutes.
   void wait_for_more(std::uint64_t sends) const;
   // Returns the longest time between two acknowledged sends since the previous call.
@@ -56,8 +57,8 @@ class MixedWorkload {
   void finish();
   // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Describes each operation whose outcome stayed unknown, or that was refused without a log entry deciding
-  // it.
+  // Returns a description of each operation that has no place in the history: either its outcome stayed
+  // unknown, or it was refused before it reached the log.
   [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
   // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;

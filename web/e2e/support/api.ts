@@ -199,8 +199,9 @@ function authorize(token: string): Interceptor {
   };
 }
 
-// Retries temporary errors until the call times out. A write keeps its request id, so it is executed once. If
-// the id is refused because the node runs with an earlier date, a new id is created from the node's time.
+// Retries temporary errors until the call times out. A write keeps its request id, so it is executed once.
+// The exception is a node whose clock is set back, which refuses the id as too far in the future. A new id is
+// then created from that node's time.
 function retry(): Interceptor {
   const ids = new RequestIds();
   return (next) => async (request) => {

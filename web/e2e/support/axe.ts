@@ -9,7 +9,7 @@ const source = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe
 
 declare const axe: { run(context: Document, options: object): Promise<AxeResults> };
 
-// Returns one line for each serious or critical violation.
+// Runs axe's accessibility checks on the page, and returns one line for each serious or critical violation.
 export async function audit(page: Page): Promise<string[]> {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(source);
   const results = await page.evaluate(() => axe.run(document, { resultTypes: ['violations'] }));

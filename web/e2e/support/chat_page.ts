@@ -89,7 +89,7 @@ export class ChatPage {
   async openSettings(): Promise<Locator> {
     await this.page.getByRole('button', { name: 'Settings' }).click();
     const settings = this.page.getByRole('dialog', { name: 'Settings' });
-    await expect(settings).toBeVisible(); // Its code is loaded on demand.
+    await expect(settings).toBeVisible(); // Wait for the dialog, because its code is loaded on demand.
     return settings;
   }
 

@@ -21,7 +21,7 @@ export interface ClusterOptions {
 
 interface Node {
   readonly id: number;
-  readonly http: number; // The port.
+  readonly http: number; // The port on which the node serves HTTP.
   readonly proxy: LossyProxy | undefined;
   readonly process: NodeProcess;
 }
@@ -91,8 +91,9 @@ export class Cluster {
     );
   }
 
-  // Applies to all nodes, because after a slow response the web app may have moved away from the node that
-  // served it.
+  // Makes the proxies drop one reply (see loseOneReply() in lossy_proxy.ts). It arms the proxies of all
+  // nodes, because after a slow response the web app may have switched from the node that served it to
+  // another.
   loseOneReply(needle: string, options: { hold?: boolean } = {}): LostReply {
     const proxies = this.nodes.flatMap(({ proxy }) => proxy ?? []);
     if (proxies.length === 0) throw new Error('this cluster has no proxies');
@@ -163,7 +164,9 @@ export class Cluster {
       return ready.every((response) => response.ok);
     });
     return until('every node follows one leader', async () => {
-      await this.admin(); // Otherwise each of the concurrent calls below would create an account.
+      // Create the admin account now. Each of the concurrent status() calls below needs it, and would
+      // otherwise try to create it too.
+      await this.admin();
       const statuses = await Promise.all(running.map((id) => this.status(id)));
       const [first] = statuses;
       const agree = statuses.every(

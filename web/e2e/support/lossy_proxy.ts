@@ -7,7 +7,8 @@ const kLongestNeedle_bytes = 256;
 interface Loss {
   taken: boolean;
   readonly needle: string;
-  readonly hold: boolean; // If true, the request is dropped too.
+  // If true, the proxy drops the request itself. Otherwise it drops only the response.
+  readonly hold: boolean;
   readonly asked: (node: number) => void;
   readonly answered: () => void;
 }

@@ -38,7 +38,8 @@ export function toAttemptError(error: unknown): AttemptError {
   return { code: connect.code, message: connect.rawMessage, ...(info ? { info } : {}) };
 }
 
-// Whether the result was decided in the log. A retry with the same request id would get the same result.
+// Whether the error is the state machine's verdict on a committed entry, which is so if it has a log
+// position. A retry with the same request id would get the same result.
 export const isFinal = (error: AttemptError): boolean =>
   error.info !== undefined && error.info.position !== 0n;
 
@@ -60,7 +61,8 @@ export function isRetryable(error: AttemptError): boolean {
     case Code.Internal:
     case Code.Unknown:
       return true;
-    // Overload is temporary. A request that exceeds a limit is not, and its error names the field.
+    // This code means either overload, which is temporary, or a request that exceeds a limit, which would
+    // fail again. Only the second kind of error names a field.
     case Code.ResourceExhausted:
       return error.info.field === '';
     default:
@@ -68,7 +70,8 @@ export function isRetryable(error: AttemptError): boolean {
   }
 }
 
-// Whether the node waited for a leader in vain. Either a majority is down, or this node cannot reach it.
+// Whether the node gave up waiting for a leader. Either a majority of the voters is down, or this node cannot
+// reach a majority.
 export const isLeaderless = (error: AttemptError): boolean => error.info?.reason === 'NO_LEADER';
 
 // Whether the session token was rejected, as opposed to a password. Every node would reject the same token.

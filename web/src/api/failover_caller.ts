@@ -26,7 +26,8 @@ export interface CallOptions {
   readonly token?: string | undefined;
 }
 
-// A call ends with its session, so that no attempt is sent with the token of a later session.
+// The error of a call whose session has ended. Such a call fails instead of retrying, so that no attempt is
+// sent with the token of a later session.
 const kSessionEnded: AttemptError = { code: Code.Canceled, message: 'Your session has ended.' };
 const sessionEndedError = (kind: CallErrorKind): CallError =>
   new CallError(kind, 'SIGNED_OUT', kSessionEnded.message, kSessionEnded);
@@ -149,8 +150,9 @@ export class FailoverCaller {
     const token = this.#tokenOf(options);
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
-    // Do not probe before login. The probe needs a session, and browsers log the rejection to the console.
-    // Besides, the node has just served the web app.
+    // Before login, do not probe for a live node first. The probe needs a session, so it would be rejected,
+    // and browsers log the rejection to the console. It is also unnecessary, because the current node has
+    // just served the web app and so is known to be up.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
     let found = mayBeDead ? await this.#findLiveNode(leaderless) : undefined;
     if (found === null)

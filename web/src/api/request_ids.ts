@@ -22,8 +22,9 @@ export class RequestIds {
     this.offset_ms = serverTime_ms - this.now();
   }
 
-  // Estimates how long it will be until the cluster accepts `requestId`, from the last time that a node
-  // reported. That report took a while to arrive, so the real wait may be shorter.
+  // Estimates how long it will be until the cluster accepts `requestId`, whose timestamp is too far ahead.
+  // The estimate uses the clock value that a node last reported. That report took a while to arrive, so the
+  // real wait may be shorter.
   timeUntilAccepted_ms(requestId: string): number {
     const time_ms = parseInt(requestId.replace('-', '').slice(0, 12), 16);
     return time_ms - (this.now() + this.offset_ms) - kMaxAhead_ms;

@@ -7,10 +7,13 @@ import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/p
 import { pause, type FailoverCaller } from './failover_caller';
 import { isSessionEnd, isRetryable, toAttemptError, type AttemptError } from './errors';
 
-const kSilenceTimeout_ms = 6_000; // Nodes send a heartbeat every 2 s.
+// A stream that is silent for this long counts as failed. Nodes send a heartbeat every 2 s.
+const kSilenceTimeout_ms = 6_000;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
-const kAbortTimeout_ms = 100; // After this long, assume that the transport has ignored the abort signal.
+// If a stream has not ended this long after it was aborted, assume that the transport has ignored the abort
+// signal.
+const kAbortTimeout_ms = 100;
 const kOfflinePause_ms = 8_000; // Can be long, because the browser's `online` event ends the pause.
 
 export interface WatchStart {
@@ -45,7 +48,7 @@ export class Watch {
   private stream: AbortController | undefined;
   private backoff: AbortController | undefined;
   private resyncIsDue = false;
-  private failures = 0; // Consecutive failures.
+  private failures = 0; // How many streams have failed in a row. It determines the pause in #backOff().
   readonly ended: Promise<void>;
 
   constructor(

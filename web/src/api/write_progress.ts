@@ -16,12 +16,14 @@ export class WriteProgress {
   ) {}
 
   // Records a failed attempt, and returns whether to stop, to retry, or to retry with a new request id.
-  // `isAcceptedSoon` is true if the id was refused as too far ahead, but will become valid while an earlier
-  // attempt with it may still be in flight.
+  // `isAcceptedSoon` is true if the request id was refused because its timestamp is too far in the future, but will
+  // become valid so soon that an earlier attempt with that id may still be in flight and succeed.
   onError(error: AttemptError, isAcceptedSoon = false): RetryDecision {
-    // If this machine's clock is days behind, even a new request id is refused as forgotten. Replacing that
-    // id is safe if the refusal has a log position and no earlier attempt has an unknown outcome: a node
-    // reports no position if it may have forwarded the write twice, so the write was never executed.
+    // If this machine's clock is days behind, even a new request id is refused as forgotten. Replacing that id is safe
+    // only if the write was never executed. That is certain if both of these hold:
+    // - No earlier attempt has an unknown outcome.
+    // - The refusal has a log position. A node omits the position if it may have forwarded the write twice, because the
+    //   first copy may then have been executed.
     const wasTooOldWhenMade = error.info?.reason === 'REQUEST_ID_FORGOTTEN' && isFinal(error);
     if (wasTooOldWhenMade && !this.isUnknown && this.mayChangeId && !this.idWasChanged) {
       this.idWasChanged = true;
@@ -40,14 +42,15 @@ export class WriteProgress {
       return 'again_with_new_id';
     }
     if (isFinal(error)) return 'stop';
-    // The user decides when to try a password again.
+    // After too many failed logins, do not retry automatically. The user decides when to try a password
+    // again.
     if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop';
     if (isRetryable(error)) return 'again';
     return this.isUnknown ? 'again' : 'stop';
   }
 
-  // Records that the id could not be replaced. Another tab has started sending with it, so the outcome is now
-  // unknown.
+  // Records that the request id could not be replaced by a new one, because another tab has started to send the write
+  // with the old id. The write's outcome is therefore unknown.
   onIdKept(): void {
     this.idWasChanged = false;
     this.isUnknown = true;

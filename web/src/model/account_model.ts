@@ -337,8 +337,8 @@ export class AccountModel implements FeedHandler {
     this.context.onSessionEnd();
   }
 
-  // Reloads all lists, and retries until they are current up to `notBefore` or later. The first reload also
-  // starts the feed, at the position of the oldest list.
+  // Reloads all lists, and retries until they are current up to position `notBefore` or later. The first reload also
+  // starts the EventFeed, which then delivers the events after the lowest position at which a list was read.
   reload(notBefore: bigint): void {
     const reload = ++this.reloads;
     void (async () => {

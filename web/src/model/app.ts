@@ -30,11 +30,12 @@ export interface RunningApp extends App {
   close(): void;
 }
 
-// Functions that the UI layer passes to the model, because that layer owns the Markdown parser and downloads
-// code on demand.
+// Functions that the UI layer passes to the model. The model cannot provide them itself, because the Markdown
+// parser and the downloading of code on demand belong to the UI layer.
 export interface AppHelpers {
   readonly plainText: PlainText;
-  readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>; // Returns undefined if the download fails.
+  // Downloads the rarely used part of the model. Returns undefined if the download fails.
+  readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>;
 }
 
 export function createApp(helpers: AppHelpers, platform: Platform = browserPlatform()): RunningApp {

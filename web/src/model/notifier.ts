@@ -48,9 +48,12 @@ interface Candidate {
 }
 
 export class Notifier {
-  private readonly waiting = new Map<bigint, Candidate>(); // By message id, in order of arrival.
-  // The newest candidates in rooms that deserved no notification, by message id. A busy cluster creates
-  // activity items late, so these candidates are examined again when it reports such items.
+  // The messages that wait to be considered for a notification in the next batch. Keyed by message id, in
+  // order of arrival.
+  private readonly waiting = new Map<bigint, Candidate>();
+  // The newest room messages that did not qualify for a notification when they were examined, by message id.
+  // A busy cluster creates activity items late, so these messages are examined again when the cluster reports
+  // such late items.
   private readonly awaitingItem = new Map<bigint, Candidate>();
   private readonly stopWatching: () => void;
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -133,8 +136,9 @@ export class Notifier {
     }
   }
 
-  // Whether the message is an old one that a resumed stream is replaying. Its age alone is not enough,
-  // because this machine's clock may be wrong.
+  // Whether the message is an old one that a resumed stream is replaying. The message must look old, and the
+  // stream must also be one that may replay. The age alone would be unreliable, because this machine's clock
+  // may be wrong.
   #isReplayed({ message, editedAt }: Candidate): boolean {
     const at = dateOf(editedAt === undefined ? message.sentAt : message.details?.editedAt);
     return this.context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
@@ -155,7 +159,8 @@ export class Notifier {
     const id = message.conversationId;
     if (message.roomId === 0n) {
       if (preferences.levelOf(id) === 'nothing' || !unread.peek().get(id)) return undefined;
-      // Treat a thread-only reply like an item, so that a click on the notification opens its thread.
+      // For a thread-only reply, give the same reason as for an activity item, so that a click on the
+      // notification opens the reply's thread.
       return message.details?.threadOnly ? 'activity' : 'conversation';
     }
     const row = this.#rowOf(message);
@@ -188,7 +193,8 @@ export class Notifier {
       if (reason === 'activity' || (reason && !chosen.get(id)?.isActivity))
         chosen.set(id, { candidate, isActivity: reason === 'activity' });
     }
-    // One notification stands for all earlier messages of its conversation.
+    // A notification also covers the earlier messages of its conversation, so those messages need not wait
+    // for their activity items any longer.
     for (const [id, { message }] of this.awaitingItem) {
       const notified = chosen.get(message.conversationId);
       if (notified && id <= notified.candidate.message.id) this.awaitingItem.delete(id);

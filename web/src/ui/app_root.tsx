@@ -94,12 +94,13 @@ function useWindowEvents(): void {
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const)
       document.addEventListener(type, files, { signal });
-    // Download the conversation's code at the first pointer or key event, because nearly every visit needs
-    // it.
+    // Start to download the code that shows a conversation at the first pointer or key event, because the
+    // user opens a conversation in nearly every visit.
     for (const type of ['pointermove', 'pointerdown', 'keydown'])
       document.addEventListener(type, MainPane.preload, { signal, once: true });
-    // Warn before leaving, also right after a send: a message and its files take a moment to reach the
-    // outbox.
+    // Make the browser warn before the user leaves while files or messages are not yet saved in the outbox.
+    // That includes the moment right after a send, because saving a message and its files takes a little
+    // time.
     window.addEventListener(
       'beforeunload',
       (event) => {
@@ -127,7 +128,8 @@ function Shell() {
   useEffect(preloadWithoutServiceWorker, []);
   const hasConversation = useComputed(() => view.opened.value !== null).value;
   const search = view.searchPanel.value;
-  // A narrow window shows a screen as a tab of the sidebar, in place of the conversation list.
+  // In a narrow window, a screen such as Activity or Saved is shown as a tab of the sidebar, in place of the
+  // conversation list.
   const tab = view.isNarrow.value ? view.screen.value : null;
   return (
     <div
@@ -161,8 +163,9 @@ function Screens() {
   useSignalEffect(() => {
     showInTab(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0, app.access.chatName.value);
   });
-  // Reset the view only when a session ends, so that a visitor's link still opens after the login. If the
-  // session ended without a logout, which `notice` indicates, keep the link in the URL too.
+  // Reset the view only when a session ends, and not whenever nobody is logged in. A link to a room or message that is
+  // opened before logging in then still works after the login. If the session ended without a logout, which `notice`
+  // indicates, the open room or message stays in the URL for the next login.
   const wasSignedIn = useRef(false);
   useSignalEffect(() => {
     const now = app.session.value;

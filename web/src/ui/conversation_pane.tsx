@@ -49,8 +49,9 @@ function Conversation({ opened, room }: { readonly opened: OpenConversation; rea
   const view = useView();
   const timeline = useMemo(() => {
     const at = view.jumpTarget.peek();
-    // If a thread is being opened too, the user chose the activity item of a reply. The conversation only
-    // jumps to the thread's first message, whose item must not be marked as read.
+    // Jumping to an activity item marks that item as read. But if a thread is being opened too, the chosen
+    // item belongs to a reply in that thread. This timeline then jumps to the thread's first message, whose
+    // own item must stay unread.
     const isActivity = view.jumpIsActivity.peek() && view.thread.peek() === null;
     return view.app.open(opened.peer, at === null ? {} : { at, isActivity });
   }, [view, opened.visit]);

@@ -1,5 +1,5 @@
-// Shows the number of messages that are meant for the user in the tab's title and icon, and on the installed
-// app's icon.
+// Shows the number of unread messages that need the user's attention, such as direct messages and mentions.
+// The number appears in the tab's title and icon, and on the installed app's icon.
 import { tabTitle } from './text/labels';
 
 const iconLink = (): HTMLLinkElement | null => document.querySelector('link[rel=icon]');

@@ -87,7 +87,7 @@ export async function createHarness(): Promise<Harness> {
       });
       await page.goto(`${origin}/test/look/index.html${scene}`);
       await page.waitForSelector('.shell, .login');
-      // These panes are loaded on demand.
+      // The conversation pane and the cluster pane are loaded on demand, so wait until they appear.
       if (scene.includes('#/with/')) await page.waitForSelector('.message', { state: 'attached' });
       if (scene.endsWith('/cluster')) await page.waitForSelector('.side-pane');
       return page;

@@ -258,7 +258,7 @@ test('the list follows new messages at its end, and stays in place when scrolled
     });
   await add('one');
   await page.getByText('arrived one').waitFor();
-  // Otherwise the "Newest" button would read "New messages".
+  // Wait until the message counts as seen. Until then, the "Newest" button below would read "New messages".
   await page.waitForFunction(() => window.scripted.timelines.get('amara')?.unseen.value.shown.size === 0);
   expect(await fromEnd()).toBeLessThan(1);
   await page.evaluate(() => {

@@ -252,7 +252,7 @@ const refuse = (): Promise<Outcome<never>> =>
     message: 'This feature will be available once the server upgrade is complete.',
   });
 
-// Behaves like a release without rooms.
+// A stub of the Team model. Its calls are refused, as they would be by a server whose release has no rooms.
 const team: Team = {
   me: 1n,
   files: {

@@ -123,7 +123,7 @@ test('a message is parsed once, and one with too many elements stays as typed', 
   expect(markdownOf('- a\n'.repeat(4_000))).toEqual(['- a\n'.repeat(4_000)]);
 });
 
-// tools/measure_markdown.mjs measures the time.
+// This test checks only the result. tools/measure_markdown.mjs measures how long these inputs take to parse.
 test.each(Object.entries(kPathologicalTexts))('pathological input keeps its last word: %s', (_name, text) => {
   expect(textOf(markdownOf(`${text} end`) ?? [])).toContain('end');
 });

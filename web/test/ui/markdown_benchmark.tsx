@@ -28,7 +28,8 @@ async function show(name: string): Promise<void> {
     </ViewContext.Provider>,
     document.body,
   );
-  // Effects run after the first frame, and highlighting needs two more.
+  // Wait until the message is fully drawn. Effects run after the first frame, and syntax highlighting needs
+  // two more frames.
   for (let frame = 0; frame < 4; frame += 1) await new Promise(requestAnimationFrame);
 }
 

@@ -2,7 +2,7 @@
 
 const kSize_bytes = 16_384;
 
-// Repeats `piece` between `start` and `end`.
+// Returns `start`, then as many copies of `piece` as fit into the largest allowed message, then `end`.
 function filled(piece: string, start = '', end = ''): string {
   const sizeOf = (text: string): number => new TextEncoder().encode(text).length;
   return start + piece.repeat((kSize_bytes - sizeOf(start + end)) / sizeOf(piece)) + end;

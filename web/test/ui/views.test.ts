@@ -53,7 +53,7 @@ test('Enter opens the manual selection, else an exact match, else the first choi
     selectedIndex(choices, 'bo', null, true),
     selectedIndex([], 'bo', null, true),
   ]).toEqual([-1, 0, -1]);
-  // The selection follows its choice to the new index.
+  // An item that the user has selected stays selected when a new item in front of it changes its index.
   expect(selectedIndex([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1);
 });
 

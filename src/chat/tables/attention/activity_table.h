@@ -24,7 +24,7 @@ struct ActivityRow {
   MessageId message;
   ActivityKind kind{};
   RoomId room;
-  Position joined_at;  // The position at which the account joined the room. See MembershipKey.
+  Position joined_at;  // When the account joined the room. The item is obsolete once that membership ends.
   bool is_unread = false;
 };
 

@@ -18,8 +18,9 @@ std::vector<AccountId> StoredMentions::accounts() const {
   return both;
 }
 
-// The encoding starts with a list of ids, in which a none id stands for @all. The fields of format 5 follow
-// only if they are used, so that older commands store the same bytes as in older releases.
+// The encoding starts with the list of mentioned account ids, in which a none id stands for @all. State
+// format 5 added `all_added_at` and `here`. These follow only if they are set, so that commands of older
+// formats store the same bytes as in older releases.
 std::string StoredMentions::encode() const {
   std::vector<AccountId> ids = named;
   if (all) {

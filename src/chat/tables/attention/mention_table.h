@@ -36,7 +36,7 @@ class MentionTable {
   MentionTable(SQLite::Database& db, const StateFormat& format)
       : in_room_(db, format, StateFormat::teams), in_thread_(db, format, StateFormat::fifth) {}
 
-  // Pass none as `account` for a mention of @all.
+  // Records that `sender` mentioned `account` in the message. For a mention of @all, pass none as `account`.
   void insert(const MessageLocation& message, AccountId account, AccountId sender);
   void erase(const MessageLocation& message, AccountId account);
   // Counts the member's unread mentions by other accounts in one lane, up to base::kMaxUnreadCounted.

@@ -24,7 +24,8 @@ class PreferenceTable {
   [[nodiscard]] ConversationPreference find(AccountId account, ConversationId conversation);
   [[nodiscard]] std::vector<ConversationPreference> of_account(AccountId account);
   [[nodiscard]] std::size_t count(AccountId account);
-  // Storing the defaults erases the row.
+  // Stores the account's preferences for one conversation. If they equal the defaults, the row is erased
+  // instead.
   void put(AccountId account, const ConversationPreference& preference);
 
   [[nodiscard]] std::optional<QuietHours> quiet_hours(AccountId account);
@@ -35,7 +36,7 @@ class PreferenceTable {
   // Returns the messages that were saved before `position`, most recently saved first.
   [[nodiscard]] std::vector<SavedRow> saved_before(AccountId account, Position position, std::size_t limit);
   void insert_saved(AccountId account, const SavedRow& row);
-  // Returns whether the message was saved.
+  // Removes the message from the account's saved messages. Returns true if it was among them.
   bool erase_saved(AccountId account, MessageId message);
 
   // Erases at most `limit` of the account's preferences and saved messages, and returns their number.

@@ -63,8 +63,8 @@ class ThreadTable {
   [[nodiscard]] MessageId first_message_for(MessageId message);
   // Adds the reply, and updates the summary. Returns whether this is the thread's first reply.
   bool add_reply(MessageId thread, MessageId reply, AccountId sender);
-  // Erases the rows that this table has for a direct message that has been erased. Returns the number of
-  // rows.
+  // Erases the thread data that belongs to a direct message, after the message itself has been erased.
+  // Returns the number of rows that were erased.
   std::size_t erase_message(MessageId message);
 
   // Returns the replies that follow `from` in the requested order.
@@ -72,18 +72,20 @@ class ThreadTable {
                                                std::size_t limit);
   [[nodiscard]] std::vector<ReplyRow> replies_after(MessageId thread, MessageId after, std::size_t limit);
   // Returns the thread's replies after `after` that `account` did not send, oldest first. Used only for
-  // threads in rooms. The cost depends only on `limit`.
+  // threads in rooms. The cost depends only on `limit`, however many of the account's own replies are
+  // skipped.
   [[nodiscard]] std::vector<MessageId> replies_from_others(MessageId thread, AccountId account,
                                                            MessageId after, std::size_t limit);
 
-  // Returns the account's row even if the account has unfollowed the thread or left the room. The caller must
-  // check `is_following` and `joined_at`.
+  // Returns the account's row even if the account no longer follows the thread. The caller must check two
+  // fields: `is_following` is false if the account has unfollowed, and `joined_at` differs from that of the
+  // current room membership if the account has left the room since.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
   // Returns the followers who have read the thread, meaning that they have no unread item for it. The result
   // is in id order, and starts after the account `after`.
   [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread, AccountId after, std::size_t limit);
   [[nodiscard]] std::vector<FollowerRow> obsolete_after(const Departure& departure, std::size_t limit);
-  // Both functions keep the thread's count of followers up to date.
+  // insert_follower() and erase_follower() also update the thread's count of followers.
   void insert_follower(const FollowerRow& row);
   void erase_follower(const FollowerRow& row);
   // Writes `is_unread` and `read_up_to`.

@@ -105,7 +105,7 @@ export class Profiles implements People {
       this.refresh();
   }
 
-  // Records the profiles that came with any response.
+  // Records the profiles that a response has included, whichever method returned it.
   recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
     batch(() => {
       for (const each of profiles)
@@ -113,7 +113,8 @@ export class Profiles implements People {
     });
   }
 
-  // `online` is given only for profiles from a response, because events do not carry it.
+  // Stores `profile`, unless a version from a later log position than `asOf` is already known. Without
+  // `online`, the known online status is kept. Only responses carry that status; events do not.
   #record(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.#entry(profile.accountId);
     const current = entry.profile.peek();

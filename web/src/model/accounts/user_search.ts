@@ -9,8 +9,11 @@ import type { Outcome, Person } from '../contract/common';
 
 const kResultsPerPage = 50;
 const kPageSize = 500;
-const kMaxLetters = 31; // A glob may have at most 64 characters.
-const kMaxPages = 20; // After this many pages, the matches found so far are returned.
+// The most typed letters that go into a glob. The glob has a `*` around each letter, and the API accepts at
+// most 64 characters.
+const kMaxLetters = 31;
+// After reading this many pages from the API, the search returns the matches that it has found so far.
+const kMaxPages = 20;
 
 interface GlobQuery {
   readonly pattern: string;
@@ -25,11 +28,13 @@ function globQueriesFor(typed: string): GlobQuery[] {
     return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
-  if (!/^[a-z0-9]+$/u.test(first)) return []; // Account names cannot contain such letters.
+  // The only letters and digits in account names are a to z and 0 to 9, so no name can match.
+  if (!/^[a-z0-9]+$/u.test(first)) return [];
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
-  // Whether the first query returns the name: its letters start with the typed ones, and so does its very
-  // first character, as that query's glob requires. A name that starts with a dot is thus left to the second
-  // query.
+  // Whether the first query returns this name, so that the second query can skip it. Two things must hold:
+  // - The name's letters start with the typed letters.
+  // - The name's very first character is the first typed letter, because the first query's glob requires
+  //   that. A name that starts with a dot is therefore left to the second query.
   const begins = (name: string): boolean =>
     name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
   return [
@@ -97,8 +102,9 @@ export class AccountNameSearch implements PeopleSearch {
   }
 }
 
-// Adds matches by display name to the search by account name. FindPeople alone is not enough: it supports
-// neither globs nor other spellings, does not rank prefix matches first, and is missing on older nodes.
+// Searches for users by account name with AccountNameSearch, and adds the matches by display name from the API method
+// FindPeople. FindPeople alone is not enough: it supports neither globs nor other spellings, does not rank prefix
+// matches first, and is missing on older nodes.
 export class UserSearch implements PeopleSearch {
   private readonly byAccount: AccountNameSearch;
   private readonly returnedIds = new Set<bigint>();

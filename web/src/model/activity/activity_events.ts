@@ -23,7 +23,8 @@ const kActivityChanges = [
 // These changes can make the user follow a thread that the event does not name.
 const kMayFollowAnyThread = [PersonalChangeKind.MARKED_UNREAD, PersonalChangeKind.LATE_ACTIVITY];
 
-// Whether the event reports that the cluster has created or removed the items of earlier messages.
+// Whether the event reports a deferred change: the cluster has only now created or removed the activity items of
+// earlier messages.
 export const isLateActivity = ({ event }: WatchResponse): boolean =>
   event.case === 'personalChange' && event.value.kind === PersonalChangeKind.LATE_ACTIVITY;
 
@@ -107,8 +108,9 @@ export class ActivityEvents {
     return isFollowed;
   }
 
-  // Asks a node whether the user follows the thread. If the call fails or its response is older than
-  // `notBefore`, returns true and caches nothing, so that the next reply asks again.
+  // Asks a node whether the user follows the thread. If the call fails or its response is older than `notBefore`,
+  // returns true to be safe, which causes a reload. That result is not cached, so the thread's next reply causes
+  // another lookup.
   async #lookUp(threadId: bigint, notBefore: bigint): Promise<boolean> {
     const response = await this.reader
       .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))

@@ -71,12 +71,13 @@ export class ActivityPages {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       void this.refetcher.request();
-      // Wait before returning, because the view may retry immediately while the end of the list is visible.
+      // While the end of the list is visible, the view asks for more items again as soon as this call
+      // returns. Wait first, so that a failing call is not repeated in a tight loop.
       await pause(kRetryDelay_ms, this.context.lifetime);
     }
   }
 
-  // Appends pages to `start` until there are enough items.
+  // Fetches further pages and appends them to `start`, until it has `this.wanted` items or the list ends.
   async #load(start: Loaded): Promise<{ data: Loaded; position: bigint }> {
     const { reader, unreadOnly } = this.context;
     let { items, token } = start;

@@ -83,7 +83,8 @@ export class DirectReplies {
         stale,
       }));
       position = minPosition(position, positionAsOf(page.asOf));
-      // A node of an older release ignores `onlyThreadReplies`. Its cluster has no such replies.
+      // A node of an older release ignores `onlyThreadReplies`, and returns ordinary messages. Stop in that case: a
+      // cluster with such a node has no thread-only replies.
       if (page.messages.some(({ details }) => !details?.threadOnly)) break;
       data.push(...page.messages);
       pageToken = page.nextPageToken;

@@ -111,7 +111,8 @@ export class StoredPreferences implements Preferences {
   }
 
   apply({ event, position }: api.WatchResponse): void {
-    // Leaving a room discards its preferences, and hides the messages that were saved there.
+    // Reload also when the user leaves a room, because leaving discards the room's preferences, and hides the
+    // messages that were saved there.
     const hasLeft =
       event.case === 'roomChanged' &&
       event.value.change === api.MemberChange.REMOVE &&

@@ -55,7 +55,8 @@ function messageOf(shown: Notification): NotifiedMessage {
     : { conversationId: BigInt(data.conversationId), messageId: BigInt(data.messageId) };
 }
 
-// Plays two soft notes. Browsers allow no sound until the user has clicked or typed in the tab.
+// Plays two soft notes. Returns false instead if the user has not yet clicked or typed in the tab, because
+// browsers allow no sound until then.
 function playSound(): boolean {
   if (!navigator.userActivation.hasBeenActive) return false;
   const audio = new AudioContext();

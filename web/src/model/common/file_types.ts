@@ -8,7 +8,9 @@ export const kChunk_bytes = 262_144;
 export const kMaxInMemory_bytes = 64_000_000;
 const kMaxInline_bytes = 10_000_000;
 
-// A blob: URL has the web app's origin, so a format that can contain scripts must never get one.
+// Whether the media type is a raster image, which cannot contain scripts. Only such an image may be shown
+// through a blob: URL, because that URL has the web app's origin, and a script in the file would run with the
+// app's rights.
 export const isRaster = (mediaType: string): boolean =>
   /^image\/(png|jpeg|gif|webp|avif|bmp)$/u.test(mediaType);
 

@@ -23,8 +23,8 @@ export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean)
   details: sent.details ?? create(MessageDetailsSchema, { threadId, threadOnly }),
 });
 
-// Returns the details that a node sent, or undefined for the partial details that `withThread` adds. Only the
-// partial details have a `threadId` without a `replyTo`.
+// Returns the message's details if they came from a node. Returns undefined if they are only the placeholder
+// that `withThread` creates. A placeholder is recognized by having a `threadId` but no `replyTo`.
 export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
   details?.threadId && !details.replyTo ? undefined : details;
 

@@ -16,7 +16,7 @@ const kLatinSpellings: Readonly<Record<string, string>> = {
   ı: 'i',
 };
 
-// An account name cannot start with #.
+// A leading # identifies a room, because an account name cannot start with one.
 export const isRoom = (peer: string): boolean => peer.startsWith('#');
 
 // Returns the conversation's path in the URL fragment.

@@ -116,7 +116,8 @@ export class ClusterStatusPoller {
     if (!before) return;
     const seconds = Math.max((at_ms - before.at_ms) / 1000, 0.001);
     const rate = Math.round((Number(commitIndex - before.index) / seconds) * 10) / 10;
-    // If no node responded for a while, add a sample for each second that has passed.
+    // The chart has one sample per second. If no node responded for a while, repeat this rate for each second
+    // that has passed.
     const count = Math.min(Math.max(Math.round(seconds), 1), kSamples);
     for (let sample = 0; sample < count; ++sample) this.samples.push(rate);
     if (this.samples.length > kSamples) this.samples.splice(0, this.samples.length - kSamples);

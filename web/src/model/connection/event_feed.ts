@@ -298,7 +298,8 @@ export class EventFeed implements WatchHandler {
       return;
     }
     if (isLeader) {
-      // Ignore events from a previous leader tab. This tab's own stream delivers them again.
+      // The leader tab handles only another tab's report of a sent message. It ignores any events that a
+      // previous leader tab forwarded, because its own stream delivers the same events.
       if (message.kind === 'outbox' && message.sent)
         this.handler.onSent(fromBinary(MessageSchema, message.sent));
       return;

@@ -11,8 +11,8 @@ import type { Connection } from '../contract/app';
 // The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
 // different releases, so the field names and values must not change.
 export type TabMessage =
-  // The response covers all positions after `from` up to `position`. It may contain no event for this
-  // account.
+  // A response of the leader tab's watch, which it forwards to the other tabs. The response covers all positions after
+  // `from` up to `position`. It may contain no event for this account.
   | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
   | { readonly kind: 'resync'; readonly position: bigint }
   | { readonly kind: 'connection'; readonly connection: Connection }
@@ -27,13 +27,16 @@ export type TabMessage =
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
   | { readonly kind: 'typing'; readonly notice: TypingNotice }
   | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
-  | { readonly kind: 'in_front' } // A message arrived while the sending tab was in the foreground.
+  // A chat message arrived while the posting tab was in the foreground. The user has seen it, so the leader tab drops
+  // its pending notifications.
+  | { readonly kind: 'in_front' }
   | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
   | { readonly kind: 'left' }; // The leader tab is closing or being suspended.
 
 interface Envelope {
   readonly from: string; // The random id of the sending tab.
-  // The highest term that the sender has seen. A tab that takes over starts the next term.
+  // The highest term of this election between tabs that the sender has seen. A tab that takes over as leader
+  // tab starts the next term. These terms are unrelated to the cluster's Raft terms.
   readonly term: number;
   readonly leads: boolean;
   readonly message: TabMessage;
@@ -123,8 +126,8 @@ export class TabGroup {
     this.listeners.add(listener);
   }
 
-  // Registers a callback for when the tab resumes. The tab has missed all messages sent while it was
-  // suspended.
+  // Registers a callback that runs when this tab resumes after being suspended. A suspended tab misses
+  // everything that the other tabs post.
   onWake(woke: () => void): void {
     this.wakeListeners.add(woke);
   }

@@ -62,7 +62,8 @@ export interface ChatInfo {
 export interface Access {
   registration(): Promise<Registration>; // For the login screen. Returns 'open' if the call fails.
   chatInfo(): Promise<ChatInfo>; // Reports open registration if the call fails. Also updates `chatName`.
-  readonly chatName: ReadonlySignal<string>; // Also loaded at each login. May be empty.
+  // The chat's name, which is loaded by chatInfo() and at each login. May be empty.
+  readonly chatName: ReadonlySignal<string>;
   link(code: string): Promise<Outcome<Link>>;
   resetPassword(code: string, newPassword: string): Promise<Outcome>;
   // Lists the user's own sessions if `of` is absent.

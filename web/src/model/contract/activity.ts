@@ -15,7 +15,8 @@ export interface ListedMessage {
   readonly peer: ConversationRef;
 }
 
-// For a thread, `message` is the first message, and `message.thread` has the summary.
+// One entry of the Activity list. If `kind` is 'thread', `message` is the thread's first message, and
+// `message.thread` summarizes the replies.
 export interface ActivityItem extends ListedMessage {
   readonly key: string;
   readonly kind: ActivityKind;
@@ -45,17 +46,18 @@ export interface Activity {
   // messages or preferences, so the views should not offer them.
   readonly isAvailable: ReadonlySignal<boolean>;
   readonly unreadCount: ReadonlySignal<number>;
-  readonly directThreads: ReadonlySignal<readonly DirectThread[]>; // Newest first. They are not items.
+  // The threads with unread replies in direct conversations, newest first. They are not activity items.
+  readonly directThreads: ReadonlySignal<readonly DirectThread[]>;
   list(unreadOnly: boolean): ActivityList;
-  // Marks the item as read when the user presses its "Mark as read" button. No call is needed when the item's
-  // message has been on screen, because the timeline then marks the item.
+  // Marks the item as read when the user presses its "Mark as read" button. No call is needed when the item's message
+  // has been on screen, because the timeline then marks the item.
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;
   // Returns the number of unread replies in a thread, or zero for a room's thread that the user does not
   // follow. Reactive: reads a signal.
   unreadReplies(threadId: bigint): number;
-  // Returns how many of a direct conversation's unread messages belong only in threads. Reactive.
+  // Returns how many of a direct conversation's unread messages are thread-only replies. Reactive.
   unreadInDirectThreads(conversationId: bigint | undefined): number;
 }
 

@@ -8,15 +8,16 @@ import type { Outcome } from './common';
 import type { OpenOptions, ThreadTimeline, Timeline } from './messages';
 import type { Room, Team } from './team';
 
-// Identifies a conversation. `name` is an account name, or # followed by a room name. A room needs
-// `conversationId`.
+// Identifies a conversation. For a direct conversation, `name` is the other account's name. For a room,
+// `name` is # followed by the room's name, and `conversationId` must be set.
 export interface Peer {
   readonly name: string;
-  readonly id?: bigint; // The other account.
+  readonly id?: bigint; // The id of the other account in a direct conversation.
   readonly conversationId?: bigint;
 }
 
-// An unchanged row is always the same object, so a view can skip rendering it.
+// One conversation in the list. While nothing in a row changes, the model keeps the same object for it, so a
+// view can skip rendering that row.
 export interface ConversationRow {
   readonly key: string;
   readonly id?: bigint; // Absent until the first message is committed.
@@ -27,8 +28,9 @@ export interface ConversationRow {
   readonly lastLine: string;
   readonly lastAt?: Date;
   readonly lastMine: boolean;
-  readonly lastSender?: string; // Only for rooms.
-  readonly unread: number; // Zero for a room that is muted or has the level 'nothing'.
+  readonly lastSender?: string; // The sender of the last message. It is set only for rooms.
+  // The number of unread messages. It is zero for a room that is muted or whose notification level is 'nothing'.
+  readonly unread: number;
   // How much unread content is addressed to the user:
   // - In a direct conversation, the number of unread messages.
   // - In a group with the level 'all', the number of unread messages or of unread activity items, whichever
@@ -38,7 +40,8 @@ export interface ConversationRow {
   readonly hasDraft: boolean;
   readonly favorite: boolean;
   readonly level: NotificationLevel; // The notification level: the user's choice, or else the default.
-  // For a group, the ids of the other members. Show their names instead of `peer`, which is generated.
+  // For a group, the ids of the other members. Show their names instead of `peer`, which for a group is only
+  // a generated room name.
   readonly group?: readonly bigint[];
   readonly queued: number; // The number of messages in the outbox.
 }
@@ -70,13 +73,14 @@ export interface Notifications {
 export interface App {
   readonly session: ReadonlySignal<Session>;
   readonly connection: ReadonlySignal<Connection>;
-  // Rooms by name, followed by direct conversations, newest first.
+  // The rooms come first, sorted by name. The direct conversations follow, newest first.
   readonly conversations: ReadonlySignal<readonly ConversationRow[]>;
   // Distinguishes an empty list from one that has not loaded yet.
   readonly conversationsLoaded: ReadonlySignal<boolean>;
   readonly hasMoreConversations: ReadonlySignal<boolean>;
   loadMoreConversations(): Promise<void>;
-  // The sum of `forMe` over the conversations whose level is not 'nothing'.
+  // The total unread count: the sum of ConversationRow.forMe over all conversations, except those whose notification
+  // level is 'nothing'.
   readonly totalUnread: ReadonlySignal<number>;
   readonly queuedCount: ReadonlySignal<number>;
   // Whether a submitted message exists only in memory, and would be lost if the tab closed.
@@ -98,7 +102,7 @@ export interface App {
   logOut(): Promise<Outcome>;
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome>;
   deleteAccount(password: string): Promise<Outcome>;
-  // Takes part of a name, or a glob. An empty string finds all users.
+  // Searches for users. `typed` is part of a name, or a glob pattern. An empty string finds all users.
   searchPeople(typed: string): PeopleSearch;
   open(peer: Peer, options?: OpenOptions): Timeline;
   openThread(peer: Peer, threadId: bigint, options?: OpenOptions): ThreadTimeline;

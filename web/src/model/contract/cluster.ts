@@ -8,10 +8,11 @@ export interface ClusterNode {
   readonly clientAddr: string;
   readonly httpAddr: string;
   readonly matchIndex: bigint;
-  readonly lag: number; // The number of entries by which it trails the commit index.
+  readonly lag: number; // The number of entries by which this node's log is behind the commit index.
   readonly lastContactMs?: number;
   readonly healthy: boolean;
-  readonly diskFull?: boolean; // As far as the reporting node knows.
+  // Whether the node's disk is full, according to the node that supplied this view.
+  readonly diskFull?: boolean;
   readonly isReporter: boolean; // Whether this is the node that reported the status.
 }
 
@@ -28,13 +29,13 @@ export interface ClusterView {
   readonly leaderId: number; // Zero if there is no leader.
   readonly term: bigint;
   readonly commitIndex: bigint;
-  readonly appliedIndex: bigint; // The applied index of the reporting node.
+  readonly appliedIndex: bigint; // The applied index of the node that supplied this view.
   readonly writable: boolean;
   readonly disksFull?: boolean; // Too many nodes have full disks, so nothing new can be written.
   readonly ageMs?: number;
   readonly writesPerSecond: readonly number[]; // Up to 60 samples, one per second, oldest first.
   readonly leaderChanges: readonly LeaderChange[]; // Newest first.
-  readonly reporterOrigin: string; // The origin of the reporting node.
+  readonly reporterOrigin: string; // The web origin of the node that supplied this view.
   readonly reporterId: number;
   readonly version: string;
   readonly reachable: boolean; // If false, no node responds and the other fields are the last known values.

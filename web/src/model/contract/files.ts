@@ -57,7 +57,7 @@ export interface StorageUsage extends FileLimits {
   readonly clusterUsedBytes: bigint;
 }
 
-// A bare file id refers to the avatar of a user or a room.
+// A picture to load: either the file id of a user's or room's avatar, or a file in a message.
 export type PictureSource = bigint | { readonly file: ShownFile; readonly isPreview: boolean };
 
 export interface Files {

@@ -8,7 +8,7 @@ export interface Finding {
   readonly severity: Severity;
   readonly description: string;
   readonly remedy: string; // Empty if nothing needs to be done.
-  readonly command: string; // A shell command for a node's machine. May be empty.
+  readonly command: string; // A shell command for the remedy, to be run on a node's machine. Empty if there is none.
 }
 
 export interface NodeHealth {

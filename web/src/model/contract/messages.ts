@@ -27,7 +27,8 @@ export interface Reaction {
   readonly mine: boolean;
 }
 
-// A room, as # followed by its name, or the other account of a direct conversation.
+// Identifies a conversation. For a room, `name` is "#" followed by the room's name. For a direct
+// conversation, it is the other account's name.
 export interface ConversationRef {
   readonly name: string;
   readonly conversationId: bigint;
@@ -41,7 +42,8 @@ export interface ThreadSummary {
   readonly lastReplyAt?: Date | undefined;
 }
 
-// An unchanged message is always the same object, so a view can skip rendering it.
+// A message as the views show it, whether it is committed or still in the outbox. An unchanged message is
+// always the same object, so a view can skip rendering it again.
 export interface ShownMessage {
   // Stays the same from the outbox to the committed message, so that the list keeps the same DOM element.
   readonly key: string;
@@ -86,7 +88,8 @@ export interface JoinNotice {
   readonly count: number;
 }
 
-// A message that has an unread activity item. If `threadId` is present, the message is only in that thread.
+// A message that has an unread activity item. `threadId` is present if the message is a thread-only reply,
+// which is not shown in the conversation itself.
 export interface UnreadMention {
   readonly messageId: bigint;
   readonly threadId?: bigint;
@@ -121,24 +124,26 @@ export type StartPosition =
   | { readonly kind: 'anchor'; readonly anchor: ScrollAnchor }
   | { readonly kind: 'default'; readonly problem?: string };
 
-// The unread messages that the user has not yet had on screen. `above` and `below` count the loaded ones
-// before and after the message window.
+// The unread messages that the user has not yet had on screen. `above` and `below` count those that are
+// loaded, but lie before or after the range that the timeline shows.
 export interface UnseenMessages {
   readonly above: number;
-  readonly shown: ReadonlySet<string>; // The keys of those inside the message window.
+  readonly shown: ReadonlySet<string>; // The keys of the unseen messages inside the message window.
   readonly below: number;
 }
 
 // One open conversation. It shows a window of at most 300 messages, oldest first, followed by its messages in
 // the outbox.
 export interface Timeline {
-  // The key of its ConversationRow. It changes once, when the first message is committed.
+  // The key of this conversation's ConversationRow. For a new direct conversation it changes once, when the first
+  // message is committed and the conversation gets its id.
   readonly key: ReadonlySignal<string>;
   readonly conversationId: ReadonlySignal<bigint | undefined>;
   readonly peer: ReadonlySignal<string>;
   readonly peerId: ReadonlySignal<bigint | undefined>;
   readonly peerGone: ReadonlySignal<boolean>;
-  readonly messages: ReadonlySignal<readonly ShownMessage[]>; // When one end grows, the other end is trimmed.
+  // The shown messages. Their number is limited, so loading more at one end of the list drops some at the other end.
+  readonly messages: ReadonlySignal<readonly ShownMessage[]>;
   readonly threadId: bigint | undefined; // Defined if this is a ThreadTimeline.
   readonly isPreview: boolean;
   readonly start: ReadonlySignal<StartPosition | undefined>; // Set once, together with the first loaded messages.
@@ -206,8 +211,7 @@ export interface ThreadTimeline extends Timeline {
   // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message,
   // in which case `error` has the reason.
   readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
-  // False in a direct conversation, whose threads cannot be followed and whose replies always appear in the
-  // conversation too.
+  // False for a thread in a direct conversation. Such a thread cannot be followed.
   readonly isInRoom: boolean;
   readonly isFollowing: ReadonlySignal<boolean>;
   setFollowing(isFollowing: boolean): Promise<Outcome>;

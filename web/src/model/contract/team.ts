@@ -19,7 +19,7 @@ export interface People {
   profile(id: bigint): Profile | undefined; // Reactive: reads a signal.
   // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
   show(ids: readonly bigint[]): () => void;
-  refresh(): void; // Refetches the profiles on screen. No event reports who is online.
+  refresh(): void; // Refetches the profiles on screen. Call it periodically, because no event reports who is online.
   find(name: string): Promise<Outcome<Profile>>; // Takes an exact account name.
   // Changes the user's own profile.
   updateProfile(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
@@ -56,7 +56,8 @@ export interface Rooms {
   readonly isLoaded: ReadonlySignal<boolean>;
   // Increases whenever one of those rooms or its member list changes.
   readonly changes: ReadonlySignal<number>;
-  // Reloads the user's rooms. No event reports that the user has inherited a room's ownership.
+  // Reloads the user's rooms. Events report most changes, but only a reload shows that the user has inherited a room's
+  // ownership.
   refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
   // Finds a room by `id` if that is given, and otherwise by its current or a former name.
@@ -88,7 +89,8 @@ export interface SearchHit extends ListedMessage {
 // Where a message is shown.
 export interface MessageLocation {
   readonly peer: ConversationRef;
-  readonly threadId?: bigint; // Present if the message is only in this thread.
+  // Present if the message is a thread-only reply, which appears in this thread but not in the conversation.
+  readonly threadId?: bigint;
   readonly isPreview: boolean; // The message is in an open room that the user has not joined.
 }
 

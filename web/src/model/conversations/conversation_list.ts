@@ -102,10 +102,11 @@ export class Conversations {
       stale,
     }));
     const { known, position, isComplete } = this.#applyLaterEvents(response);
-    // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
-    // the result as incomplete.
+    // Discard the response if another load has started since. That load may be `loadMore`, which fetches only
+    // the next page and leaves the existing rows outdated, so report the result as incomplete.
     if (load !== this.loads) return { position, isComplete: false };
-    // An incomplete response that is no newer than the current list would only roll the list back.
+    // Discard a response that would only roll the list back: one that is no newer than the current list, and
+    // to which the later events could not all be applied.
     if (position <= this.asOf && !isComplete) return { position, isComplete };
     this.asOf = position;
     for (const event of this.context.feed.since(position)) this.#advancePosition(event);
@@ -156,7 +157,8 @@ export class Conversations {
     return { known, position, isComplete };
   }
 
-  // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
+  // Updates the list with an event. Returns true if the event's effect cannot be computed locally, so that the list
+  // must be reloaded.
   apply(event: WatchResponse): boolean {
     this.#advancePosition(event);
     if (event.event.case === 'message') {

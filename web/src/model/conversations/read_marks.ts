@@ -17,7 +17,8 @@ export interface ReadMarksContext {
 
 export class ReadMarks {
   readonly isEnabled: ReadonlySignal<boolean>;
-  private readonly seen = new Set<bigint>(); // The ids that the cluster has not confirmed yet.
+  // The ids of the messages that the user has seen, until the cluster confirms that they are marked as read.
+  private readonly seen = new Set<bigint>();
   private readonly inFlight = new Map<bigint, Promise<void>>(); // The write that carries each id.
   private readonly lifetime = new AbortController();
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -45,8 +46,8 @@ export class ReadMarks {
     if (this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
   }
 
-  // Calls `more` until it returns undefined, and marks all ids that it returns. This continues after the user
-  // leaves the conversation, and retries unless a call is refused.
+  // Calls `more` until it returns undefined, and marks the ids that it returns as read. This continues after
+  // the user leaves the conversation. A failed call is retried, unless it was refused.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
     while (!this.lifetime.signal.aborted) {
       try {
@@ -61,7 +62,8 @@ export class ReadMarks {
     }
   }
 
-  // Drops ids whose messages are about to be deleted or have been marked as unread.
+  // Removes these message ids from the read marks that are waiting to be sent, for example because the messages are
+  // about to be deleted or have been marked as unread.
   forget(ids: readonly bigint[]): void {
     for (const id of ids) this.seen.delete(id);
   }

@@ -88,7 +88,8 @@ export class UnreadCounts {
       if (event.case === 'message') this.#count(counts, event.value);
       else if (needsReload(event)) isComplete = false;
     }
-    // An incomplete response that is no newer than the current counts would only roll them back.
+    // The loaded counts are incomplete if some later events could not be applied to them. Use incomplete
+    // counts only if they are newer than the current counts, which they would otherwise roll back.
     if (load === this.loads && (position > this.asOf || isComplete)) {
       this.asOf = position;
       this.#setCounts(counts);
@@ -98,7 +99,8 @@ export class UnreadCounts {
     return { position, clusterId, isComplete };
   }
 
-  // Returns true if the event's effect cannot be computed locally, so that the counts must be reloaded.
+  // Updates the counts for one event. Returns true if the event's effect cannot be computed locally, so that
+  // the counts must be reloaded.
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
     this.#advancePosition(event);

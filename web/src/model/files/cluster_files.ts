@@ -29,14 +29,16 @@ const isNotFound = (error: unknown): error is CallError =>
   error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
 interface DownloadLink {
-  readonly path: string; // Includes a download ticket, which every node accepts.
-  readonly token: string | undefined; // The ticket is valid only as long as this session.
+  readonly path: string; // The download URL's path. It includes a download ticket, which every node accepts.
+  // The token of the session that fetched the link. The ticket is valid only as long as that session.
+  readonly token: string | undefined;
   readonly expires_ms: number;
 }
 
 export class ClusterFiles implements Files {
   private readonly links = signal<ReadonlyMap<bigint, DownloadLink>>(new Map());
-  // Files that this tab has found to be deleted. No event reports a deletion.
+  // The files that this tab's own calls have shown to be deleted. A message that is already loaded may not
+  // mark such a file as gone.
   private readonly gone = signal<ReadonlySet<bigint>>(new Set());
   private readonly cache = new PictureCache();
   private readonly reads = new ConcurrencyLimiter(kMaxConcurrentReads);

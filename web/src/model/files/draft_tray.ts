@@ -13,7 +13,8 @@ import { previewOf, type Scaled } from './picture_scaling';
 
 const kMaxFiles = 10;
 const kMaxName_bytes = 255;
-// If the limits take longer to load, the file is accepted here and the cluster checks it later.
+// How long to wait for the cluster's limits on files. If they take longer to load, the file is accepted here
+// and the cluster checks it later.
 const kWaitForLimits_ms = 2_000;
 
 interface Prepared {
@@ -41,8 +42,8 @@ async function prepare(file: File): Promise<Prepared> {
   };
 }
 
-// Shortens a name to the limit, keeping its extension. Windows and macOS limit names in characters, but a
-// node limits them in bytes.
+// Shortens a file name to kMaxName_bytes, keeping its extension. A name that is valid on the user's machine
+// can be too long, because Windows and macOS limit names in characters, but a node limits them in bytes.
 function shortenName(name: string): string {
   return new Blob([name]).size > kMaxName_bytes
     ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, ''))
@@ -80,7 +81,8 @@ export class DraftTray implements Tray {
   readonly items = signal<readonly Item[]>([]);
   readonly problems = signal<readonly string[]>([]);
   readonly keepsLocation = signal(false);
-  // Files are prepared one at a time, because ten decoded photos would exceed a phone's memory.
+  // The end of the chain of promises that prepare the files. Files are prepared one at a time, because ten
+  // decoded photos would exceed a phone's memory.
   private prepared = Promise.resolve();
 
   constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}

@@ -42,7 +42,8 @@ function eraseExifLocation(tiff: Uint8Array): GpsStatus {
     const start = size > 4 ? long(at + 8) : at + 8;
     return { tag: short(at), size, bytes: tiff.subarray(start, start + size) };
   });
-  // The directory is damaged, so overwriting its values could destroy image data.
+  // A value that is out of bounds or too large means that the GPS directory is damaged. Leave it alone,
+  // because overwriting its values could destroy image data.
   if (values.some(({ size, bytes }) => size !== bytes.length || size > kMaxValue_bytes)) return 'unknown';
   if (!values.some(({ tag, bytes }) => kCoordinates.includes(tag) && bytes.some(Boolean))) return 'none';
   for (const { bytes } of values) bytes.fill(0);
@@ -59,15 +60,15 @@ function crc32(bytes: Uint8Array): number {
   return ~crc;
 }
 
-// Erases the text chunks that may hold a location. Also recomputes the checksums, which covers the chunks
-// that were overwritten earlier.
+// Erases the PNG text chunks that may hold a location. Also recomputes the checksum of every chunk except the image
+// data, because eraseLocation() may already have overwritten EXIF or XMP data in those chunks.
 function erasePngTexts(png: Uint8Array, text: string): GpsStatus {
   const view = viewOf(png);
   let location: GpsStatus = 'none';
   for (let at = 8; at + 12 <= png.length; ) {
     const end = at + 8 + view.getUint32(at);
     if (kPngText.test(text.slice(at + 4, end))) {
-      // Decoders skip a chunk of this type.
+      // Clear the chunk, and give it a made-up type that decoders skip.
       png.fill(0, at + 4, end).set(new TextEncoder().encode('frEe'), at + 4);
       location = 'found';
     }

@@ -3,7 +3,8 @@
 const kHeader_bytes = 65_536;
 const kLight = 200; // A pixel with at least this brightness is hard to see on white.
 const kDark = 70; // A pixel with at most this brightness is hard to see on the dark background.
-const kNegligible = 0.1; // The share of the visible pixels that may be hard to see on the background.
+// A background is acceptable if at most this share of the pixels is hard to see on it.
+const kNegligible = 0.1;
 
 // Returns a background color on which the visible part of these RGBA pixels stands out.
 export function backgroundFor(pixels: ArrayLike<number>): string {

@@ -51,7 +51,8 @@ export async function upload(job: Upload): Promise<void> {
   let { id } = file;
   try {
     if (id === undefined) {
-      // This call cannot be cancelled, because its response is the only way to learn which file to delete.
+      // This call cannot be cancelled. If the user cancels the upload meanwhile, the new file must be deleted, and only
+      // this response has its id.
       const { fileId } = await caller.read(methods.createFile, {
         ...facts,
         sizeBytes: BigInt(facts.sizeBytes),

@@ -30,7 +30,9 @@ export const draftNameOf = (peer: string, roomId: bigint | undefined, threadId?:
 const toJson = (value: unknown): string =>
   JSON.stringify(value, (_name, field: unknown) => (typeof field === 'bigint' ? field.toString() : field));
 
-// A map from draft names to values, saved as one JSON object. The value `empty` is not saved.
+// Keeps one value for each conversation or thread, under the name that draftNameOf() returns, and saves all
+// values as one JSON object. A value that equals the constructor's `empty` argument is left out of that
+// object.
 class SavedValues<T> {
   readonly all = signal<ReadonlyMap<string, T>>(new Map());
   private readonly open = new Map<string, Signal<T>>();
@@ -90,8 +92,8 @@ export class Drafts {
   readonly replyTargets: SavedValues<QuotedMessage | null>;
   readonly edits: SavedValues<EditInProgress | null>;
   readonly anchors = new Map<string, ScrollAnchor>();
-  // The draft names (see `draftNameOf`) whose text is not blank. The set changes only when a name is added or
-  // removed, not at every keystroke.
+  // The conversations and threads that have a draft which is not blank, each named by `draftNameOf`. The set
+  // changes only when a name is added or removed, not at every keystroke.
   readonly names = computed(() => new Set(this.nameList.value));
   readonly close: () => void;
   private readonly nameList = stableList(

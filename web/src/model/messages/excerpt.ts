@@ -10,7 +10,8 @@ type PagesAround = readonly [older: ListMessagesResponse, newer: ListMessagesRes
 
 export interface ExcerptContext {
   readonly end: Signal<MessageWindow>;
-  readonly window: Signal<MessageWindow | undefined>; // Receives the excerpt's messages.
+  // The signal in which the excerpt publishes its messages. Its value is undefined while no excerpt is open.
+  readonly window: Signal<MessageWindow | undefined>;
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
   // Called after each page is loaded. The callback must apply the events that are newer than the page.
   readonly onRead: (page: ListMessagesResponse) => void;

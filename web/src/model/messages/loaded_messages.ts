@@ -11,7 +11,8 @@ import type { JoinNotice } from '../contract/messages';
 import { MessageWindow } from './message_window';
 import type { TimelinePeer } from './timeline_peer';
 
-const kMaxJoinedIds = 5; // Matches the limit in the join notices that nodes send.
+// The most account ids that one join notice lists. The nodes use the same limit in the notices that they send.
+const kMaxJoinedIds = 5;
 
 export class LoadedMessages {
   readonly end = signal(MessageWindow.empty);
@@ -77,7 +78,8 @@ export class LoadedMessages {
     }
   }
 
-  // Adds a committed message, from an event or from the response to a send, if it belongs here.
+  // Adds a committed message, from an event or from the response to a send, if it belongs in this
+  // conversation or thread.
   add(message: Message): void {
     const belongs =
       this.threadId === undefined ? !message.details?.threadOnly : threadIdOf(message) === this.threadId;

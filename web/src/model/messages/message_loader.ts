@@ -28,7 +28,8 @@ import type { TimelinePeer } from './timeline_peer';
 export const kMaxPageSize = 500;
 const kRetryDelay_ms = 1_500;
 const kMaxRetryDelay_ms = 6_000;
-// Cached messages are shown only if the node takes longer than this, because rendering twice is slow.
+// Cached messages are shown only if the first load takes longer than this. Otherwise every conversation would
+// be rendered twice, from the cache and then from the response, which is slow.
 const kCacheFallback_ms = 150;
 
 export interface LoaderContext {
@@ -43,7 +44,9 @@ export interface LoaderOptions {
   readonly threadId: bigint | undefined;
   readonly isPreview: boolean;
   readonly startId: bigint | undefined; // The first load also fetches the messages around this one.
-  readonly prepare: () => Promise<void>; // Awaited before each reload.
+  // Awaited before each reload. A thread's timeline uses it to load the thread's own state, such as its read
+  // position.
+  readonly prepare: () => Promise<void>;
   // Returns how many more messages a reload must fetch to reach the first unread one. `newestFirst` holds the
   // messages that the reload has fetched so far.
   readonly missingUnread: (newestFirst: readonly Message[]) => number;
@@ -134,8 +137,9 @@ export class MessageLoader {
   async reload(): Promise<boolean> {
     const load = ++this.loads;
     const isSuperseded = (): boolean => load !== this.loads || this.lifetime.signal.aborted;
-    // A reload fetches back to the oldest message that `loaded` returns. Cached messages do not count in the
-    // first load, because many newer messages may have been sent since they were cached.
+    // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
+    // cached messages are shown, because fetching back to those could mean fetching the many messages that
+    // were sent since they were cached.
     const loaded = (): readonly Message[] => (this.asOf === undefined ? [] : this.messages.end.peek().all);
     try {
       await this.peer.resolve();
@@ -291,8 +295,9 @@ export class MessageLoader {
     this.#applyLaterEvents(asOf);
   }
 
-  // Returns the loaded messages that are newer than the response. A message that the user has just sent is
-  // known from the send's response, possibly before its event arrives.
+  // Returns the loaded messages that are newer than the response, so that they are kept when the response
+  // replaces the list. Applying later events would not restore all of them: a message that the user has just
+  // sent may be known only from the send's response, because its event has not arrived yet.
   #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     if (this.asOf === undefined || asOf < this.asOf) return [];
     const newest = response.at(-1)?.id ?? 0n;

@@ -59,7 +59,8 @@ export class MessageWindow {
     return this.all.length - this.last > kPageSize ? this.startingAt() : this.#endingAt(this.all.length);
   }
 
-  // Whether message `id` would be among the loaded messages if it existed.
+  // Whether `id` lies within the loaded part of the conversation, so that a message with this id, if there is
+  // one, has been loaded.
   covers(id: bigint): boolean {
     return !this.hasOlderPages || id >= (this.all[0]?.id ?? 0n);
   }

@@ -60,7 +60,7 @@ export class Reading {
     });
   }
 
-  // Called after the first load.
+  // Records which message is the newest when the conversation is opened. Called after the first load.
   begin(): void {
     this.openedAt = this.messages.end.peek().all.at(-1)?.id ?? 0n;
   }
@@ -117,8 +117,8 @@ export class Reading {
     if (this.#unreadIn(earlier).every((id) => visible.has(id))) this.#markRead(earlier);
   }
 
-  // Queues the read marks of these messages again after their deletion has failed. The marks were dropped
-  // when the deletion began.
+  // Called when deleting these messages has failed. Their queued read marks were dropped when the deletion
+  // began, so this queues them again.
   restoreMarks(ids: readonly bigint[]): void {
     this.context.readState.direct.add(ids.filter((id) => this.seenHere.peek().has(id)));
   }
@@ -143,7 +143,8 @@ export class Reading {
     return outcome;
   }
 
-  // Called when the user has marked a message of this conversation as unread, here or elsewhere.
+  // Called when the user has marked a message of this conversation as unread, in this tab or in another
+  // client.
   onMarkedUnread(id: bigint): void {
     const message = this.messages.all.find((each) => each.id === id);
     batch(() => {
@@ -173,7 +174,8 @@ export class Reading {
     else if (this.#isEnabled) advance(unread.at(-1) ?? 0n);
   }
 
-  // If marking as read is off, only messages that arrived after opening count as unseen.
+  // Whether the message is unread and has not been on screen yet. If marking as read is off, old messages
+  // stay unread forever, so only those that arrived after the conversation was opened count as unseen.
   #isUnseen(message: Message): boolean {
     const isNew = this.context.readState.isEnabled.value || message.id > (this.openedAt ?? kMaxPosition);
     return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
@@ -197,8 +199,9 @@ export class Reading {
     return this.#isEnabled && (left > 0 || !oldestReceived || this.shown.isUnread(oldestReceived));
   }
 
-  // Returns a function that fetches the ids of the unread messages before `beyondId`, one page per call. It
-  // returns undefined when there are no more.
+  // Returns a function that fetches the ids of the unread messages before `beyondId`, one page per call, and
+  // that returns undefined after the last page. `left` is the number of unread messages that are still to be
+  // found.
   #unreadAbove(beyondId: bigint, left: number): () => Promise<readonly bigint[] | undefined> {
     let hasMore = true;
     return async () => {

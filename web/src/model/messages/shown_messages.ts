@@ -13,7 +13,8 @@ import type { OutboxEntry } from '../storage/store';
 
 // The timeline in which the messages are shown.
 export interface ShownIn {
-  // Supplies the keys and files of the messages that were sent from this browser.
+  // The outbox remembers two things about each message that was sent from this browser: the key under which
+  // the message was rendered before it was confirmed, and its files.
   readonly outbox: Pick<Outbox, 'keys' | 'files'>;
   readonly threadId: bigint | undefined;
   readonly readUpTo: () => bigint; // The read position in the room or the thread.
@@ -46,8 +47,9 @@ export class ShownMessages {
   isUnread(message: Message): boolean {
     if (message.senderId === this.account) return false;
     if (message.roomId !== 0n) return message.id > (this.timeline?.readUpTo() ?? kMaxPosition);
-    // In a direct conversation, a thread never shows its first message as unread. Only the conversation's own
-    // timeline marks that message as read.
+    // When a thread of a direct conversation is open, its first message is never shown as unread there. The
+    // thread's timeline could not clear that mark, because only the conversation's own timeline marks that
+    // message as read.
     return message.recipientId === this.account && !message.read && message.id !== this.timeline?.threadId;
   }
 

@@ -125,7 +125,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
       const data = await reader.read(ActivityService.method.getThread, (stale) => ({ threadId, stale }));
       return { data, position: positionAsOf(data.asOf) };
     } catch (error) {
-      // In a direct conversation, the user may have deleted the first message and still see the replies.
+      // In a direct conversation, MESSAGE_NOT_FOUND is not an error: the user may have deleted the thread's
+      // first message, and can still see the replies.
       if (this.isInRoom || !(error instanceof CallError) || error.reason !== 'MESSAGE_NOT_FOUND') throw error;
       return { data: { following: false, readUpTo: 0n }, position: kMaxPosition };
     }
@@ -146,9 +147,9 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     if (message !== state.message) this.state.value = { ...state, message };
   }
 
-  // Whether the event may change the user's read position, or whether the user follows the thread. An account
-  // starts to follow when it replies or is mentioned, and the first message's author does so at the first
-  // reply.
+  // Whether the event may change the user's read position in the thread, or may make the user start or stop following
+  // the thread. An account starts to follow when it replies or is mentioned, and the first message's author does so at
+  // the first reply.
   #mayChangeFollowing(response: WatchResponse): boolean {
     const { event } = response;
     const { account } = this.context;

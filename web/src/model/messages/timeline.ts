@@ -196,7 +196,8 @@ export class ConversationTimeline implements Timeline {
     return rooms.membership(id)?.unreadCount ?? Math.max((unread().get(id) ?? 0) - inThreads, 0);
   }
 
-  // Returns the fields that place a message which is being sent in a thread. Outside a thread there are none.
+  // Returns the extra fields for the outbox entry of a message that is being sent. ThreadTimeline overrides this to add
+  // the fields that place the message in its thread. A conversation has none.
   protected takeThreadFields(): EntryExtras {
     return {};
   }
@@ -301,7 +302,7 @@ export class ConversationTimeline implements Timeline {
     else this.context.drafts.anchors.delete(this.draftName);
   }
 
-  // Shows a small range around the place where the timeline opens.
+  // Chooses the message at which the timeline opens, and shows only a small range of the loaded messages around it.
   #moveToStart(): StartPosition {
     const { at } = this.options;
     const { end, excerpt } = this.loaded;

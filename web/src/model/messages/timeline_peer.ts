@@ -1,5 +1,5 @@
-// The identity of an open conversation: its name, the other account and its id. A conversation can be opened
-// by name alone, so the rest is filled in as it becomes known.
+// The identity of an open conversation: its name, the other account's id and the conversation's id. A
+// conversation can be opened by name alone, so the ids are filled in as they become known.
 import { batch, computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 
 import { AccountService, type Message } from '../../gen/parley/v1/api_pb';

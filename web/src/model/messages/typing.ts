@@ -31,7 +31,8 @@ export class TypingIndicators {
     for (const { timer } of this.typists.peek().values()) clearTimeout(timer);
   }
 
-  // Returns the ids of the accounts that are typing in a conversation, or in one of its threads.
+  // Returns the ids of the accounts that are typing in the conversation's thread `threadId`, or outside its
+  // threads if `threadId` is zero.
   in(conversationId: ReadonlySignal<bigint | undefined>, threadId = 0n): ReadonlySignal<readonly bigint[]> {
     const here = computed(() =>
       [...this.typists.value.values()].filter(

@@ -32,8 +32,8 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// How long an earlier attempt could still take effect. This allows for the attempt itself, for the delay of a
-// response, and for the difference between two nodes' clocks.
+// How long after it started an attempt to send a message could still take effect. This allows for the attempt
+// itself, for the delay of a response, and for the difference between two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
@@ -55,9 +55,9 @@ export interface OutboxContext {
 
 export class Outbox {
   readonly entries = signal<readonly OutboxEntry[]>([]);
-  // Maps request ids to entry keys, so that a committed message keeps the key of its outbox entry. The
-  // sending tab broadcasts each pair before the attempt. So every tab has the pair before the message
-  // arrives, however late it reads the store.
+  // Maps the request id of each send to the key of its outbox entry, so that the message keeps the same key in the
+  // message list once it is committed. The sending tab broadcasts each pair to the other tabs before it sends the
+  // message. So every tab has the pair before the message arrives, however late that tab reads the stored outbox.
   readonly keys = new Map<string, string>();
   // Maps request ids to files, because the response to a send does not list the message's files.
   readonly files = new Map<string, readonly OutboxFile[]>();
@@ -90,8 +90,8 @@ export class Outbox {
       void this.#reload();
     });
     this.stops = [
-      // Reload on becoming the leader. The previous leader may have been suspended before it announced a
-      // change.
+      // Reload the stored entries when this tab becomes the leader tab. The previous leader tab may have changed them,
+      // and been suspended before it announced the change.
       effect(() => {
         if (context.tabs.isLeader.value) void this.#reload();
       }),
@@ -215,8 +215,8 @@ export class Outbox {
   async #sendAll(): Promise<void> {
     if (this.isSending) return;
     this.isSending = true;
-    // A saved entry cannot be sent while the database fails, because its request id must be saved first.
-    // Entries in memory may then overtake it.
+    // While the browser's database is failing, an entry that is stored there cannot be sent, because its request id
+    // must be stored first. Entries that exist only in memory can still be sent, and may overtake it.
     let isDatabaseUsable = true;
     const isNext = (entry: OutboxEntry): boolean =>
       this.#maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
@@ -243,7 +243,9 @@ export class Outbox {
   async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
-    const ownIds = new Set<string>(); // The request ids with which this call has started sending.
+    // The request ids that this call has put on the entry. Any other id there comes from another tab or an
+    // earlier call.
+    const ownIds = new Set<string>();
     let current: OutboxEntry | undefined;
     for (let attemptCount = 0; ; ++attemptCount) {
       current = await this.#claim(entry, ownIds, progress);
@@ -301,8 +303,9 @@ export class Outbox {
     }
   }
 
-  // Whether the request id was refused as too far ahead, but will be valid soon. Another tab's attempt, or an
-  // attempt whose response was lost, could then still be accepted with that id.
+  // Whether the node refused the request id because its timestamp is too far in the future, although that timestamp
+  // will be valid soon. Another tab's attempt, or an attempt whose response was lost, could then still be accepted with
+  // that id.
   #isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
     return (
       error.info?.reason === 'REQUEST_ID_AHEAD' && this.#timeUntilAccepted_ms(entry) < kInFlightWindow_ms
@@ -320,7 +323,8 @@ export class Outbox {
     ownIds.add(requestId);
     const { after } = await this.context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
-      // Check again with the current time, because this tab may have been frozen since the response.
+      // Keep the old id if the server will accept it soon. This is checked again with the current time, because this
+      // tab may have been frozen since the response arrived.
       if (stored.state !== 'sending' && this.#isAcceptedSoon(entry, error)) return stored;
       const renewed = applyStep('renew', stored);
       return renewed && { ...renewed, requestId };
@@ -330,7 +334,8 @@ export class Outbox {
     return after?.requestId !== entry.requestId;
   }
 
-  // Applies `step`, unless another tab has replaced the request id and so has newer information.
+  // Moves the stored entry to its next state according to `step`. Does nothing if another tab has replaced the request
+  // id, because that tab has newer information.
   async #saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) =>
       stored.requestId === entry.requestId ? applyStep(step, stored) : stored,
@@ -376,8 +381,9 @@ export class Outbox {
     return 'committed';
   }
 
-  // Called when a file expired while its message was waiting. The refusal is final for this request id, so
-  // sending with a new id cannot duplicate the message.
+  // Queues the entry again, so that its files are uploaded again and the message is sent with a new request id. Called
+  // when the send was refused because a file had expired. That refusal is final for the old request id, so the new id
+  // cannot duplicate the message.
   async #uploadAgain(entry: OutboxEntry): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
@@ -391,8 +397,9 @@ export class Outbox {
   async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
-    // Offer a retry only after a refusal that was not decided in the log. If the result is final or the
-    // cluster has forgotten the request id, a retry with this id would fail in the same way.
+    // Offer the user a retry only if the send was refused before the log decided it. A retry uses the same
+    // request id, so it would fail in the same way if the refusal is final or the cluster has forgotten that
+    // id.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
     await this.context.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;

@@ -1,6 +1,7 @@
-// The state machine of an outbox entry. All tabs share the entries, so each step runs in one transaction on
-// the stored entry. The state 'sending' means that only one tab has used the current request id. A second tab
-// changes the state to 'asking' before it sends.
+// The state machine of an outbox entry. All tabs share the entries, so each step runs in one transaction on the stored
+// entry. The state 'sending' means that only one tab has used the current request id. The state 'asking' means that an
+// earlier attempt may have taken effect. A second tab changes the state to 'asking' before it sends, because the
+// outcome of the first tab's attempt is unknown to it.
 import { namesOf } from '../common/file_types';
 import type { OutboxEntry } from '../storage/store';
 
@@ -64,7 +65,8 @@ export const kTransitions: Readonly<Record<State, Readonly<Record<Step, State | 
   },
 };
 
-// `ownIds` holds the request ids with which this tab has started sending.
+// Whether another tab, or this tab before a reload, has started sending the entry. `ownIds` holds the request ids with
+// which this tab has started sending.
 export const isStartedElsewhere = (entry: OutboxEntry, ownIds: ReadonlySet<string>): boolean =>
   (entry.state === 'sending' || entry.state === 'asking') && !ownIds.has(entry.requestId ?? '');
 

@@ -47,8 +47,8 @@ export class ReadPositions {
     if (this.seen.peek().has(id)) this.#keepOnly((other) => other !== id);
   }
 
-  // Drops the positions that the cluster has confirmed. Called after missed events, which may have moved them
-  // back.
+  // Drops this tab's read positions that the cluster has confirmed. Called after events were missed, because marking a
+  // message as unread may have moved the cluster's positions back in the meantime.
   forgetConfirmed(): void {
     this.#keepOnly((id) => this.unconfirmed.has(id));
   }

@@ -16,8 +16,8 @@ const kChanges = {
 };
 const rooms = RoomService.method;
 
-// `allowMissing` makes the call succeed for an unknown room. A browser logs every failed request as an error,
-// and any #word in a message is looked up here.
+// `allowMissing` makes the call succeed for an unknown room. Every #word in a message is looked up here, and many name
+// no room. Without the flag, the browser would log each such lookup as an error.
 async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): Promise<Outcome<Room>> {
   const found = await toOutcome(
     reader.read(rooms.getRoom, (stale) => ({
@@ -41,7 +41,8 @@ export function createRooms(
   profiles: Profiles,
   refresh: () => Promise<void>,
 ): Rooms {
-  // Reload the room list before returning, because the view may open the room before its event arrives.
+  // Reload the room list before an action returns. The view may then open the changed room at once, before
+  // the watch has delivered the event that would update the list.
   const afterRefresh = <T>(response: T): Promise<T> => refresh().then(() => response);
   return {
     isLoaded: list.isLoaded,

@@ -65,7 +65,7 @@ export class RoomList {
   );
   private readonly memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
   private readonly cached;
-  private asOf = 0n; // The position of the last response that was used.
+  private asOf = 0n; // The log position as of which the list was last loaded from a node.
   private loads = 0;
   private shownLoad = 0;
 
@@ -112,7 +112,10 @@ export class RoomList {
       if (applyRoomEvent(memberships, event, account)) isComplete = false;
     batch(() => {
       this.isLoaded.value = true;
-      // An incomplete response that is no newer than the current list would only roll the list back.
+      // Keep the current list if the server returned no pages, or if the result of a later load is already
+      // shown. Also keep it if the loaded list is no newer than the current one and could not be brought up
+      // to date with the events that followed it (`isComplete` is false). Using the loaded list would then
+      // only undo changes.
       if (pages.length === 0 || load < this.shownLoad || (!isComplete && position <= this.asOf)) return;
       this.shownLoad = load;
       this.asOf = position;

@@ -11,7 +11,8 @@ import {
 } from '../../gen/parley/v1/api_pb';
 import { quoteOf } from '../common/message_versions';
 
-const kMaxCount = 1_000; // Nodes stop counting at the same limit.
+// The highest unread count or mention count of a room. Nodes stop counting at the same limit.
+const kMaxCount = 1_000;
 
 export interface RoomMembership {
   readonly room: Room;

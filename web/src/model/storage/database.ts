@@ -24,8 +24,9 @@ export class Database {
     private readonly createSchema: (database: IDBDatabase) => void,
   ) {}
 
-  // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce
-  // the result. `body` may run twice, even if the first transaction was committed.
+  // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce the result.
+  // A failed transaction is retried once on a new connection. It may have been committed although it seemed to fail, so
+  // `body` must be safe to run twice.
   async transact<T>(
     stores: readonly string[],
     mode: IDBTransactionMode,
@@ -66,7 +67,8 @@ export class Database {
       });
   }
 
-  // If opening times out, later operations fail immediately until the browser completes the request.
+  // Opens a connection to the database. If that times out, later operations fail immediately, until the browser
+  // completes the request to open it.
   #connect(): Promise<IDBDatabase> {
     const opened = new Promise<IDBDatabase>((resolve, reject) => {
       const opening = this.open();
@@ -85,7 +87,8 @@ export class Database {
       opened
         .then(
           (database) => {
-            // An open connection would block a tab that deletes or upgrades the database.
+            // Close this connection when another tab deletes or upgrades the database, because that tab would
+            // otherwise be blocked.
             database.onversionchange = () => {
               database.close();
             };

@@ -9,8 +9,8 @@ import type { FileMetadata } from '../contract/files';
 import type { QuotedMessage } from '../contract/messages';
 import { Database, type DatabaseFactory } from './database';
 
-// A file's content. It is stored separately from its outbox entry, which is rewritten at every step. Both are
-// added in one transaction, and deleted in one.
+// A file's content. It is stored separately from its outbox entry, because that entry is rewritten at every
+// step of sending. The content and the entry are added in one transaction, and deleted in one.
 export interface Attachment {
   readonly facts: FileMetadata;
   readonly data: Blob;
@@ -27,7 +27,8 @@ export interface OutboxEntry {
   // Assigned by the store, and defines the sending order across all tabs. Negative for an entry in memory.
   readonly sequence: number;
   readonly key: string; // The key of the ShownMessage that displays this entry.
-  readonly account: string; // Ids are decimal strings, because a bigint cannot be an IndexedDB key.
+  // The account's id. Ids are stored as decimal strings, because a bigint cannot be an IndexedDB key.
+  readonly account: string;
   readonly recipient: string;
   readonly recipientId?: string;
   readonly roomId?: string; // If set, `recipient` is only the room's name for display.
@@ -72,10 +73,13 @@ export interface Store {
 }
 
 const kDatabase = 'parley';
-const kVersion = 1; // A higher version could not be opened while a tab still runs an older release.
+// Do not raise this version. Tabs that still run an older release share the database, and IndexedDB cannot have it
+// open under two versions at once.
+const kVersion = 1;
 
-// Entries with files, and replies in threads, are stored under different account keys. A tab that runs an
-// older release would otherwise send their text without the files, or outside the thread.
+// Entries with files, and replies in threads, are stored under the account's key plus a suffix, where an
+// older release does not look. A tab that runs such a release would otherwise send their text without the
+// files, or outside the thread.
 const accountKeyForThreads = (account: string): string => `${account}+threads`;
 function accountKeyOf({ account, threadId, files }: NewEntry): string {
   if (threadId !== undefined) return accountKeyForThreads(account);
@@ -132,8 +136,8 @@ class DatabaseStore {
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
-    // This range covers the account's plain key and its keys with a "+" suffix. No other account's key falls
-    // into the range, because + sorts before the digits.
+    // This range covers the key `account` and the keys `account+files` and `account+threads`. An account id consists of
+    // digits, and + sorts before the digits, so no other account's key falls into the range.
     const keys = IDBKeyRange.bound(account, accountKeyForThreads(account));
     const entries = await this.#run<OutboxEntry[]>('outbox', 'readonly', (store) =>
       store.index('account').getAll(keys),

@@ -35,7 +35,8 @@ export function nameProblem(typed: string): string | null {
     : null;
 }
 
-// The server counts bytes, so a character outside ASCII counts as two to four.
+// Returns an error message for an unacceptable password, or null. The length is measured in UTF-8 bytes, as on the
+// server, so a character outside ASCII counts as two to four.
 export function passwordProblem(password: string): string | null {
   if (password === '') return 'Enter a password.';
   const size = sizeBytes(password);

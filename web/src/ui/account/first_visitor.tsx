@@ -42,8 +42,9 @@ export function Welcome({ registration, start }: WelcomeProps) {
   );
 }
 
-// Returns the additional fields of the first account's form, and a `register` function that applies them. In
-// a chat that has accounts, there are no fields.
+// Returns the form fields in which the first admin chooses the chat's name and who may register, and a
+// `register` function that creates the account and then saves those choices. In a chat that has accounts,
+// there are no such fields.
 export function useFirstSetup(chat: ChatInfo) {
   const view = useView();
   const { access } = view.app;

@@ -138,7 +138,8 @@ function introFor(link: Link | undefined, chat: ChatInfo): string {
   return `${inviter} to this chat.${rooms ? ` You'll join ${rooms}.` : ''}`;
 }
 
-// `leave` returns to the ordinary login form, optionally with a message to show there.
+// The form for an invitation or password reset link. `leave` returns to the ordinary login form, optionally
+// with a message to show there.
 function AccountLinkForm({
   accountLink,
   leave,
@@ -192,7 +193,8 @@ function AccountLinkForm({
   );
 }
 
-// Shown when a logged-in user opens a link, for example the admin who created it.
+// Shown when a user who is already logged in opens an invitation or reset link. That user may be the admin who created
+// the link.
 export function AccountLinkDialog({ accountLink }: { readonly accountLink: AccountLink }) {
   const { app, dropAccountLink } = useView();
   const session = app.session.value;
@@ -262,8 +264,8 @@ export function LoginScreen() {
     leaveNotice ??
     (session.kind === 'signed_out' ? session.notice : undefined) ??
     (isFollowingLink ? 'The link will open once you are logged in.' : undefined);
-  // Clear the password when a link is opened, so that text typed earlier cannot become the new password
-  // unnoticed.
+  // Clear the password field when an invitation or reset link is opened, so that text typed earlier cannot become the
+  // new password unnoticed.
   useLayoutEffect(() => {
     if (accountLink) formProps.change({ password: '' });
   }, [accountLink]);

@@ -30,7 +30,8 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
       isActivity: true,
     });
   };
-  const canToggle = kind !== 'thread' || message.thread !== undefined; // Only replies can be unread.
+  // In a thread item only the replies can be unread, so a thread without replies cannot be marked as read or unread.
+  const canToggle = kind !== 'thread' || message.thread !== undefined;
   const toggleRead = async (): Promise<void> => {
     const outcome = await (unread ? activity.markRead(item) : activity.markUnread(item));
     if (!outcome.ok) view.showToast(outcome.message);

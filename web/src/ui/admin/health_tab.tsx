@@ -119,7 +119,8 @@ function Findings({ findings }: { readonly findings: readonly Finding[] }) {
   );
 }
 
-// A version is too long for a column on a phone, so it has a row of its own.
+// Shows one node in the table. The node's version gets a second row, because it is too long for a column on a
+// phone.
 function NodeRows({ node }: { readonly node: NodeHealth }) {
   const { id, totalBytes, freeBytes } = node;
   if (!node.hasResponded) {

@@ -17,7 +17,8 @@ export function spanLabel(seconds: number): string {
     : plural(Math.max(0, seconds), 'second', 'seconds');
 }
 
-// The server words its findings for a terminal, without a capital letter or a full stop.
+// Adds a capital letter and a full stop to `text`. The server words its findings for a terminal, without
+// either.
 export function asSentence(text: string): string {
   // A first word with a dot or a slash is a host name or a path, whose case must not change.
   const capitalized = /^[a-z]+[\s,;:]/u.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;

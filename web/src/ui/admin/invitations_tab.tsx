@@ -104,7 +104,8 @@ function LinkEntry({ link, revoke }: { readonly link: Link; readonly revoke: (id
 function useRegistrationPolicy(admin: Admin) {
   const setting = useAction();
   const policy = useQuery(() => admin.registration(), [setting.finishedCount]);
-  // Shows the admin's choice until the cluster's value has been reloaded.
+  // The registration policy that the tab shows. After a change, it is the admin's choice until the cluster's value has
+  // been reloaded.
   const [registration, setRegistration] = useState<Registration>();
   useLayoutEffect(() => {
     setRegistration(policy?.ok ? policy.value : undefined);

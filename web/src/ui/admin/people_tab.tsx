@@ -88,7 +88,8 @@ function AccountActions({
 function PersonRow({ admin, person }: PersonProps) {
   const isSelf = useView().isSelf(person.name);
   const [isOpen, setOpen] = useState(false);
-  // Updated locally, because reloading the list would discard the pages loaded so far.
+  // The row keeps its own copy of the account's status and updates it after a change, because reloading the
+  // list would discard the pages loaded so far.
   const [status, setStatus] = useState(person.status);
   useLayoutEffect(() => {
     setStatus(person.status);

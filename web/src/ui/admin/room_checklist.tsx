@@ -11,7 +11,7 @@ const kMaxShown = 100;
 interface RoomChecklistProps {
   readonly rooms: readonly Room[];
   readonly isChecked: (room: Room) => boolean;
-  readonly isFull?: boolean; // Disables the rooms that are not checked.
+  readonly isFull?: boolean; // Set when no more rooms may be checked. The unchecked rooms are then disabled.
   readonly change: (room: Room, isChecked: boolean) => void;
 }
 

@@ -12,7 +12,8 @@ import { ClusterChart } from './write_rate_chart';
 const indexLabel = (index: bigint): string => index.toLocaleString('en');
 // Only the leader knows the other nodes' progress, and only for nodes that have responded to it.
 const isKnown = (node: ClusterNode): boolean => node.isReporter || node.matchIndex > 0n;
-const kHighLag = 100; // In log entries. A healthy follower trails by a few at most.
+// The lag, in log entries, that counts as high. A healthy follower trails by a few entries at most.
+const kHighLag = 100;
 
 function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {
   return (
@@ -79,7 +80,8 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
   );
 }
 
-// The full width represents one second. Users notice a failover that takes longer.
+// Draws the duration of a failover as a bar. The full width represents one second, because users notice a failover that
+// takes longer.
 function GapBar({ gapMs }: { readonly gapMs: number }) {
   return (
     <svg width="64" height="6" viewBox="0 0 64 6" aria-hidden="true" focusable="false">
@@ -175,7 +177,8 @@ function KeyFigures({ view }: { readonly view: ClusterView }) {
 }
 
 function ClusterBody({ view }: { readonly view: ClusterView }) {
-  const now = new Date(); // This component renders again with every status report, once a second.
+  // `now` stays current, because this component renders again with every status report, once a second.
+  const now = new Date();
   return (
     <>
       <KeyFigures view={view} />

@@ -7,7 +7,8 @@ import { barsOf, ceilingOf, kSeconds, timeToX, type Box } from './chart_geometry
 
 const kHeight = 168;
 
-// The SVG is drawn at its actual width instead of being scaled, so that its text stays readable on a phone.
+// Measures an element's width. The chart's SVG is drawn at that width instead of being scaled, so that its
+// text stays readable on a phone.
 function useWidth(): readonly [{ current: HTMLDivElement | null }, number] {
   const element = useRef<HTMLDivElement>(null);
   const [width, setWidth] = useState(480);
@@ -81,7 +82,7 @@ export function ClusterChart({ view, now }: { readonly view: ClusterView; readon
     .map((change) => ({ change, x: timeToX(change.at.getTime(), now.getTime(), frame) }))
     .filter((item): item is { change: LeaderChange; x: number } => item.x !== null)
     .slice(0, 4);
-  // Leave one line above the bars for each label.
+  // Above the bars, leave one line of text for the label of each leader change.
   const box: Box = { ...frame, top: frame.top + 14 * recent.length };
   return (
     <div class="chart">

@@ -17,7 +17,8 @@ export function useAutocomplete(
   input: { readonly current: HTMLTextAreaElement | null },
 ) {
   const id = useId();
-  // The cursor position after the last input. Zero closes the suggestions.
+  // The cursor position after the last input. Setting it to zero closes the suggestions, because no word
+  // precedes that position.
   const [cursor, setCursor] = useState(0);
   const [at, setAt] = useState(0);
   const chosen = useRef<HTMLDivElement>(null);
@@ -37,7 +38,8 @@ export function useAutocomplete(
   };
   return {
     close,
-    // Leaves out the word for which suggestions are open, so that a half-typed mention causes no warning.
+    // The text that the composer checks for mentions that would reach nobody. It leaves out the word for
+    // which suggestions are open, so that a half-typed mention causes no warning.
     settledText: word && suggestions.length > 0 ? removeBefore(text, cursor, word.typed.length) : text,
     typedAt: (position: number): void => {
       setCursor(position);

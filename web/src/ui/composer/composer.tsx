@@ -45,7 +45,8 @@ function LengthNote({ draft }: { readonly draft: string }) {
 }
 
 // Shows the warning that the browser cannot save the outbox, once the problem has lasted for
-// kProblemDelay_ms. A message that is sent within that time needs no warning.
+// kProblemDelay_ms. The delay avoids a needless warning if the unsaved message reaches the server within that
+// time.
 function StorageProblem({ text }: { readonly text: string | null }) {
   const [shown, setShown] = useState<string>();
   useEffect(() => {

@@ -16,7 +16,8 @@ export interface UnreachedMentions {
 export const mayMentionAll = (room: Pick<Room, 'owner' | 'group'>): boolean =>
   room.owner || room.group === true;
 
-// Returns undefined if the cluster could not be asked.
+// Returns the account that a typed mention refers to, 'unknown' if there is none, or undefined if the cluster could not
+// be asked.
 async function accountMeantBy(
   typed: string,
   people: Pick<People, 'find'>,
@@ -30,7 +31,8 @@ async function accountMeantBy(
   return 'unknown';
 }
 
-// `room` is undefined in a direct conversation. `memberNames` lists everyone in the conversation.
+// Finds out which of the names typed after an "@" would notify nobody, and why. `room` is undefined in a direct
+// conversation. `memberNames` lists everyone in the conversation.
 export async function findUnreachedMentions(
   typedNames: readonly string[],
   room: Pick<Room, 'owner' | 'group'> | undefined,

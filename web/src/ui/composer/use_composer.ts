@@ -48,15 +48,16 @@ function fitToText(box: HTMLTextAreaElement | null): void {
     box.style.height = '';
     return;
   }
-  // The height must be reset first, or scrollHeight would never shrink. Fix the form's height meanwhile, or
-  // the message list would scroll.
+  // The textarea's height must be reset first, or scrollHeight would never shrink. Hold the form at its
+  // current height meanwhile, or the message list would scroll.
   box.form.style.height = `${String(box.form.getBoundingClientRect().height)}px`;
   box.style.height = 'auto';
   box.style.height = `${String(box.scrollHeight)}px`;
   box.form.style.height = '';
 }
 
-// `target` identifies the message that is being edited or replied to.
+// Returns the ref for the textarea, and manages the textarea's height and focus. `target` identifies the message that
+// is being edited or replied to. Choosing a new target focuses the textarea.
 function useTextarea(text: string, target: unknown, inThread: boolean) {
   const input = useRef<HTMLTextAreaElement>(null);
   const focusRequest = useView().composerFocus.value;
@@ -74,8 +75,8 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
 }
 
 // Delays a send until the emoji catalog has been downloaded, so that the shortcodes in the text can be
-// replaced, but for at most kLongestWaitForEmojis_ms. `flush` sends at once, so that further typing cannot
-// become part of the message.
+// replaced. The delay is at most kLongestWaitForEmojis_ms. The returned `flush` performs a delayed send at
+// once, so that text that the user types next cannot become part of that message.
 function useWaitForEmojis() {
   const waiting = useRef<() => void>();
   const flush = (): void => {

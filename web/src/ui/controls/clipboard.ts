@@ -20,7 +20,8 @@ function copySelection(text: string): boolean {
   box.value = text;
   box.readOnly = true; // Keeps a phone's keyboard from opening.
   box.className = 'vh';
-  // Elements behind a modal dialog cannot be selected.
+  // Put the field inside the modal dialog if one is open, because elements behind a modal dialog cannot be
+  // selected.
   (document.querySelector('dialog:modal') ?? document.body).append(box);
   box.select();
   try {

@@ -1,5 +1,5 @@
-// A button that copies a link into this chat. It reports the result in place, because a toast would be hidden
-// behind a dialog.
+// A button that copies a link to a place in this chat. It shows the result at the button, because a toast
+// would be hidden behind an open dialog.
 import { useState } from 'preact/hooks';
 import { appUrl, fragmentOf, type Route } from '../state/routes';
 import { copyText } from './clipboard';

@@ -26,7 +26,8 @@ function placeNear(dialog: HTMLElement, button: DOMRect): void {
 export function Dialog({ title, class: name, bare = false, near, close, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
-  // Where the pointer went down. A text selection that ends on the backdrop must not close the dialog.
+  // The element on which the pointer went down. A click on the backdrop closes the dialog only if it also
+  // began there, so that a text selection that is dragged onto the backdrop does not.
   const pressed = useRef<EventTarget | null>(null);
   useLayoutEffect(() => {
     const before = document.activeElement;

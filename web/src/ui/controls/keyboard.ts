@@ -19,7 +19,8 @@ export function isQuestionMark({ key }: KeyPress): boolean {
   return ['?', '؟', '？', '՞'].includes(key);
 }
 
-// Whether the key press types a character or pastes text. AltGr is reported as Ctrl with Alt.
+// Whether the key press types a character or pastes text. Ctrl with Alt counts as typing and not as a
+// shortcut, because browsers report the AltGr key that way.
 export function isTextInput({
   key,
   keyCode,
@@ -41,8 +42,8 @@ export function isTextInput({
 export const kCommandKey =
   typeof navigator !== 'undefined' && /Mac|iPhone|iPad/u.test(navigator.userAgent) ? '⌘' : 'Ctrl';
 
-// The key code of a key press that an input method consumes. In Safari this is the only sign, because the
-// Enter that confirms a composition arrives after the composition has ended.
+// The key code of a key press that an input method consumes. Safari delivers the Enter that confirms a
+// composition with `isComposing` already false, so only this code distinguishes it from an ordinary Enter.
 const kInputMethodKeyCode = 229;
 
 export function isComposingInput({

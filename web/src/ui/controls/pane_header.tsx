@@ -6,7 +6,7 @@ interface PaneHeaderProps {
   readonly title: ComponentChild;
   readonly icon?: ComponentChild;
   readonly subtitle?: ComponentChild;
-  readonly children?: ComponentChildren; // The buttons at the end.
+  readonly children?: ComponentChildren; // The buttons that follow the title in the header.
 }
 
 export function PaneHeader({ title, icon, subtitle, children }: PaneHeaderProps) {

@@ -10,7 +10,7 @@ export interface FieldProps {
   readonly hint?: string;
   readonly error?: string | undefined;
   readonly autocomplete: string; // Tells password managers what to fill in.
-  // Natural language in any script: enables spell checking and automatic text direction.
+  // Set this for a field that holds natural language. It enables spell checking and automatic text direction.
   readonly isProse?: boolean;
   readonly first?: boolean;
   readonly maxLength?: number;

@@ -39,8 +39,8 @@ export function Tooltip() {
     const keys = (event: KeyboardEvent): void => {
       if (event.key === 'Escape') hide();
     };
-    // Hide the tooltip at a click. On a touch screen the pointer never leaves the button, so the tooltip
-    // would stay after the button's view has closed.
+    // Hide the tooltip when a link or button is clicked. A touch screen reports no pointer leaving the
+    // button, so the tooltip would otherwise stay even after the view that contains the button has closed.
     const click = ({ target }: Event): void => {
       if (target instanceof Element && target.closest('a, .icon-button, .me')) hide();
     };

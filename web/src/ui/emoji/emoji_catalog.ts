@@ -68,7 +68,7 @@ export const emojiForShortcode = (code: string): Emoji | undefined => byShortcod
 
 export const labelOf = (text: string): string | undefined => byText.get(text)?.label;
 
-// `tone` is from 1 to 5, or 0 for none.
+// Returns the emoji with the given skin tone. `tone` is from 1 to 5, or 0 for no skin tone.
 export const withTone = (emoji: Emoji, tone: number): string => emoji.tones[tone - 1] ?? emoji.text;
 
 // Returns the emoji that have a keyword starting with each word of the query. An exact name comes first, then

@@ -36,7 +36,8 @@ interface Section {
 export interface EmojiPickerProps {
   readonly title?: string;
   readonly near?: DOMRect | undefined;
-  readonly chosen?: readonly string[] | undefined; // Shown as pressed.
+  // The emojis that are already selected. Their buttons are shown as pressed.
+  readonly chosen?: readonly string[] | undefined;
   readonly pick: (emoji: string) => void;
   readonly close: () => void;
 }

@@ -5,7 +5,8 @@ const kCommon = '👍 ❤️ 😂 🎉 👀 ✅ 🙏 👏 🙌 🔥 🚀 💯 �
 
 type Settings = Pick<App['settings'], 'recentEmojis'>;
 
-// Ignores the variation selector U+FE0F, because keyboards differ in where they put it.
+// Returns true if `a` and `b` are the same emoji. Ignores the variation selector U+FE0F, because keyboards
+// differ in where they put it.
 export const sameEmoji = (a: string, b: string): boolean =>
   a.replaceAll('\ufe0f', '') === b.replaceAll('\ufe0f', '');
 

@@ -1,5 +1,5 @@
-// Converts :shortcodes: to emoji in the composer. Messages contain only the emoji, so a stored text such as
-// ":x:" never changes its meaning.
+// Converts :shortcodes: to emoji in the composer, before the message is sent. Stored messages are never
+// converted, so a stored text such as ":x:" is always shown as it is.
 import { onDemand } from '../loading/loader';
 import { mapProse } from '../text/code_ranges';
 
@@ -7,7 +7,8 @@ export const emojiCatalog = onDemand(() => import('./emoji_catalog'));
 
 export type EmojiCatalog = NonNullable<typeof emojiCatalog.value>;
 
-// A colon after a word or a slash belongs to a time, a path or an identifier, as in 10:100:30 or a::b::c.
+// Matches a shortcode, or several adjacent ones. A colon directly after a word or a slash starts no
+// shortcode, because it belongs to a time, a path or an identifier, as in 10:100:30 or a::b::c.
 const kShortcodes = /(?<![\w:/=]):(?:[\w+-]+::)*[\w+-]+:(?![\w:])/gu;
 
 export const mayHaveShortcode = (text: string): boolean => text.search(kShortcodes) >= 0;

@@ -23,9 +23,10 @@ export function FileName({ name }: { readonly name: string }) {
 const withDownload = (address: string, isDownload: boolean): string =>
   isDownload ? `${address}&download` : address;
 
-// The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address,
-// which holds a ticket, is fetched beforehand. A file never opens in this tab: if its node has just failed,
-// an error page would replace the chat.
+// Returns the attributes for the links that open and download a file.
+// - The link's address contains a download ticket, which must be fetched from a node. It is fetched before the click,
+//   because WebKit allows a new tab to open only while the click is being handled.
+// - A file always opens in a new tab. In this tab, an error page would replace the chat if the node had just failed.
 function useFileLinks(file: ShownFile, isNear: boolean) {
   const { files } = useTeam();
   const { run, problem } = useAction();
@@ -60,7 +61,8 @@ function useFileLinks(file: ShownFile, isNear: boolean) {
       const address = files.cachedUrl(file.id);
       return address === undefined ? '#' : withDownload(address, isDownload);
     };
-    // The ticket may have expired, or the node may have failed, since the link was rendered.
+    // Refreshes the link's address, because its ticket may have expired, or its node may have failed, since
+    // the link was rendered.
     const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => {
       currentTarget.href = href();
       prefetch();

@@ -42,8 +42,9 @@ export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
     : [...data.files];
 }
 
-// Whether an event belongs to the composer that contains `marker`. Events inside the thread's panel belong to
-// the thread's composer. While the panel hides the conversation, all events do.
+// Whether a drop or paste event belongs to the composer that contains `marker`. Events inside the thread's
+// panel belong to the thread's composer, and other events to the conversation's composer. While the panel
+// hides the conversation, all events belong to the thread's composer.
 function isFor(marker: Element | null, { target }: Event): boolean {
   const panel = document.querySelector('.thread-panel');
   const isForThread =

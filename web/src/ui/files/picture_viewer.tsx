@@ -57,7 +57,7 @@ function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, clo
         zoom[0] * box.scrollWidth - box.clientWidth / 2,
         zoom[1] * box.scrollHeight - box.clientHeight / 2,
       );
-      box.focus(); // While zoomed, the arrow keys scroll the picture.
+      box.focus(); // Focus the zoomed picture's container, so that the arrow keys scroll it.
       return undefined;
     }
     const keys = ({ key, altKey }: KeyboardEvent): void => {
@@ -98,7 +98,8 @@ export function PictureViewer({
   );
   const { at, go, zoom, setZoom, stageProps } = useViewerControls(pictures, first, close);
   const file = pictures[at] ?? first;
-  // Uses aria-disabled at either end, because a disabled button would lose the focus.
+  // Returns the button for the previous or next picture. At the first or last picture it uses aria-disabled,
+  // because a button with `disabled` would lose the focus.
   const arrow = (label: string, step: number) =>
     pictures.length > 1 && (
       <button

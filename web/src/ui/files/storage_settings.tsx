@@ -29,7 +29,8 @@ function Usage({ label, used, of }: { readonly label: string; readonly used: big
 
 function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly changed: () => void }) {
   const { files } = useTeam();
-  // The texts that the admin has typed, by limit. Only these limits are sent to the cluster.
+  // The values that the admin has typed, keyed by the name of the limit. Only the limits that the admin has
+  // edited are sent to the cluster.
   const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
   const [stored, setStored] = useState<typeof typed>();
   const { run, problem } = useAction();
@@ -76,7 +77,8 @@ function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly cha
   );
 }
 
-// A deleted file keeps its row, so that the list does not move and the button keeps the focus.
+// One row in the list of the user's uploads. A deleted file keeps its row, so that the list does not move and the
+// button keeps the focus.
 function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly changed: () => void }) {
   const { files } = useTeam();
   const [isConfirming, setConfirming] = useState(false);

@@ -23,8 +23,8 @@ function Notice() {
   );
 }
 
-// This component renders nothing where it is placed. While at least one instance is mounted, the page shows a
-// single shared notice.
+// Reports that a part of the app could not be downloaded. The component renders nothing where it is placed. While at
+// least one instance is mounted, the page shows a single shared notice with a Reload button.
 export function LoadFailure() {
   useEffect(() => {
     if (reporters === 0) {

@@ -25,7 +25,8 @@ async function withRetries<T>(download: () => Promise<T>): Promise<T> {
   return download();
 }
 
-// Call this once for each part, at the top level of a module.
+// Wraps a part of the app that `download` fetches when it is first needed. Call this once for each part, at the top
+// level of a module.
 export function onDemand<T>(download: () => Promise<T>): OnDemand<T> {
   const loaded = signal<T | undefined>(undefined);
   const failed = signal(false);

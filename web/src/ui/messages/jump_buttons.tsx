@@ -50,7 +50,8 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
 // the visible messages. This button opens the next of those threads.
 function NextDirectThread({ timeline, viewport }: JumpProps) {
   const view = useView();
-  // The newest message shows its own unread replies, at the place that the button would cover.
+  // Leave out the newest message's thread while that message is on screen. The message shows its own unread replies,
+  // and the button would cover them.
   const inSight = viewport.scrollState.value.isAway ? undefined : timeline.messages.value.at(-1)?.id;
   const threads = useTeam().activity.directThreads.value.filter(
     ({ peer, threadId }) =>
@@ -70,8 +71,8 @@ function NextDirectThread({ timeline, viewport }: JumpProps) {
 export function JumpButtons({ timeline, viewport }: JumpProps) {
   const marksRead = useView().app.settings.markRead.value;
   const { isAway, above, below, mentions } = viewport.scrollState.value;
-  // Show the count only if it is complete. A timeline that was opened at a message may not have loaded the
-  // earlier unread messages.
+  // Show the number of unread messages above the screen only if that number is complete. A timeline that was opened at
+  // a message may not have loaded the earlier unread messages.
   const isAboveCounted =
     timeline.start.value?.kind !== 'message' ||
     !timeline.hasOlder.value ||

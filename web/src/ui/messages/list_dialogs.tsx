@@ -1,4 +1,5 @@
-// Shows the dialog that a list's message actions have opened. Its code is loaded on demand.
+// Shows the dialog or the picture viewer that the user has opened from a message in a message list. Their
+// code is loaded on demand.
 import type { Timeline } from '../../model/contract/messages';
 import { lazyComponent } from '../state/on_demand';
 import type { MessageActions } from './message_actions';

@@ -10,8 +10,8 @@ export function useArrowNavigation(scroller: { readonly current: HTMLElement | n
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     const target = event.target instanceof Element ? event.target.closest('[data-key]') : null;
     const onLog = event.target === scroller.current;
-    // The arrows also work from a link or button inside a message, where Shift-Tab from the composer lands.
-    // On the "Show more" button and in code blocks they scroll instead.
+    // The arrow keys also work when a link or button inside a message has the focus, as it does after
+    // Shift-Tab from the composer. On the "Show more" button and in code blocks they scroll instead.
     const onMessage =
       target !== null && event.target instanceof Element && !event.target.matches('.fold, pre');
     if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || (!onLog && !onMessage))

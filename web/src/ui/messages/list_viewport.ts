@@ -5,8 +5,11 @@ import type { ShownMessage, StartPosition, Timeline } from '../../model/contract
 import { RenderedRange } from './rendered_range';
 import { ScrollController } from './scroll_controller';
 
-const kLoadAhead = 1.5; // More messages are loaded within this many viewport heights of an end.
-// Replaces kLoadAhead until the user scrolls, so that opening a conversation loads only what it shows.
+// More messages are loaded when the viewport comes within this many viewport heights of the list's top or
+// bottom.
+const kLoadAhead = 1.5;
+// Used in place of kLoadAhead until the user first scrolls. It is smaller, so that opening a conversation
+// loads little more than the messages on screen.
 const kLoadAheadAtRest = 0.1;
 const kLowRow_px = 38;
 // If all of a conversation's messages are loaded, they are all rendered after this time, even without

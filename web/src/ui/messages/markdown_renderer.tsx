@@ -20,10 +20,11 @@ interface RenderContext {
   readonly mentions?: Mentions;
   readonly people?: readonly Person[];
   readonly view?: View;
-  readonly isLiteral?: boolean; // Inside code or a link, a room name is not a link.
+  readonly isLiteral?: boolean; // True inside code or a link, where a room name must not become a link.
 }
 
-// Only a mention that reached somebody is highlighted.
+// Highlights a mention only if the message records it as one, in `mentions` or `people`. Any other @word
+// stays plain text.
 function renderMention(typed: string, { mentions, people, view }: RenderContext): ComponentChild {
   for (const name of namesMeantBy(typed.slice(1))) {
     const [shown, rest] = [typed.slice(0, name.length + 1), typed.slice(name.length + 1)];
@@ -138,8 +139,8 @@ export function MarkdownRenderer({
   return <>{renderNodes(nodes, {})}</>;
 }
 
-// Returns false while the parser is loading and one of the messages needs it. A list that waits for this shows
-// its messages at their final size.
+// Returns false while the Markdown parser is loading and one of the messages needs it. A list waits for this
+// before it shows its messages, so that they do not change their size when the parser arrives.
 export function useMarkdownReady(messages: readonly { readonly body: string }[]): boolean {
   if (markdownParser.peek() || !messages.some(({ body }) => needsParser(body))) return true;
   return markdownParser.value !== undefined || markdownParser.hasFailed;

@@ -8,8 +8,8 @@ import { MarkdownRenderer } from './markdown_renderer';
 const kCollapseLines = 24;
 const kCollapseChars = 2_000;
 
-// In a bubble, space for `time` is reserved after the last word, so the bubble keeps its size when the real
-// timestamp arrives.
+// If the message is drawn as a chat bubble, space for `time` is reserved after the last word. The bubble then keeps its
+// size when the message is committed and its timestamp appears.
 export function MessageBody({
   text,
   time,

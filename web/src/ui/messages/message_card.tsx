@@ -43,7 +43,8 @@ export interface MessageCardProps {
   readonly message: ShownMessage;
   readonly place?: ComponentChild; // Where the message was sent. It is shown after the sender's name.
   readonly body?: ComponentChild; // Replaces the message's text.
-  readonly markName?: MarkName; // Renders a file's name.
+  // Renders a file's name, so that a search result can highlight the words that matched.
+  readonly markName?: MarkName;
 }
 
 export function MessageCard({ message, place, body, markName }: MessageCardProps) {

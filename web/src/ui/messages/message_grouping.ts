@@ -34,8 +34,8 @@ function daySeparators(now: Date): (at: Date, rowKey: string) => Row | undefined
   const opened = new Set<number>();
   return (at, rowKey) => {
     const rowDay = dayNumber(at);
-    // Around midnight, a small clock skew must not start the previous day again. A large jump backwards does
-    // get a new separator.
+    // Timestamps can go backwards. Just after midnight, a message whose timestamp is slightly behind must not
+    // get a separator for the previous day. A large jump backwards does get a new separator.
     const behind_ms = newest_ms - at.getTime();
     if (rowDay === day || (behind_ms > 0 && behind_ms < kSkew_ms)) {
       newest_ms = Math.max(newest_ms, at.getTime());
@@ -65,8 +65,8 @@ export interface RowExtras {
   readonly threadId?: bigint | undefined;
 }
 
-// A message in the outbox has no timestamp yet, and is treated as sent now. Consecutive joins of one day
-// share a row.
+// Builds the rows of the message list from the messages and the join notices. A message in the outbox has no
+// timestamp yet, and is treated as sent now. Consecutive joins of one day share a row.
 export function rowsOf(
   messages: readonly ShownMessage[],
   firstUnreadKey: string | null,

@@ -35,7 +35,8 @@ export interface MessageListProps {
 }
 
 interface ListProps extends MessageListProps {
-  readonly startAction?: ComponentChild; // A button for the beginning of a room.
+  // A button that is shown above a room's first message, after the text "This is the beginning of …".
+  readonly startAction?: ComponentChild;
 }
 
 // Whether screen readers should announce added messages. They should not announce the earlier messages that
@@ -202,8 +203,9 @@ function useViewport(timeline: Timeline) {
   const view = useView();
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
-  // A jump in the conversation may move the focus only while no thread is open. An open thread thus keeps the
-  // focus when the conversation jumps to the thread's first message.
+  // The callback decides whether a jump in this list may take the keyboard focus. A thread's list always may,
+  // and the conversation's list only while no thread is open. An open thread thus keeps the focus when the
+  // conversation jumps to the thread's first message.
   const viewport = useMemo(
     () => new ListViewport(timeline, () => timeline.threadId !== undefined || view.thread.peek() === null),
     [timeline],

@@ -7,8 +7,8 @@ export interface ConversationRules {
   readonly inRoom: boolean;
   readonly isClosed: boolean; // The room is archived or only previewed, or the other account was deleted.
   readonly isModerator: boolean;
-  // Whether threads, saving and marking as unread are available. They need a membership, and a cluster whose
-  // upgrade has finished.
+  // Whether threads, saving and marking as unread are available. They are not while the user only previews a
+  // room, or during an unfinished upgrade of the cluster.
   readonly hasActivity: boolean;
   readonly threadId?: bigint; // Present if the list shows a thread.
   readonly isPreview?: boolean;
@@ -23,7 +23,8 @@ export function rulesOf(room: Room | undefined, peerGone: boolean, hasActivity: 
   };
 }
 
-// In a room that hides its past, a newer member sees a placeholder instead of an older thread's first message.
+// Whether this is the placeholder, without a sender, that stands for a thread's first message. A member sees
+// it in a room that hides its past, if the thread began before the member joined.
 export const isHiddenFirstMessage = ({ senderId, thread }: ShownMessage): boolean =>
   senderId === 0n && thread !== undefined;
 
@@ -41,7 +42,8 @@ export function allowedActions(message: ShownMessage, rules: ConversationRules, 
     hide: isCommitted && !rules.inRoom,
     thread: reply && rules.hasActivity && rules.threadId === undefined,
     save: isCommitted && rules.hasActivity,
-    // A direct message is unread only for its recipient.
+    // In a direct conversation, only the recipient of a message has an unread state for it, so users cannot
+    // mark their own messages as unread.
     markUnread: isCommitted && rules.hasActivity && (rules.inRoom || !message.mine),
   };
 }

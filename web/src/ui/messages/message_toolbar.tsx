@@ -7,7 +7,8 @@ import { allowedActions } from './message_permissions';
 import type { MessagePartProps } from './message_props';
 
 export function Toolbar({ message, active, actions, rules }: MessagePartProps) {
-  const isWaiting = message.status === 'queued' && !message.files; // An upload has its own cancel button.
+  // A queued message gets a cancel button here, unless it has files. An upload has its own cancel button.
+  const isWaiting = message.status === 'queued' && !message.files;
   const allowed = allowedActions(message, rules, exactNow());
   const tool = (
     label: string,

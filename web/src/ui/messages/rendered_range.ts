@@ -45,7 +45,8 @@ export class RenderedRange<Item extends Keyed> {
   }
 
   // Updates the range after the timeline's messages have changed. If the range reached an end of the old
-  // list, it grows by one step at that end. With `isFollowing`, it extends to the newest message.
+  // list, it grows by one step at that end. If the view is following new messages (`isFollowing`), the range
+  // extends to the newest message.
   update(messages: readonly Item[], screenful: number, isFollowing: boolean): void {
     if (messages === this.messages_) return;
     const count = messages.length;

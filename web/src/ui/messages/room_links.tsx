@@ -47,7 +47,8 @@ class RoomNames {
     });
   }
 
-  // Loads the list of open rooms to find current names, and looks up each candidate to find former names.
+  // Finds the rooms that `candidates`, the possible room names in messages, refer to. Loads the list of open rooms,
+  // which has their current names, and also asks the server for each candidate, which may be a room's former name.
   lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {

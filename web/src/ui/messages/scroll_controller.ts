@@ -60,8 +60,8 @@ export class ScrollController {
     return Math.abs((this.scroller_?.scrollTop ?? 0) - this.ownScrollTop_) >= 1;
   }
 
-  // Also watches for resizes, because rewrapped text or a growing composer moves the messages without a
-  // render.
+  // Connects the controller to the list's elements. It also watches them for resizes, because rewrapped text or a
+  // growing composer moves the messages without a render.
   attach(scroller: HTMLElement, content: HTMLElement, onResize: () => void): () => void {
     this.scroller_ = scroller;
     const resized = new ResizeObserver(() => {

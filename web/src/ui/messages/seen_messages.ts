@@ -1,4 +1,4 @@
-// Connects a message list to its SeenWatcher.
+// Connects a message list to its SeenWatcher, which detects the messages that the user has seen on screen.
 import { useEffect, useRef } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import { useView } from '../state/view_state';
@@ -11,8 +11,8 @@ export function useSeen(
   messages: readonly ShownMessage[],
 ): void {
   const watcher = useRef<SeenWatcher | null>(null);
-  // The visible messages are reported again when marking as read is switched on, after the first load, and
-  // when the pause after a jump ends.
+  // A change of any of the next three values reports the visible messages again. That happens when marking as
+  // read is switched on, when the first load ends, and when the pause after a jump ends.
   const isMarkReadOn = useView().app.settings.markRead.value;
   const isLoaded = timeline.loading.value !== 'first';
   const isPaused = timeline.isReadingPaused.value;

@@ -8,7 +8,7 @@ import { plainText } from '../text/plain_text';
 import { rowLabel } from '../text/time_format';
 import '../styles/thread_summary.css';
 
-// The caller wraps it in an element with the class "thread-summary".
+// Renders the contents of the summary line. The caller must wrap them in an element with the class "thread-summary".
 export function ThreadSummary({ threadId, thread }: { readonly threadId: bigint; readonly thread: Summary }) {
   const { replyCount, participantIds, lastReply, lastReplyAt } = thread;
   const unread = useTeam().activity.unreadReplies(threadId);

@@ -22,7 +22,7 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
   const { preferences } = useTeam();
   const [problem, setProblem] = useState<string>();
   const name = useId();
-  // Shows the user's choice while the cluster stores it.
+  // The level that the user has just chosen. The menu shows it until the cluster has stored it.
   const [pending, setPending] = useState<NotificationLevel>();
   const levels: NotificationLevel[] = row.room ? ['all', 'mentions', 'nothing'] : ['all', 'nothing'];
   // Moving through the levels with the arrow keys chooses several in quick succession. This promise chains
@@ -76,7 +76,8 @@ export function MuteSwitch({ room }: { readonly room: Room }) {
   );
 }
 
-// The buttons in a conversation's header. A phone has no space for the star, and shows it in the bell's menu.
+// The buttons in a conversation's header: a star that marks the conversation as a favorite, and a bell that opens the
+// notification menu. A phone has no space for the star, so the menu offers that action instead.
 export function ConversationControls({ conversationId }: { readonly conversationId: bigint | undefined }) {
   const { isAvailable } = useTeam().activity;
   return conversationId !== undefined && isAvailable.value ? (

@@ -16,7 +16,8 @@ function without(people: readonly Person[], removed: readonly Person[]): Person[
   return people.filter(({ id }) => !ids.has(id));
 }
 
-// Tracks the search and the selection. `excluded` is undefined while it is being loaded.
+// Holds the state of a PeoplePicker: the search and the selection. `excluded` lists the people who must not
+// be offered, and is undefined while that list is being loaded.
 export function usePeoplePicker(excluded: readonly Person[] | undefined) {
   const { app } = useView();
   const [typed, setTyped] = useState('');
@@ -75,7 +76,7 @@ function useBestMatch({ typed, setTyped, found, candidates, toggle, isLoaded }: 
 interface PeoplePickerProps {
   readonly picker: Picker;
   readonly submit: () => void; // Called for Enter in the empty search field, if somebody is selected.
-  readonly emptyText: string; // Shown if there is nobody to choose, even without a search.
+  readonly emptyText: string; // Shown if the search field is empty and there is still nobody to choose.
 }
 
 export function PeoplePicker({ picker, submit, emptyText }: PeoplePickerProps) {
@@ -84,7 +85,8 @@ export function PeoplePicker({ picker, submit, emptyText }: PeoplePickerProps) {
   const chosenIds = new Set(chosen.map(({ id }) => id));
   // Selected people stay in the list even if they no longer match the search.
   const offered = [...candidates, ...without(chosen, candidates).slice(0, kMaxExtraRows)];
-  // Load the next page if all loaded people are excluded, because the list would otherwise stay empty.
+  // If none of the people who have been loaded so far can be chosen, load the next page. The list would
+  // otherwise stay empty.
   useEffect(() => {
     if (isLoaded && found.hasMore && found.people.length > 0 && candidates.length === 0) found.more();
   }, [isLoaded, found.people, candidates.length]);

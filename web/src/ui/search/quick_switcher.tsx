@@ -42,7 +42,8 @@ export function useUserSearch(
 ): SearchResults & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
   const [found, setFound] = useState<SearchResults>({ pattern: '', people: [], hasMore: true, error: '' });
-  const [late, setLate] = useState(''); // The last pattern for which the wait has expired.
+  // The last pattern whose search took more than a second. It counts as settled even without results.
+  const [late, setLate] = useState('');
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {
     const search = app.searchPeople(pattern);
@@ -93,7 +94,7 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   const used_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? (row.room ? 0 : Date.now());
   const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
   const members = useProfiles([...new Set(own.flatMap(({ group = [] }) => group))]);
-  // A group is found by its members' names, because its own name is generated.
+  // Match a group against its members' names, because the group's own name is only a generated one.
   const named = own.map((row) =>
     row.group ? { ...row, peer: groupTitle(members.filter(({ id }) => row.group?.includes(id))) } : row,
   );
@@ -108,7 +109,9 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
     peer: peerOfRow(row),
   }));
   const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
-  const matches = patternTest(pattern); // `people` may still hold the results of an earlier pattern.
+  // Check each person against the pattern again, because `people` may still hold the results of an earlier
+  // pattern.
+  const matches = patternTest(pattern);
   for (const person of people) {
     if (listed.has(person.name) || !(matches(person.name) || matches(person.displayName ?? person.name)))
       continue;
@@ -276,7 +279,7 @@ export function QuickSwitcher() {
   const [text, setText] = useState('');
   // The key of the choice that the user selected with the arrows or the pointer.
   const [chosen, setChosen] = useState<string | null>(null);
-  // Remembers an Enter that was pressed before there was a choice to open.
+  // True once the user has pressed Enter. If there is no choice to open yet, it is opened when it appears.
   const [isEntered, setEntered] = useState(false);
   const id = useId();
   const pattern = text.trim().toLowerCase();

@@ -30,8 +30,8 @@ function useAiming() {
     onPointerMove: point,
     onPointerDown: point,
     onWheel: point,
-    // On a touch screen this event arrives before the click, when the rows must not move yet. Ignore it
-    // there, and let the timer reset `isPointing`.
+    // On a touch screen this event arrives before the click. Clearing `isPointing` then could reorder the rows, and the
+    // click would hit the wrong one. So ignore the event there, and let the timer in point() clear the flag.
     onPointerLeave: ({ pointerType }: PointerEvent) => {
       if (pointerType !== 'touch') isPointing.value = false;
     },
@@ -52,7 +52,8 @@ interface SectionProps {
   readonly title: string;
   readonly placed: readonly PlacedRow[]; // The rows of all sections.
   readonly openKey: string | undefined;
-  readonly emptyText?: string; // Without it, an empty section is not shown.
+  // The text to show if the section is empty. Without this text, an empty section is hidden.
+  readonly emptyText?: string;
   readonly end?: ComponentChildren;
   readonly children?: ComponentChildren; // The buttons beside the title.
 }

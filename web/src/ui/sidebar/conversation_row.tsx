@@ -15,7 +15,8 @@ interface RowProps {
   readonly isOpen: boolean;
 }
 
-// Leaves a click with a modifier key to the browser, which opens the link in a new tab or window.
+// Returns a click handler that calls `act` instead of following the link. A click with a modifier key is left
+// to the browser, which opens the link in a new tab or window.
 export const onPlainClick = (act: () => void) => (event: MouseEvent) => {
   if (event.metaKey || event.ctrlKey || event.shiftKey) return;
   event.preventDefault();
@@ -84,8 +85,9 @@ export function LastMessage({ row, now }: { readonly row: ConversationRow; reado
   );
 }
 
-// This component reads a signal and has no state, so @preact/signals skips rendering it while its props are
-// unchanged. Switching conversations therefore renders only two rows.
+// @preact/signals skips rendering a component that reads a signal and has no state, as long as its props are
+// unchanged. This is such a component, so switching conversations renders only two rows: the one that was
+// open, and the one that opens.
 export function Row({ row, isOpen }: RowProps) {
   const view = useView();
   const now = nowSignal.value;

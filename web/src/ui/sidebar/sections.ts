@@ -17,9 +17,9 @@ const kShortList = 10;
 export const isUnread = (row: ConversationRow): boolean => row.unread > 0 || row.forMe > 0;
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
 
-// Returns the conversations that Activity lists as unread. Their `forMe` leaves out the replies in threads,
-// which have their own entries. A cluster whose upgrade is unfinished has no activity items, so the rooms with
-// mentions are then listed too.
+// Returns the conversations that Activity lists as unread, which are normally the direct and group conversations. In
+// each returned row, the unread count `forMe` leaves out the replies in threads, because Activity lists those
+// separately. During an unfinished upgrade there are no activity items, so the rooms with mentions are listed too.
 export function conversationsInActivity(
   rows: readonly ConversationRow[],
   activity: Activity,
@@ -62,7 +62,8 @@ export function arrange(
   return kSections.flatMap((name) => placed.filter(({ section }) => section === name).sort(compare));
 }
 
-// Updates the rows of `before` without moving or hiding any. New rows are added at the very end.
+// Returns the current `rows` at the places that they had in `before`, so that no row moves or is hidden. New
+// rows are added at the very end.
 export function keepPlaces(rows: readonly ConversationRow[], before: readonly PlacedRow[]): PlacedRow[] {
   const current = new Map(rows.map((row) => [row.key, row]));
   const kept = before.flatMap((placed) => {

@@ -23,8 +23,9 @@ export function useIsNear(element: RefObject<Element>, isWatched = true): boolea
   return isNear;
 }
 
-// Returns the picture's URL, undefined while it loads, or null if it cannot be loaded. The previous URL stays
-// until the next is ready, so a picture does not flicker when its message is committed.
+// Returns the picture's URL, undefined while it loads, or null if it cannot be loaded. If `source` changes,
+// the previous URL stays until the next is ready. A picture thus does not flicker when its message changes
+// from unconfirmed to committed.
 export function usePicture(source: PictureSource, isWanted: boolean): string | null | undefined {
   const { files } = useTeam();
   const [url, setUrl] = useState<string | null>();

@@ -1,5 +1,6 @@
 // The part of the user interface's state that is mirrored in the URL fragment, so that Back, Forward and
-// reload work. The fragment holds names and ids, or a link's code until the link has been used.
+// reload work. The fragment holds names and ids. For an invitation or password reset link, it holds the
+// link's secret code until the link has been used.
 import { batch, signal } from '@preact/signals';
 import type { App, Peer } from '../../model/contract/app';
 import { fragmentOf, parseAccountLink, parseRoute, type Route, type Screen } from './routes';
@@ -33,8 +34,8 @@ export function samePeer(left: Peer | undefined, right: Peer): boolean {
   return left?.name === right.name;
 }
 
-// Adds the ids that the conversation list has for this peer. Messages are loaded by conversation id and sent
-// to an account id.
+// Completes `peer`, the room or account of a conversation, with the ids that the conversation list has for it. They are
+// needed because messages are loaded by conversation id and sent to an account id.
 function withDetails(app: App, peer: Peer): Peer {
   const row = app.conversations
     .peek()
@@ -56,7 +57,8 @@ export class Router {
   readonly opened = signal<OpenConversation | null>(null);
   readonly thread = signal<bigint | null>(null);
   readonly screen = signal<Screen | null>(null);
-  // The screen that was shown last. A link can open a conversation before any screen has been shown.
+  // The list screen that was shown last, to which a conversation's Back button returns. It needs a default, because a
+  // link can open a conversation before any such screen has been shown.
   readonly lastScreen = signal<Screen>('conversations');
   readonly linkedMessage = signal<bigint | null>(null);
   readonly clusterShown = signal(false);

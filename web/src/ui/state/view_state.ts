@@ -52,7 +52,7 @@ interface Navigation {
   openThread(threadId: bigint, replyId?: bigint): void; // Opens a thread of the open conversation.
   closeThread(): void;
   openScreen(screen: Screen): void;
-  closeConversation(): void; // Shows the conversation list, which a wide window has beside Activity.
+  closeConversation(): void; // Shows the conversation list. A wide window shows the Activity screen next to the list.
   toggleCluster(shown?: boolean): void;
 }
 
@@ -63,7 +63,8 @@ interface Transient {
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
   readonly threadJumpTarget: Signal<bigint | null>; // The reply that the open thread should jump to.
-  // Whether the user chose `jumpTarget` or `threadJumpTarget` in Activity.
+  // True if the user chose the jump's target in Activity or with the "Next mention" button. The target's
+  // activity item is then marked as read once the message is on screen.
   readonly jumpIsActivity: Signal<boolean>;
   readonly activityFilter: Signal<ActivityFilter>;
   readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.
@@ -77,16 +78,18 @@ export interface View extends Navigation, Transient {
   readonly app: App;
   readonly opened: ReadonlySignal<OpenConversation | null>;
   readonly thread: ReadonlySignal<bigint | null>; // The id of the open thread's first message.
-  readonly screen: ReadonlySignal<Screen | null>; // Null while a conversation or a message link is open.
+  // The open screen, such as Activity. Null while a conversation or a message link is open.
+  readonly screen: ReadonlySignal<Screen | null>;
   readonly lastScreen: ReadonlySignal<Screen>; // The screen that a conversation's Back button returns to.
   readonly isNarrow: ReadonlySignal<boolean>; // Whether the window has room for only one pane.
   readonly linkedMessage: ReadonlySignal<bigint | null>; // Set while a message link is being looked up.
   readonly clusterShown: ReadonlySignal<boolean>;
   readonly toast: ReadonlySignal<string>;
-  // The pane that a narrow window shows. There, 'list' is the sidebar, whose tabs hold all screens.
+  // The pane that a narrow window shows. 'list' is the sidebar, which in a narrow window also has a tab for each
+  // screen, such as Activity.
   readonly at: ReadonlySignal<'list' | 'conversation' | 'search' | 'cluster'>;
   readonly accountLink: ReadonlySignal<AccountLink | null>;
-  // Removes the link's code from the URL, once the link has been used or declined.
+  // Removes the code of an invitation or password reset link from the URL, once that link has been used or declined.
   readonly dropAccountLink: () => void;
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;

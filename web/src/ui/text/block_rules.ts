@@ -9,10 +9,10 @@ import list from 'markdown-it/lib/rules_block/list.mjs';
 import type StateBlock from 'markdown-it/lib/rules_block/state_block.mjs';
 import table from 'markdown-it/lib/rules_block/table.mjs';
 
-// Limits the nesting of quotes and lists, because markdown-it drops the content of blocks that are nested
-// deeper than its `maxNesting`.
+// The deepest nesting of quotes and lists. It is limited because markdown-it drops the content of blocks that
+// are nested deeper than its `maxNesting`.
 const kDeepestContainer = 12;
-const kMostTableCells = 1_500; // In one message.
+const kMostTableCells = 1_500; // The most table cells in one message.
 const kMostColumns = 100;
 const kItem = /^(?:[-*]|\d{1,3}[.)]) +\S/u;
 
@@ -69,7 +69,8 @@ const cellsOf = (row: string): string[] =>
     .replace(/^\||(?<!\\)\|$/gu, '')
     .split(/(?<!\\)\|/u);
 
-// Whether a cell holds the end of a link whose label contains a "|".
+// Whether a table cell holds only the second half of a link, because a "|" in the link's label was taken for
+// the border between two cells.
 const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
 
 // A table ends at a line without a "|". It also ends at a row with more cells than the header, because

@@ -73,7 +73,8 @@ function findClosingRun(text: string, opener: FenceRun, runs: readonly FenceRun[
   return first;
 }
 
-// `isOpen` is true if backticks open a code block that the text does not close.
+// Finds the fenced code blocks in `text`. `isOpen` is true if backticks open a code block that the text does
+// not close.
 export function findCodeBlocks(text: string): { blocks: CodeBlockRange[]; isOpen: boolean } {
   const runs = findFenceRuns(text);
   const blocks: CodeBlockRange[] = [];

@@ -52,7 +52,8 @@ function codeBlockOf(text: string, { opener, closer }: CodeBlockRange): CodeBloc
   };
 }
 
-// The code of one message, in the order of the marks that replace it.
+// The code blocks and code spans of one message, in order. They are cut out of the text and replaced by placeholders
+// before markdown-it parses it.
 interface HiddenCode {
   readonly blocks: CodeBlock[];
   readonly spans: string[];
@@ -103,7 +104,9 @@ function codeSpanOf(span: string): MarkdownElement {
   return { kind: 'element', tag: 'code', children: [isPadded ? code.slice(1, -1) : code] };
 }
 
-// A link whose label could hide its host, or whose address is invalid, is shown as it was typed.
+// Converts `[label](address)` to a link. The text is instead shown as it was typed if the address is invalid,
+// or if the label is blank, too long or has Unicode direction controls. Such a label could keep the reader
+// from seeing which host the link leads to.
 function namedLinkOf(hiddenAddress: string, label: MarkdownNode[], { spans }: HiddenCode): MarkdownNode[] {
   const address = hiddenAddress
     .replace(/`(\d+)`/gu, (typed, index: string) => spans[Number(index)] ?? typed)

@@ -27,7 +27,8 @@ function isFormOf(found: string, word: string): boolean {
   return rootsOf(found).some((root) => roots.includes(root));
 }
 
-// Splits `text` at the places where the words of one of the query's terms follow each other.
+// Splits `text` before and after each match of a term of `query`. A term with several words matches where those words
+// follow each other.
 function splitAtTerms(text: string, query: string): string[] {
   const words = searchWords(text);
   const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({

@@ -46,7 +46,8 @@ export function plural(count: number, one: string, many: string): string {
   return `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 }
 
-// `names` holds the first of `count` users.
+// Returns a text such as "ann, bob and 3 others". `count` is the number of users, and `names` holds the names of the
+// first few.
 export function namesText(names: readonly string[], count: number): string {
   return (
     names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '')

@@ -30,7 +30,8 @@ export function linkTo(address: string, isNamed: boolean, children: MarkdownNode
   }
 }
 
-// Returns the link at the start of `text`.
+// Returns the link at the beginning of `text`, if there is one. `start` is not an index into `text`: it is
+// only copied into the result, as the link's offset in the surrounding text.
 function linkAtStart(text: string, start: number): FoundLink | undefined {
   const scheme = /^www\./iu.test(text) ? 'https://' : '';
   // Rewrite the URL into a form that linkify-it accepts, without changing its length. A mailto URL is treated

@@ -78,7 +78,7 @@ export function mentionsIn(nodes: readonly MarkdownNode[]): string[] {
   return [...new Set(names)];
 }
 
-// Estimates the work of rendering and laying out the nodes. A table cell counts as 1.
+// Estimates the work of rendering and laying out the Markdown nodes, in units of the work for one table cell.
 export function renderCostOf(nodes: readonly MarkdownNode[]): number {
   let cost = 0;
   for (const node of nodes) {

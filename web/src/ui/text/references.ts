@@ -18,8 +18,9 @@ const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 const kAccentedLetter = /[\u00c0-\u024f]/u;
 
-// An @ after a word is part of an email address, and after a slash it is part of a path. The exceptions are
-// an ellipsis, and a list of names such as "@ann/@bob".
+// Whether the "@" at index `at` can start a mention. It cannot after a word or a dot, where it is part of an
+// email address, or after a slash, where it is part of a path. It can after an ellipsis, and in a list of
+// names such as "@ann/@bob".
 export function mayStartMention(text: string, at: number, previousMentionEnd: number): boolean {
   const before = text.charAt(at - 1);
   if (before === '/') return previousMentionEnd === at - 1;
@@ -48,8 +49,9 @@ export function findReferences(text: string): Reference[] {
   return references;
 }
 
-// Returns the account names that a mention may mean, the likelier one first. Trailing punctuation may belong
-// to the sentence, as in "Ask @ann."
+// Returns the account names that a mention may refer to: first the name as it was typed, then the name
+// without trailing punctuation. That punctuation may be part of the name, or of the sentence, as in "Ask
+// @ann."
 export function namesMeantBy(typedName: string): string[] {
   const name = typedName.toLowerCase();
   return [...new Set([name, name.replace(/(?<![._-])[._-]+$/u, '')])].filter((each) => each !== '');

@@ -69,7 +69,8 @@ interface ThreadPanelProps {
   readonly threadId: bigint;
   readonly conversation: Timeline;
   readonly room: Room | undefined;
-  readonly rules: ConversationRules; // The rules of the conversation that contains the thread.
+  // The rules of the thread's conversation, which decide what actions its messages offer.
+  readonly rules: ConversationRules;
 }
 
 export function ThreadPanel({ threadId, conversation, room, rules: conversationRules }: ThreadPanelProps) {
