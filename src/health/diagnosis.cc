@@ -268,8 +268,7 @@ Finding diagnose_non_member(const std::string& trouble) {
   }
   return {"majority", Health::wrong, std::move(description),
           "start the other nodes; check that no running node has the same --id, and that --join or --cluster "
-          "names "
-          "the peer ports of running nodes; run doctor on a member to check the cluster itself"};
+          "names the peer ports of running nodes; run doctor on a member to check the cluster itself"};
 }
 
 Finding diagnose_admins(bool has_admin) {

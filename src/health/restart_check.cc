@@ -10,7 +10,7 @@ namespace {
 
 // A peer that is at most this many entries behind counts as caught up. It applies that many in a fraction of
 // a second, so no write is delayed noticeably.
-constexpr std::uint64_t kMaxLag_entries = 1'000;
+constexpr std::uint64_t kMaxLagEntries = 1'000;
 // A peer counts as reliable only after it has run this long, because a node that crashes soon after every
 // start can be ready for a moment.
 constexpr double kMinUptime_s = 3;
@@ -21,7 +21,7 @@ bool responds(const NodeObservation& node) { return node.report && !node.report-
 
 // Returns how many entries the node has yet to apply, or 0 if it keeps up or does not respond.
 std::uint64_t lag_of(const NodeObservation& node, const RestartSituation& situation) {
-  const bool lags = responds(node) && node.report->applied_index + kMaxLag_entries < situation.commit_index;
+  const bool lags = responds(node) && node.report->applied_index + kMaxLagEntries < situation.commit_index;
   return lags ? situation.commit_index - node.report->applied_index : 0;
 }
 

@@ -39,8 +39,8 @@ std::optional<std::string> to_ascii_host(const std::string& host) {
 // Punycode name. The conversion can turn Unicode digits into a numeric address in an unusual spelling, which
 // libcurl might interpret differently from the address rules.
 std::optional<std::string> normalize_host(CURLU* url) {
-  const auto written = get_url_part(url, CURLUPART_HOST);
-  const auto ascii = written.and_then(to_ascii_host);
+  auto written = get_url_part(url, CURLUPART_HOST);
+  auto ascii = written.and_then(to_ascii_host);
   if (ascii == written) {
     return written;
   }

@@ -22,8 +22,7 @@ namespace {
 
 constexpr const char* kConfirmationAdvice =
     "The new cluster counts as a rehearsal, so it makes no scheduled backups and sends no outgoing requests. "
-    "If "
-    "it replaces the old cluster, run parley cluster confirm-restore after starting it.\n";
+    "If it replaces the old cluster, run parley cluster confirm-restore after starting it.\n";
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;

@@ -159,7 +159,7 @@ Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_
     return std::unexpected(fingerprint.error());
   }
   remove_expired_tokens(folder, now_unix_s);
-  const JoinToken token{*fingerprint, random_bytes(kJoinTokenHalfBytes)};
+  JoinToken token{*fingerprint, random_bytes(kJoinTokenHalfBytes)};
   const std::string file = token_file(folder, token.secret);
   if (const auto stored = write_tls_file(file, payload); !stored) {
     return std::unexpected(stored.error());

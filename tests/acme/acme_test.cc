@@ -21,7 +21,7 @@ using Replacement = std::optional<outbound::Result>;
 constexpr std::int64_t kNow_s = 1'800'000'000;  // 2027-01-15 08:00:00 UTC
 
 class AcmeClient : public testing::Test {
- protected:
+ public:
   void SetUp() override { account.url = client.register_account(account.key_pem, "").value(); }
 
   // Replaces the next `count` responses for `resource`.

@@ -35,8 +35,8 @@ TEST(KeyFile, SameTextGivesTheSameSecretWhicheverEditorSavedIt) {
 TEST(S3CredentialsFile, AcceptsTheUsualForms) {
   for (const char* text :
        {"aws_access_key_id = ID\naws_secret_access_key = se/cr+et=",
-        "\xef\xbb\xbf[other]\r\naws_access_key_id=x\r\n[default]\r\n# a comment\r\nregion = eu\r\n"
-        "aws_access_key_id=ID\r\naws_secret_access_key=se/cr+et=\r\n",
+        ("\xef\xbb\xbf[other]\r\naws_access_key_id=x\r\n[default]\r\n# a comment\r\nregion = eu\r\n"
+         "aws_access_key_id=ID\r\naws_secret_access_key=se/cr+et=\r\n"),
         "[backup]\naccess_key = ID\nsecret_key = se/cr+et=\n",
         "export AWS_ACCESS_KEY_ID=\"ID\"\nexport AWS_SECRET_ACCESS_KEY='se/cr+et='\n",
         "Access key ID,Secret access key\r\nID,se/cr+et=\r\n", "ID:se/cr+et=\n", " ID \nse/cr+et=\n\n"}) {

@@ -29,7 +29,7 @@ constexpr RetentionPolicy kKeepThreeDays{.recent = 0, .daily = 3, .weekly = 0, .
 constexpr const char* kSecret = "correct horse battery staple";
 
 class RepositoryTest : public ::testing::Test {
- protected:
+ public:
   [[nodiscard]] Repository open() const { return Repository::open_for_writing(access, {}).value(); }
   [[nodiscard]] LockOwner owner(base::ClusterId cluster = kOurCluster) {
     return {cluster, [this] { return now_unix_s.load(); }};

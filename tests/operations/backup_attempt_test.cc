@@ -12,7 +12,7 @@ namespace parley::operations {
 namespace {
 
 class BackupAttemptTest : public ::testing::Test {
- protected:
+ public:
   BackupAttemptTest() {
     settings.repository.location = folder.path();
     settings.keep = {.recent = 3, .daily = 0, .weekly = 0, .monthly = 0};

@@ -21,7 +21,7 @@ using ::testing::IsEmpty;
 using ::testing::Pair;
 
 class BackupTaskTest : public ::testing::Test {
- protected:
+ public:
   BackupTaskTest() {
     std::ofstream(folder.path() + "/credentials") << "id:secret";
     nodes.settings.repository = {.location = "s3://bucket",

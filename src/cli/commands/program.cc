@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "args/command_line.h"
@@ -127,7 +128,7 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
   for (const Command* command : parsed.path) {
     const auto data = std::ranges::find(command->options, "--data", &Option::name);
     if (data != command->options.end() && !folder.empty()) {
-      (void)data->parse(folder);
+      std::ignore = data->parse(folder);
     }
   }
 }

@@ -114,7 +114,7 @@ std::expected<base::Address, std::string> parse_host_and_port(std::string host, 
   if (host.empty()) {
     return std::unexpected("the name is missing");
   }
-  if (const base::Address ip{canonical_ip(host), port}; !ip.host.empty()) {
+  if (base::Address ip{canonical_ip(host), port}; !ip.host.empty()) {
     if (base::is_wildcard_address(ip)) {
       return std::unexpected("browsers cannot connect to this wildcard address");
     }

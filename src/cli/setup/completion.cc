@@ -67,10 +67,8 @@ class Completion {
     }
     return fmt::format(
         "The cluster has added this machine as node {0}, so nothing was reversed. The node has yet to catch "
-        "up "
-        "with the chat and its files. {1}. To take the machine out instead, run `parley cluster remove {0}` "
-        "on "
-        "another member.",
+        "up with the chat and its files. {1}. To take the machine out instead, run `parley cluster remove "
+        "{0}` on another member.",
         request_.join->node.value(),
         is_running ? "It keeps running and does that by itself; run the same command again to wait for it"
                    : "It has stopped; run the same command again to start it");

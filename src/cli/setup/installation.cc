@@ -8,6 +8,7 @@
 #include <ctime>
 #include <filesystem>
 #include <sstream>
+#include <tuple>
 
 #include "base/membership_record.h"
 #include "base/os/read_file.h"
@@ -269,7 +270,7 @@ class Installation {
     undo_.delete_additions_on_undo(paths_.tls);
     if (!plan_.needs_ca) {
       // Give the existing CA to the service's user, because the operator may have copied it here as root.
-      (void)run_program({"chown", "--recursive", owner_argument(), paths_.tls});
+      std::ignore = run_program({"chown", "--recursive", owner_argument(), paths_.tls});
       return {};
     }
     // A machine without a battery-backed clock starts in the past until NTP has set the time.
@@ -415,7 +416,7 @@ class Installation {
     }
     if (takes_over_backup_folder()) {
       // A network file system may refuse this. `parley cluster doctor` then reports the failing backups.
-      (void)run_program({"chown", "--recursive", owner_argument(), restore.location});
+      std::ignore = run_program({"chown", "--recursive", owner_argument(), restore.location});
     }
     return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
   }

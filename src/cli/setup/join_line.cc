@@ -97,8 +97,7 @@ std::expected<JoinLine, std::string> parse_join_line(std::string_view pasted) {
     if (tls::parse_join_token(pasted)) {
       return std::unexpected(
           "this is a join token from `parley cluster code`, which only `parley cluster join-tls` accepts; "
-          "run "
-          "`parley cluster invite` on a member to get a join line");
+          "run `parley cluster invite` on a member to get a join line");
     }
     return damaged_line(fmt::format("this is not a join line, whose code begins with {}", kArgumentPrefix));
   }

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <tuple>
 
 #include "base/net/unix_socket.h"
 #include "base/os/file_descriptor.h"
@@ -116,7 +117,8 @@ base::Result<void> NodeService::start_with_systemd(const std::stop_token& stop) 
   if (started || stop.stop_requested()) {
     return started;
   }
-  (void)run_program({"journalctl", "--sync"});  // Without this, the node's last lines may be missing below.
+  // Wait until the journal has stored what the node logged, so that the query below includes the last lines.
+  std::ignore = run_program({"journalctl", "--sync"});
   const std::string log =
       run_program({"journalctl", "--quiet", "--output=cat", since, "--identifier=parleyd"}).value_or("");
   return log.empty() ? started : start_failure(log);

@@ -22,7 +22,7 @@ base::Result<std::string> run_program(const std::vector<std::string>& command, c
   if (!poll_until([&child] { return child->poll_exit().has_value(); }, std::chrono::years(1), stop)) {
     return std::unexpected(base::refused(base::Code::cancelled, "INTERRUPTED", "interrupted"));
   }
-  const std::string output(base::trimmed(base::read_regular_file(log).value_or("")));
+  std::string output(base::trimmed(base::read_regular_file(log).value_or("")));
   if (child->wait() != 0) {
     return refusal("PROGRAM", output.empty() ? command.front() + " failed, or is not installed" : output);
   }

@@ -93,8 +93,7 @@ std::string describe_backups(const Summary& summary) {
   if (summary.is_backup_location_default) {
     text +=
         " They stay on this machine, and are lost if its disk fails. Keep a copy on another machine, or "
-        "choose "
-        "another location with `parley setup --backup-to LOCATION`.";
+        "choose another location with `parley setup --backup-to LOCATION`.";
   } else if (!summary.backup_location.contains("://")) {
     text += " Keep a copy on another machine.";
   }

@@ -107,7 +107,7 @@ std::optional<std::string> InboundPeerConnection::process_hello(const node::Hell
   if (const auto& keyring = context_.options.encryption.keyring;
       keyring && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
       keyring->refuses_joins(std::time(nullptr))) {
-    const std::string reason =
+    std::string reason =
         "the cluster's CA is being rotated; wait until that has finished, and then fetch the new CA with a "
         "new join token";
     log_.report(context_, context_.describe_rejection(hello, hello.peer_address, reason));

@@ -133,7 +133,7 @@ backup::Status BackupMaker::stream_backup(BackupSink& sink, const std::stop_toke
 
 bool BackupMaker::pass_read_barrier(const std::stop_token& stop) {
   static constexpr std::chrono::seconds kBarrierTimeout{10};
-  const auto start_read = [this](auto done) {
+  const auto start_read = [this](const auto& done) {
     node_.read(ReadMode::linearizable, std::chrono::steady_clock::now() + kBarrierTimeout,
                [done](const base::Result<chat::Reader*>& reader, const AsOf&) { done(reader.has_value()); });
   };

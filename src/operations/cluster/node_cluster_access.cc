@@ -88,7 +88,7 @@ std::int64_t NodeClusterAccess::now_unix_s() const { return node_.server_time_un
 template <class T>
 base::Result<T> NodeClusterAccess::query_state(node::ReadMode mode,
                                                std::function<base::Result<T>(chat::Reader&)> query) {
-  return waiter_->call<T>(base::Outcome::refused, [&](auto done) {
+  return waiter_->call<T>(base::Outcome::refused, [&](const auto& done) {
     node_.read(
         mode, record_call_deadline(),
         [done, query = std::move(query)](base::Result<chat::Reader*> reader, const node::AsOf&) {
@@ -182,7 +182,7 @@ base::Result<chat::CommandResult> NodeClusterAccess::propose(const Record& recor
                             .value = record.value,
                             .expected_version = record.version};
   command.request.content_digest = chat::content_digest(command);
-  return waiter_->call<chat::CommandResult>(base::Outcome::unknown, [&](auto done) {
+  return waiter_->call<chat::CommandResult>(base::Outcome::unknown, [&](const auto& done) {
     node_.write(std::move(command), record_call_deadline(), done);
   });
 }

@@ -204,9 +204,8 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
   // proxy. That node should report the error behind the backoff.
   if (stalled_s() > kStalled_s && state.backoff.retry_unix_s <= cluster_.now_unix_s()) {
     return "The work on the certificate has made no progress for over two minutes. Check that a majority of "
-           "the "
-           "nodes is running and has free disk space, and that every node runs this release. If so, the ACME "
-           "server is slow, and the cluster keeps waiting for it.";
+           "the nodes is running and has free disk space, and that every node runs this release. If so, the "
+           "ACME server is slow, and the cluster keeps waiting for it.";
   }
   return "";
 }

@@ -45,8 +45,7 @@ std::optional<ActivityRow> ActivityTable::oldest_unread_beyond(const MembershipK
 std::vector<ActivityRow> ActivityTable::oldest_unread(AccountId account, Position up_to, std::size_t limit) {
   return sql_.all<ActivityRow>(
       "SELECT * FROM activity INDEXED BY activity_by_unread WHERE account = ? AND unread = 1 AND position <= "
-      "? "
-      "ORDER BY position, is_thread LIMIT ?",
+      "? ORDER BY position, is_thread LIMIT ?",
       account, up_to, limit);
 }
 
