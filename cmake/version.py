@@ -69,7 +69,7 @@ def changelog(version: str, unix_s: int) -> str:
 
 
 def write_if_changed(path: Path, content: bytes) -> None:
-    """Leaves an unchanged file untouched, so that nothing is rebuilt."""
+    """Writes `content` to `path` only if the file differs, so that an unchanged file triggers no rebuild."""
     if not path.exists() or path.read_bytes() != content:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)

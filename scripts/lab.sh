@@ -16,10 +16,12 @@ END
 }
 
 dev_lab() {
-  # ./dev has changed to the repository's root, but the user's relative paths refer to the previous folder.
+  # Remember the folder from which the user ran ./dev, which has since changed to the repository's root. parley-lab must
+  # run in the user's folder, so that relative paths in its arguments work.
   local callers_folder=$OLDPWD
   [[ ! ${1:-} =~ ^--(schedules|seed|protocol|threads|json|check)(=|$) ]] || set -- compare "$@"
-  # The build must not disturb the program's output, or consume the commands that are piped to a client.
+  # Send the build's output to stderr and give the build no input, because stdout and stdin belong to parley-lab. For
+  # example, the user may pipe commands into `./dev lab client`.
   { require_packages build && build_targets release parley-lab; } >&2 </dev/null || exit
   cd "$callers_folder" || exit
   exec "$REPO_ROOT/build/release/parley-lab" "$@"

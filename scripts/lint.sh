@@ -58,7 +58,7 @@ check_spelling() {
 check_shell() { git ls-files -- dev .ci/run '*.sh' 'packaging/debian/p*' | xargs shellcheck -S warning; }
 check_python() { git ls-files -- '*.py' | xargs flake8 --extend-ignore=E501; }
 check_proto() { proto/check.sh; }
-# Only Debian's own Python finds python3-protobuf.
+# Use /usr/bin/python3, because another Python on the PATH could not import Debian's package python3-protobuf.
 check_api_reference() { /usr/bin/python3 -B docs/tools/api_reference.py --check; }
 
 # run_checks NAME…: runs check_NAME for every name, even after a failure, so that one run shows all problems.
@@ -75,7 +75,7 @@ lint_web_app() {
   npm_run lint
 }
 
-# lint_clang_tidy all|changed
+# lint_clang_tidy all|changed: runs clang-tidy on all C++ files, or on those that differ from base_commit.
 lint_clang_tidy() {
   local base='' units
   [[ $1 == all ]] || base=$(base_commit)

@@ -77,7 +77,8 @@ unpack_packages() {
 
 has_program() { command -v "$1" >/dev/null || [[ -x /usr/sbin/$1 ]]; }
 
-# is_installed ENTRY: succeeds if an entry of a packages_… list is present.
+# is_installed ENTRY: ENTRY is PACKAGE or PACKAGE=PROGRAM, from one of the packages_GROUP arrays above. Succeeds if the
+# program is found or, for an entry without a program, if the package is installed.
 is_installed() {
   if [[ $1 == *=* ]]; then
     has_program "${1#*=}"
@@ -88,7 +89,8 @@ is_installed() {
   fi
 }
 
-# is_unpacked ENTRY: succeeds if an entry of an unpacked_… list is unpacked or installed.
+# is_unpacked ENTRY: ENTRY is a PACKAGE=PROGRAM pair from one of the unpacked_GROUP arrays above. Succeeds if the
+# program has been extracted into build/unpacked, or is installed on the system.
 is_unpacked() {
   local program=${1#*=}
   [[ -x build/unpacked/usr/sbin/$program || -x build/unpacked/usr/bin/$program ]] || has_program "$program"

@@ -8,7 +8,8 @@ client_addresses=() peer_addresses=() http_addresses=() node_commands=() node_pi
 
 count_of_nodes() { [[ $1 == 1 ]] && echo '1 node' || echo "$1 nodes"; }
 
-# Sets node_count and data_folder from the command line and from the existing data.
+# Sets node_count and data_folder from the command line. Without --nodes, node_count is the number of node folders that
+# already exist in data_folder, or 5 if there are none.
 parse_run_arguments() {
   local existing
   data_folder=$REPO_ROOT/parley-data
@@ -30,7 +31,7 @@ parse_run_arguments() {
 
 port_is_free() { ! { exec 3<>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null; }
 
-# first_free_port FROM
+# first_free_port FROM: prints the lowest free port that is FROM or higher.
 first_free_port() {
   local port=$1
   until port_is_free "$port"; do

@@ -152,8 +152,10 @@ soak_steady() { run_python_soak stable_leader "$@"; }
 
 # ---- Operations
 
-# release_commit [VERSION|COMMIT]: prints the commit of a release in docs/releases.md (default: the last one), or the
-# commit that a full version names after its "+g". Any other argument is treated as a commit.
+# release_commit [VERSION|COMMIT]: prints the git commit that the argument stands for:
+# - For a version listed in docs/releases.md, the commit of that release. The default is the last one listed.
+# - For a version that ends in "+gCOMMIT", that commit.
+# - Any other argument is treated as a commit.
 release_commit() {
   local listed
   listed=$(awk -v version="${1:-}" '$2 ~ /^[0-9]/ && $4 ~ /^[0-9a-f]+$/ && (version == "" || $2 == version) { commit = $4 }
@@ -161,7 +163,7 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
-# The old release is built from its commit on first use, and kept in build/released.
+# Tests an upgrade from an older release, which is built from its commit on first use and kept in build/released.
 soak_upgrade() {
   local commit folder
   commit=$(release_commit "${1:-}")
@@ -175,7 +177,8 @@ soak_upgrade() {
   PARLEY_RELEASED=$folder/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
-# Debian 12 packages no S3 server, so SeaweedFS comes from the PATH or from conda-forge.
+# Tests backups against SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program is taken
+# from the PATH or installed from conda-forge.
 soak_s3() {
   local weed
   weed=$(command -v weed) || weed=$REPO_ROOT/build/seaweedfs/bin/weed

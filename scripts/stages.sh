@@ -26,9 +26,11 @@ stage_log() {
 # children_cpu_seconds PID: prints the CPU time of the process's finished children, including their own children.
 children_cpu_seconds() { awk -v hertz="$(getconf CLK_TCK)" '{ print int(($16 + $17) / hertz) }' "/proc/$1/stat"; }
 
-# run_stage LOG_FOLDER STAGE: runs the stage's command, and writes its duration, CPU time and exit code to LOG.result.
-# Unless the output is a terminal, it is also written to LOG, which is renamed to LOG.failed if the command fails.
-# .ci/run prints those files at its end. The stage has a subshell of its own, so that its CPU time excludes the tracks'.
+# run_stage LOG_FOLDER STAGE: runs the stage's command, and writes its duration, CPU time and exit code to LOG.result,
+# where LOG is the path that stage_log prints. Unless the output goes to a terminal, it is also copied to LOG. If the
+# command fails, LOG is renamed to LOG.failed, which .ci/run prints at its end.
+#
+# The function runs in a subshell, so that the measured CPU time does not include stages that run in the background.
 run_stage() (
   local log command started=$SECONDS code=0 pid=$BASHPID
   log=$(stage_log "$@")
@@ -44,7 +46,8 @@ run_stage() (
   return "$code"
 )
 
-# run_track LOG_FOLDER TRACK STAGE…: runs those of the stages that belong to the track.
+# run_track LOG_FOLDER TRACK STAGE…: the body of the background job named TRACK. Runs, in order, those of the given
+# stages that name this job in their last field, and prints each stage's output when the stage ends.
 run_track() {
   local logs=$1 track=$2 stage output
   [[ $track != idle ]] || renice -n 19 -p "$BASHPID" >/dev/null
@@ -55,7 +58,7 @@ run_track() {
   done
 }
 
-# stage_row NAME SECONDS [CPU_SECONDS BUDGET RESULT]
+# stage_row NAME SECONDS [CPU_SECONDS BUDGET RESULT]: prints one row of the table of results, with the times in minutes.
 stage_row() {
   printf '%-22s %5d.%d min' "$1" $(($2 / 60)) $(($2 % 60 / 6))
   [[ $# == 2 ]] || printf ' %5d.%d min %4d min  %s' $(($3 / 60)) $(($3 % 60 / 6)) "$4" "$5"

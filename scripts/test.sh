@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # ./dev test and ./dev sim. scripts/stages.sh explains the format of the stage lists.
 #
-# The tests mostly wait, so the stages of the web app run beside those of the server. They share one track, because each
-# of them regenerates the web app's API code. The track starts only after the fault tolerance suite, which measures how
-# long a cluster is unavailable and so must not compete for the CPU.
+# The tests mostly wait, so the stages of the web app run beside those of the server. The web app's stages run one after
+# the other in a single background job (a "track"), because each of them regenerates the web app's API code. That track
+# starts only after the fault tolerance suite, which measures how long a cluster is unavailable and so must not compete
+# for the CPU.
 
 # The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
 core_suites=(main_suite persistence_suite fault_tolerance_suite)
@@ -21,8 +22,9 @@ quick_stages=(
   'browser journey      |  2 | test_core_browser_spec            | web'
   'unit and simulation  |  5 | test_labels release unit sim'
 )
-# .ci/run starts its background work when the log of the stage "core process suites" appears. The stage "build asan"
-# finishes whatever the idle track has not built by then.
+# Do not rename the stage "core process suites" without updating .ci/run, which starts clang-tidy in the background when
+# that stage's log appears. The stage "prebuild asan" runs in the background at the lowest priority (the track "idle"),
+# and "build asan" finishes whatever it has not built by then.
 all_stages=(
   'install              |  2 | require_packages build test webkit'
   'build release        | 11 | build_targets release'
@@ -66,7 +68,8 @@ test_core_browser_spec() { npm_run e2e "$core_browser_spec" --grep-invert @long;
 test_other_browser_specs() { npm_run e2e --grep-invert "@long|$core_browser_spec"; }
 test_views_and_long_browser_specs() { npm_run test:look && npm_run e2e --grep @long; }
 
-# Runs one journey through the web app in WebKit, Safari's engine. Only Debian's own Python finds Debian's Selenium.
+# Runs one journey through the web app in WebKit, Safari's engine. It uses /usr/bin/python3, because another Python on
+# the PATH could not import Debian's Selenium package.
 test_webkit() { xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release; }
 
 test_selection() {

@@ -1,4 +1,4 @@
-// For the state machine.
+// The precompiled header for the state machine.
 #pragma once
 
 #include "standard.h"

@@ -1,4 +1,4 @@
-// For the code that calls the API through gRPC.
+// The precompiled header for the code that calls the API through gRPC.
 #pragma once
 
 #include "standard.h"

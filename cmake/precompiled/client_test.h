@@ -1,4 +1,4 @@
-// For the tests that call the API through gRPC.
+// The precompiled header for the tests that call the API through gRPC.
 #pragma once
 
 #include "client.h"

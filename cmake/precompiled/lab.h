@@ -1,4 +1,4 @@
-// For the lab.
+// The precompiled header for the lab (`parley-lab`).
 #pragma once
 
 #include "standard.h"

@@ -1,4 +1,5 @@
-// spdlog, for the headers in this folder that need it.
+// Precompiles spdlog and its most common template instantiations. The precompiled headers node.h and server.h
+// include this file.
 #pragma once
 
 #include <spdlog/spdlog.h>

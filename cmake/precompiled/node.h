@@ -1,4 +1,4 @@
-// For the node and for the code that runs whole nodes.
+// The precompiled header for the node's code, and for code that runs whole nodes.
 #pragma once
 
 #include "logging.h"

@@ -1,4 +1,4 @@
-// For the tests of the state machine and of the node.
+// The precompiled header for the tests of the state machine and of the node.
 #pragma once
 
 #include "node.h"

@@ -1,4 +1,4 @@
-// For the layers that serve the API.
+// The precompiled header for the layers that serve the API.
 #pragma once
 
 #include "logging.h"

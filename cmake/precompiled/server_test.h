@@ -1,4 +1,4 @@
-// For the tests of the layers that serve the API.
+// The precompiled header for the tests of the layers that serve the API.
 #pragma once
 
 #include "server.h"

@@ -1,4 +1,5 @@
-// For the tests that no other header in this folder fits.
+// The default precompiled header for tests. A test target uses it if none of the more specific headers in
+// this folder fits.
 #pragma once
 
 #include "standard.h"

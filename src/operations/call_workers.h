@@ -27,8 +27,8 @@ class CallWorkers {
   CallWorkers(const CallWorkers&) = delete;
   CallWorkers& operator=(const CallWorkers&) = delete;
 
-  // Never blocks. The job is refused if the queue is full, if the deadline passes while the job is queued, or
-  // if the workers stop.
+  // Queues `job` for a worker thread, and never blocks. The job is refused if the queue is full, if the
+  // deadline passes while the job is queued, or if the workers stop.
   void submit(node::Deadline deadline, Job job);
   // Refuses the queued jobs, and waits for the running ones. Call it from one thread only.
   void stop();

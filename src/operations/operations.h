@@ -30,9 +30,11 @@ struct OperationsSettings {
   std::string data_folder;
   bool accepts_plaintext = false;  // True if the node accepts connections without TLS.
   outbound::ClientOptions outgoing;
-  std::optional<PublicCertificateSettings> acme;  // Empty if ACME is off. Needs a keyring.
-  std::optional<BackupSettings> backups;          // Empty if this node makes no backups.
-  // Calls gateway::PeerTransport::renew_connections(), which a CA rotation needs.
+  // Empty if ACME is off. Ignored if the node runs without TLS.
+  std::optional<PublicCertificateSettings> acme;
+  std::optional<BackupSettings> backups;  // Empty if this node makes no backups.
+  // Calls gateway::PeerTransport::renew_connections(). A CA rotation uses it to replace the peer connections
+  // that still use outdated certificates. Returns true once none is left to replace.
   std::function<bool()> renew_peer_connections;
 };
 

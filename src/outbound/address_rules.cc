@@ -18,7 +18,7 @@ constexpr auto kSpecialRanges = std::to_array<std::string_view>({
     "127.0.0.0/8",      // Loopback
     "169.254.0.0/16",   // Link-local, which includes the metadata services of cloud providers
     "172.16.0.0/12",    // Private
-    "192.0.0.0/24",     // Protocol assignments
+    "192.0.0.0/24",     // Reserved for IETF protocols, such as DS-Lite
     "192.0.2.0/24",     // Documentation
     "192.88.99.0/24",   // 6to4 relays
     "192.168.0.0/16",   // Private
@@ -26,7 +26,7 @@ constexpr auto kSpecialRanges = std::to_array<std::string_view>({
     "198.51.100.0/24",  // Documentation
     "203.0.113.0/24",   // Documentation
     "224.0.0.0/3",      // Multicast, reserved and broadcast
-    "2001::/23",        // Protocol assignments, including Teredo tunnels to any IPv4 address
+    "2001::/23",        // Reserved for IETF protocols, such as Teredo tunnels to any IPv4 address
     "2001:db8::/32",    // Documentation
     "2002::/16",        // 6to4 tunnels to any IPv4 address
     "3fff::/20",        // Documentation

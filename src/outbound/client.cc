@@ -52,8 +52,8 @@ struct Client::State {
     if (is_restricted && !destination->is_https) {
       return refuse_address("the URL must begin with https://");
     }
-    // Look up the name here, unless there is a proxy and the address rules do not apply to this URL. The
-    // proxy then looks it up, because a machine behind a proxy often has no DNS.
+    // Resolve the host name on this node if the address rules must check its addresses, or if there is no
+    // proxy. Otherwise leave the lookup to the proxy, because a machine behind a proxy often has no DNS.
     if (!destination->is_host_numeric && (is_restricted || options.proxy.empty())) {
       auto addresses = look_up_name(options.lookup ? options.lookup : base::HostResolver::system_lookup,
                                     destination->host, deadline, stop);
@@ -93,8 +93,9 @@ struct Client::State {
 
   const ClientOptions options;
   std::mutex mutex;
-  // libcurl reuses a connection by its host name. Each URL source has its own sessions, so that a URL from
-  // the API never reuses a connection that was opened without the address rules.
+  // The libcurl sessions that are not in use, with their open connections. libcurl reuses any open connection
+  // to the same host name. So URLs from the API and URLs from the settings have separate sessions: otherwise
+  // a URL from the API could reuse a connection that was opened without checking the address rules.
   std::map<UrlSource, std::vector<std::unique_ptr<CurlSession>>> idle_sessions;
 };
 

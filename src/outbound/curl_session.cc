@@ -11,7 +11,8 @@ namespace parley::outbound {
 namespace {
 
 constexpr std::size_t kMaxResponseHeaderBytes = std::size_t{64} << 10;
-// libcurl divides this time among a host's addresses, so one dead address does not use up the whole request.
+// The time limit for connecting to a server. libcurl divides it among the host's addresses, so that one dead
+// address does not use up all of it.
 constexpr std::chrono::milliseconds kConnectTimeout = std::chrono::seconds(15);
 
 using CurlList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
@@ -90,7 +91,8 @@ void set_method_and_body(CURL* transfer, const Request& request) {
   }
 }
 
-// libcurl copies all of these values, so they need not outlive this function.
+// Sets the minimum TLS version, the trusted CAs and the AWS credentials of `transfer`. libcurl copies these
+// values, so they need not outlive this function.
 void set_credentials(CURL* transfer, const Request& request) {
   curl_easy_setopt(transfer, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   if (!request.trusted_cas_pem.empty()) {
@@ -108,9 +110,10 @@ void set_credentials(CURL* transfer, const Request& request) {
   }
 }
 
-// With `has_fallback`, connecting gets only half of its time, which leaves time for the next address.
+// Sets the timeouts for the whole transfer and for connecting. `has_fallback` means that another address will
+// be tried if this one fails. The connect timeout is then halved, to leave time for that address.
 void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline, bool has_fallback) {
-  // A timeout of 0 would mean no timeout.
+  // Allow at least 1 ms even if the deadline has passed, because libcurl takes 0 to mean no timeout.
   const auto left =
       std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()),
                std::chrono::milliseconds(1));
@@ -147,7 +150,7 @@ Failure describe_failure(CURLcode code, const std::string& host, std::string_vie
     case CURLE_OPERATION_TIMEDOUT:
       return {FailureKind::timed_out, fmt::format("{} did not respond in time", host)};
     case CURLE_COULDNT_RESOLVE_PROXY:
-      // libcurl's own text may quote the proxy's URL, including the password.
+      // Leave out libcurl's error message, because it may quote the proxy's URL, including the password.
       return {FailureKind::unreachable,
               fmt::format("the request to {} failed: the proxy's URL is malformed or its host name was not "
                           "found; check the setting outgoing-proxy",
@@ -168,7 +171,8 @@ Result CurlSession::perform(const Request& request, const Destination& destinati
   for (Destination remaining = destination;; remaining.addresses.erase(remaining.addresses.begin())) {
     bool has_connected = false;
     Result result = transfer_once(request, remaining, deadline, stop, has_connected);
-    // A request that may have reached the server is never repeated.
+    // Go on to the host's next address only if no connection was made. Once connected, the request may have
+    // reached the server, and must not be sent twice.
     if (result || has_connected || !needs_own_fallback(remaining) || stop.stop_requested() ||
         result.error().kind == FailureKind::untrusted || std::chrono::steady_clock::now() >= deadline) {
       return result;
@@ -232,7 +236,8 @@ std::vector<std::string> CurlSession::pin_addresses(const Destination& destinati
   }
   std::vector<std::string> instructions;
   if (!pinned_host_.empty()) {
-    // Remove the previous entry from libcurl's DNS cache, where it would never expire.
+    // Remove the host that an earlier request pinned from libcurl's DNS cache, because pinned entries never
+    // expire.
     instructions.push_back("-" + pinned_host_);
   }
   pinned_host_ = destination.host + ":" + destination.port;

@@ -24,11 +24,13 @@ class CurlSession {
                                std::chrono::steady_clock::time_point deadline, const std::stop_token& stop);
 
  private:
-  // Runs one transfer. Sets `has_connected` just before the request is sent.
+  // Makes one attempt at the request. Sets `has_connected` just before the request is sent, so that perform()
+  // does not repeat a request that may have reached the server.
   [[nodiscard]] Result transfer_once(const Request& request, const Destination& destination,
                                      std::chrono::steady_clock::time_point deadline,
                                      const std::stop_token& stop, bool& has_connected);
-  // libcurl tries all addresses itself, except through a proxy, to which it can pass only one.
+  // Returns true if perform() must try the destination's addresses one by one. Normally libcurl does that
+  // itself, but it can pass only one address to a proxy.
   [[nodiscard]] bool needs_own_fallback(const Destination& destination) const {
     return !proxy_.empty() && destination.addresses.size() > 1;
   }

@@ -36,8 +36,9 @@ std::optional<std::string> to_ascii_host(const std::string& host) {
 }
 
 // Rewrites the URL's host in ASCII, and returns it. Returns nullopt if a non-ASCII host does not convert to a
-// Punycode name. The conversion can turn Unicode digits into a numeric address in an unusual spelling, which
-// libcurl might interpret differently from the address rules.
+// Punycode name. For example, a host of Unicode digits can convert to an IP address in an unusual spelling.
+// Such a host is rejected, because libcurl might connect to a different address than the address rules
+// checked.
 std::optional<std::string> normalize_host(CURLU* url) {
   auto written = get_url_part(url, CURLUPART_HOST);
   auto ascii = written.and_then(to_ascii_host);

@@ -15,7 +15,8 @@ struct Destination {
   std::string host;  // An IPv6 address is in brackets.
   std::string port;
   bool is_host_numeric = false;
-  // Numeric, and without brackets. Empty if a proxy will look up the name.
+  // The IP addresses of `host` to which the request may connect. An IPv6 address has no brackets here. The
+  // list is empty if a proxy will look up the host name.
   std::vector<std::string> addresses;
 };
 

@@ -63,7 +63,7 @@ enum class FailureKind : std::uint8_t {
   untrusted,           // The TLS handshake failed, for example because the certificate is not trusted.
   timed_out,           // The request exceeded its timeout.
   response_too_large,  // The response exceeded its size limit.
-  cancelled,           // The caller or the client stopped.
+  cancelled,           // A stop was requested through the caller's stop token.
 };
 
 struct Failure {

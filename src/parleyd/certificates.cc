@@ -107,8 +107,9 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
   } else if (const auto as_service = Certificates::open(options); !as_service) {
     const std::string message = "the user " + owner->name + ", who owns " + options.data_folder +
                                 ", cannot start the node: " + as_service.error();
-    // If the owner cannot access even the data folder, the service probably sees different paths, as in a
-    // container. The failure is then only a warning.
+    // The owner could not open the certificates. That is an error if the owner can access the data folder. If
+    // not even that is possible, the service probably sees different paths than this command, as in a
+    // container. The check then proves nothing, so its failure is only a warning.
     if (::access(options.data_folder.c_str(), X_OK) == 0) {
       return std::unexpected(message);
     }

@@ -113,7 +113,7 @@ constexpr Flag kFlags[] = {
 
 // What the command line says about each flag, by the flag's name.
 struct FlagValues {
-  std::map<std::string, std::vector<std::string>> texts;  // A repeated flag has several. The last one counts.
+  std::map<std::string, std::vector<std::string>> texts;  // Each flag's values, in the order given.
   std::map<std::string, bool> switches;
 };
 
@@ -157,10 +157,11 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
                      (suggestion ? "; did you mean " + std::string(*suggestion) + "?" : std::string()));
 }
 
-// Returns the value that counts among the values `given` for one flag.
+// Returns the value to use for `flag`, which may be repeated on the command line: the last one in `given`.
 std::expected<std::string, EarlyExit> last_value(const std::string& flag,
                                                  const std::vector<std::string>& given) {
-  // Using only the last of several values could create a single-node cluster or leave a host name unserved.
+  // Reject different values for the flags below, instead of silently using the last one. For example, a user
+  // who repeats --cluster once for each node would otherwise create a single-node cluster.
   const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
   const std::string repeated = flag + " is given " + std::to_string(given.size()) + " times; ";
   for (const auto& [list_flag, items] : {std::pair("--cluster", "nodes"),
@@ -202,7 +203,8 @@ std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>&
   if (parsed.action == args::ParseAction::version) {
     return std::unexpected(EarlyExit{0, program.name + " " + program.version});
   }
-  // The word check-config may appear anywhere among the flags, so the loop below handles unexpected words.
+  // The parser reports check-config as an unexpected word, but that word is allowed anywhere among the flags.
+  // So ignore this kind of error here. The loop below rejects all other unexpected words.
   if (parsed.action == args::ParseAction::error && parsed.error_kind != args::ErrorKind::unexpected_words) {
     return usage_error(parsed.error);
   }

@@ -18,14 +18,15 @@
 namespace parley::parleyd {
 namespace {
 
-// Root has read these files while parsing the settings, but the service runs as `owner`.
+// Checks that `owner`, as whom the service runs, can read `options.operations_files`. Parsing the settings
+// has read these files already, but as root, which proves nothing about `owner`.
 std::expected<void, std::string> check_operations_files(const Options& options,
                                                         const std::optional<FolderOwner>& owner) {
   if (!owner || options.operations_files.empty()) {
     return {};
   }
-  // If the owner cannot access even the data folder, the service probably sees different paths, as in a
-  // container.
+  // Skip reading the files if the service's user (`owner`) cannot access even the data folder. The service
+  // then probably sees different paths, as in a container, so a failure to read them here would mean nothing.
   const bool is_owner = ::geteuid() == owner->user || switch_user(*owner).has_value();
   if (!is_owner || ::access(options.data_folder.c_str(), X_OK) != 0) {
     return {};
@@ -84,7 +85,9 @@ std::vector<std::string> collect_warnings(const Options& options) {
 }
 
 int check_config(const Options& options) {
-  const auto owner = other_owner_of(options.data_folder);  // check_certificates() may give up root's rights.
+  // Look up the folder's owner first. other_owner_of() works only as root, and check_certificates() may give
+  // up root's rights.
+  const auto owner = other_owner_of(options.data_folder);
   const auto warnings = check_certificates(options);
   const auto checked = warnings ? check_operations_files(options, owner) : std::unexpected(warnings.error());
   if (!checked) {

@@ -1,5 +1,5 @@
-// Finds the problems of valid settings that only show on this machine, such as a name that resolves to a
-// loopback address or an expired certificate. Call these functions on the main thread.
+// Finds problems that parsing the settings cannot detect because they depend on this machine, such as an
+// expired certificate or a name that resolves to a loopback address. Call these functions on the main thread.
 #pragma once
 
 #include <string>
@@ -16,8 +16,9 @@ namespace parley::parleyd {
 // Returns the likely mistakes in the settings, with which the node can nevertheless run.
 [[nodiscard]] std::vector<std::string> collect_warnings(const Options& options);
 
-// Implements `parleyd check-config`, and returns its exit code. If root runs it, the process may continue as
-// the owner of the data folder.
+// Implements `parleyd check-config`, and returns its exit code. If root runs it, the process may give up
+// root's rights and switch to the user who owns the data folder, to check that this user can read the node's
+// files.
 [[nodiscard]] int check_config(const Options& options);
 
 }  // namespace parley::parleyd

@@ -65,8 +65,8 @@ bool is_ignored_entry(const std::string& name) {
          std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
-// Lists the entries of `folder`, except for the ignored ones. Fails at the first entry that `is_ours`
-// rejects.
+// Lists the entries of `folder`, except for those that is_ignored_entry() matches, such as "lost+found".
+// Returns an error if `is_ours` returns false for an entry, which means that a Parley node did not create it.
 std::expected<std::vector<fs::path>, std::string> list_node_entries(
     const fs::path& folder, const std::function<bool(const std::string&)>& is_ours) {
   std::error_code error;
@@ -161,12 +161,15 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   if (entries->paths.empty()) {
     return {};
   }
-  // The blobs move first. If they stayed behind after a failure, a new state would delete them as unused.
+  // Move the blobs before the other files. Otherwise an interrupted move could leave blobs in the data folder
+  // without their state. The next start would create an empty state, and delete those blobs as unreferenced.
   std::vector<fs::path> paths = entries->paths;
   const auto is_blob = [store = fs::path(path) / blobs::kFolder](const fs::path& entry) {
     return entry.parent_path() == store;
   };
-  std::ranges::rotate(paths, std::ranges::find_if(paths, is_blob));  // The blobs are last in the list.
+  // `paths` ends with the entries of the blob folder. std::rotate brings them to the front, so that they are
+  // moved first.
+  std::ranges::rotate(paths, std::ranges::find_if(paths, is_blob));
   const auto aside = move_aside(files, path, paths);
   if (!aside) {
     return std::unexpected(aside.error());
@@ -187,8 +190,9 @@ std::uint64_t file_system_type(const std::string& path) {
 }
 
 std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type) {
-  // These file systems cause only a warning, because usually just one machine mounts them. FUSE is listed
-  // because of sshfs and GlusterFS, and 9p because virtual machines use it for their disks.
+  // The types of file systems that several machines can mount at once. A data folder on one of them causes a
+  // warning instead of an error, because usually just one machine mounts it. FUSE is listed because of sshfs
+  // and GlusterFS, and 9p because virtual machines use it for their disks.
   constexpr std::pair<std::uint64_t, std::string_view> kShared[] = {
       {0x6969, "NFS"},      {0x517b, "SMB"},           {0xff534d42, "SMB"},  {0xfe534d42, "SMB"},
       {0x00c36400, "Ceph"}, {0x0bd00bd0, "Lustre"},    {0x01161970, "GFS2"}, {0x7461636f, "OCFS2"},

@@ -26,21 +26,24 @@ std::optional<FolderOwner> other_owner_of(const std::string& folder) {
                      .name = account != nullptr ? account->pw_name : std::to_string(folder_status.st_uid)};
 }
 
-// Uses setfsuid() instead of calling chown() afterwards, so that no root-owned file remains if the process is
-// killed.
+// Calls setfsuid(), so that new files belong to the folder's owner from the moment of their creation. Calling
+// chown() after creating each file would leave a root-owned file behind if the process were killed in
+// between.
 void create_files_as_owner_of(const std::string& data_folder) {
   const auto owner = other_owner_of(data_folder);
   struct stat log{};
-  // A log that belongs to root shows that the node normally runs as root, as it may in a container.
+  // Change nothing if the `log` folder belongs to root. The node then normally runs as root, as it may in a
+  // container, so new files should belong to root too.
   if (!owner || (::stat((data_folder + "/log").c_str(), &log) == 0 && log.st_uid == 0)) {
     return;
   }
-  // Without this bit setfsuid() drops root's file permissions. If a container forbids setting the bit, the
-  // process continues with the owner's permissions.
+  // SECBIT_NO_SETUID_FIXUP lets the process keep root's access to all files after setfsuid(). If a container
+  // forbids setting this bit, the process continues with only the permissions of the folder's owner.
   ::prctl(PR_SET_SECUREBITS, ::prctl(PR_GET_SECUREBITS) | SECBIT_NO_SETUID_FIXUP);
   ::setfsgid(owner->group);
   ::setfsuid(owner->user);
-  // setfsuid() reports no errors, but returns the previous value.
+  // setfsuid() reports no errors, but returns the previous value. A second call therefore shows whether the
+  // first one succeeded.
   if (std::cmp_not_equal(static_cast<uid_t>(::setfsuid(owner->user)), owner->user)) {
     fmt::print(stderr,
                "warning: {} belongs to {}, but new files in it will belong to root; run parleyd as {}\n",

@@ -13,7 +13,7 @@ namespace parley::parleyd {
 struct FolderOwner {
   uid_t user = 0;
   gid_t group = 0;
-  std::string name;  // The numeric user id, if the user has no name.
+  std::string name;  // The user's name, or the numeric user id if the user has no name.
 };
 
 // Returns the owner of `folder` if this process runs as root and the folder belongs to another user.

@@ -12,8 +12,9 @@
 
 namespace parley::parleyd {
 
-// Installs the default logger. Its constructor starts a thread, so main() creates it after prepare_process(),
-// and before anything else that has threads.
+// Installs the default logger. The constructor starts a thread, which must inherit the signal mask that
+// prepare_process() sets. main() therefore creates this object after that call, and before anything else that
+// has threads.
 class LoggingScope {
  public:
   LoggingScope();

@@ -106,8 +106,9 @@ class PeriodicTasks {
     if (const auto now = std::chrono::steady_clock::now(); now >= next_run_) {
       next_run_ = now + std::chrono::seconds(1);
       certificates_.refresh();
-      // Feed the watchdog only if the network thread has run the task that was posted last time. systemd then
-      // notices if that thread hangs.
+      // Each time that the watchdog is fed, a callback that sets `loop_has_run_` is posted to the network
+      // thread. The watchdog is fed again only after that callback has run, so systemd notices if the network
+      // thread hangs.
       if (loop_has_run_->exchange(false)) {
         const auto reasons = node::why_not_ready(node_.status());
         notify_systemd_alive(reasons.empty() ? "ready" : reasons.front());
@@ -185,8 +186,9 @@ std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, 
   return *std::move(admin);
 }
 
-// If a cluster's node cannot bind its peer port, the likely cause is a missing --id, or that --cluster lists
-// another machine for this id.
+// Returns advice to append to the error message when the node cannot bind its peer port. In a cluster, the
+// likely cause is that the node tries to bind another machine's address: either --id is missing, so that the
+// id defaults to 1, or --cluster lists the wrong machine for this id.
 std::string peer_port_hint(const Options& options) {
   return options.cluster.size() > 1
              ? fmt::format("; --cluster lists this address for node {}, so check --id", options.id.value())
@@ -217,8 +219,9 @@ operations::OperationsSettings operations_settings(const Options& options, const
   return settings;
 }
 
-// A task cannot react to a stop while it is blocked in a system call, for example on a backup folder whose
-// file server is down. The process then exits without cleaning up, which is as safe as a crash.
+// Stops the background tasks, or exits the process if they do not stop within kTaskStopTimeout. A task cannot
+// react to a stop request while it is blocked in a system call, for example on a backup folder whose file
+// server is down. Exiting without cleaning up is safe, because the node recovers as it does after a crash.
 void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
   std::promise<void> stopped;
   const std::jthread timer([is_stopped = stopped.get_future(), exit_code] {
@@ -253,7 +256,9 @@ bool serve(const Options& options, const Network& network, node::Replica& replic
   network.gateway.stop(kShutdownGracePeriod);
   replica.stop();
   network.transport.stop();
-  network.loop.stop();  // Work that is queued on the loop refers to the service, which is destroyed next.
+  // Stop the loop before `service` is destroyed on return, because work that is queued on the loop refers to
+  // it.
+  network.loop.stop();
   return must_restart;
 }
 
@@ -301,7 +306,9 @@ std::optional<int> run(const Options& options) {
     }
   }
   MembershipRecorder recorder(options);
-  // Opening the folder would create a log, and --restore refuses a folder that has one.
+  // If the membership record forbids this node to start without data, fail before the data folder is opened.
+  // Opening it would create a log. The operator could then no longer use --restore, which refuses a folder
+  // that has a log.
   if (!recorder.guard().refusal.empty() && is_unused_data_folder(options.data_folder)) {
     return fail_startup(recorder.guard().refusal);
   }

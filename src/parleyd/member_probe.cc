@@ -34,7 +34,7 @@ std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string
     return wal::parse_segment_file_name(name).has_value();
   };
   if (!names || std::ranges::none_of(*names, is_segment)) {
-    return std::nullopt;  // Log::open() would create a new log.
+    return std::nullopt;  // There is no log, and Log::open() must not create one.
   }
   auto opened =
       wal::Log::open(files, folder, {.seed = std::random_device()(), .preallocates_in_thread = false});
@@ -51,8 +51,9 @@ StoredState read_state(const std::string& path) {
           .addresses = (*reader)->nodes().value_or(std::vector<chat::NodeAddresses>())};
 }
 
-// Sends a TLS handshake, to which a node responds even if it does not use TLS. Connecting is not enough: a
-// frozen process, or a port forwarder with no node behind it, also accepts the connection.
+// Returns true if the peer port at `address` responds to a TLS handshake, as a node does even if it does not
+// use TLS. Connecting is not enough: a frozen process, or a port forwarder with no node behind it, also
+// accepts the connection.
 bool peer_port_responds(const base::Address& address) {
   auto line = tls::BlockingConnection::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
   if (!line) {
@@ -87,7 +88,8 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   if (!peer) {
     return probed;
   }
-  // The loopback address of another machine cannot be reached from here.
+  // Fetch the member's metrics, unless it is on another machine and serves clients only on a loopback
+  // address. From here, that address would lead to this machine instead.
   const auto client = base::parse_address(client_address);
   const std::string metrics =
       client && (peer->is_loopback() || !client->is_loopback()) ? fetch_metrics(*client) : "";
@@ -118,7 +120,8 @@ bool ClusterProbe::has_majority() const {
   const auto has_quorum = [&](const std::vector<raft::Member>& voters) {
     return voters.empty() || 2 * std::ranges::count_if(voters, is_available) > std::ssize(voters);
   };
-  // The members may have changed since this node stopped, so a member that accepts writes is proof enough.
+  // A member that accepts writes proves that a majority is running. Counting voters is only the fallback,
+  // because the configuration may have changed since this node stopped.
   return std::ranges::any_of(others, &ProbedMember::accepts_writes) ||
          (std::ranges::any_of(others, &ProbedMember::is_reachable) && has_quorum(configuration.voters) &&
           has_quorum(configuration.outgoing_voters));

@@ -15,7 +15,7 @@
 namespace parley::parleyd {
 
 enum class MemberState : std::uint8_t {
-  unreachable,    // Also used for a member whose address is unknown.
+  unreachable,    // The member does not respond, or its address is unknown.
   other_cluster,  // The node at the member's address has been wiped or belongs to another cluster.
   unidentified,   // Only the peer port responds, for example because a firewall blocks the client port.
   running,

@@ -31,7 +31,8 @@ std::vector<std::string> record_paths_in_settings(const Options& options) {
   if (std::error_code error; std::filesystem::is_regular_file(options.config_file, error)) {
     const std::filesystem::path config = std::filesystem::canonical(options.config_file, error);
     paths.push_back(config.string() + ".members");
-    // In /etc/parley, the packaged service can write only to this folder, whether or not it uses TLS.
+    // Also try the subfolder `tls`, even without TLS. It is the only place in /etc/parley to which the
+    // packaged service can write.
     paths.push_back(base::membership_record_path(config.parent_path() / "tls"));
   }
   return paths;
@@ -60,14 +61,16 @@ MembershipRecorder::MembershipRecorder(const Options& options) : options_(option
   if (paths.empty()) {
     return;
   }
-  // Use the newest copy. A run as root may have left a stale copy that the service cannot update.
+  // If several copies of the membership record exist, use the newest. Running parleyd as root may have left a
+  // copy that the service's user cannot update, and that is now stale.
   found_path_ = *std::ranges::max_element(paths, {}, [](const std::string& path) {
     std::error_code ignored;
     return std::filesystem::last_write_time(path, ignored);
   });
   auto record = base::read_membership_record(found_path_);
   record_ = record.value_or(base::MembershipRecord());
-  // A node with --join never bootstraps, and may be moving to another cluster.
+  // In two cases the record does not restrict how the node starts. --bootstrap tells the node to ignore the
+  // record. A node with --join never bootstraps anyway, and may be moving to another cluster.
   if (options.bootstrap || !options.join.empty()) {
     return;
   }
@@ -83,7 +86,9 @@ void MembershipRecorder::derive_guard() {
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only =
       std::ranges::any_of(others, [](const base::RecordedNode& node) { return node.id.is_none(); });
-  // --reset and --cluster both ask for a new cluster, unless the old one still exists.
+  // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, but only if the old one
+  // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. Require the same of
+  // the former members that --cluster does not list.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -98,8 +103,9 @@ void MembershipRecorder::derive_guard() {
   for (const base::RecordedNode& node : others) {
     guard_.rejoin.push_back(base::to_string(node.peer_address));
   }
-  // A former single server refuses to start without its data. If the record names another address, it was
-  // written by a different server that shares these settings, and does not apply.
+  // If the record lists no other nodes, this machine was a single server, and must refuse to start without
+  // its data. The exception is a record with a different peer address: another server that shares these
+  // settings wrote that record, so it does not apply to this node.
   if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
     guard_.refusal = format_refusal(found_path_ + " shows that this machine has run a chat before");
   }
@@ -168,8 +174,9 @@ bool MembershipRecorder::store() const {
   if (is_stored || std::ranges::any_of(record_paths_in_settings(options_), write)) {
     return true;
   }
-  // Write beside the data folder only for a member of a larger cluster. A single server that is configured by
-  // flags alone should create nothing outside its data folder.
+  // As a last resort, write the record beside the data folder. Do so only if the cluster has other members,
+  // and the settings alone would make this node bootstrap a new cluster after losing its data. A single
+  // server that is configured by flags alone should create nothing outside its data folder.
   return would_bootstrap_alone(options_) && record_.size() > 1 && write(record_path_beside_data(options_));
 }
 

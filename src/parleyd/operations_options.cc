@@ -13,7 +13,8 @@ namespace {
 
 bool is_turned_off(const Setting& setting) { return base::trimmed(setting.text) == "off"; }
 
-// Returns the URL without "USER:PASSWORD@". A proxy may need those, but parse_destination() rejects them.
+// Returns the URL without "USER:PASSWORD@". A proxy's URL may contain credentials, but parse_destination(),
+// which validates that URL, rejects them.
 std::string without_credentials(std::string url) {
   const std::size_t start = url.find("://");
   if (const std::size_t at = url.rfind('@');
@@ -23,7 +24,8 @@ std::string without_credentials(std::string url) {
   return url;
 }
 
-// Returns true if the URL's "USER:PASSWORD" contains a character that ends that part of a URL.
+// Returns true if the URL's "USER:PASSWORD" contains /, ?, #, @ or white space. Such a character must be
+// percent-encoded, or else a URL parser would take it for the end of the credentials.
 bool has_unencoded_credentials(std::string_view url) {
   const std::size_t start = url.find("://");
   const std::size_t at = url.rfind('@');
@@ -67,7 +69,7 @@ Parsed<std::string> read_acme_ca(const Settings& settings, Options& options) {
   return trust->authorities_pem;
 }
 
-// Checks that the other settings leave room for a certificate from an ACME server.
+// Checks that the other settings are compatible with obtaining a certificate from an ACME server.
 Parsed<void> check_acme_prerequisites(const Settings& settings, const Options& options) {
   const Setting acme = find_setting(settings, "acme");
   if (options.tls_folder.empty()) {
@@ -200,7 +202,9 @@ Parsed<void> fill_operations_options(const Settings& settings, Options& options)
   }
   options.restore_name = base::trimmed(find_setting(settings, "restore-name").text);
   options.restore_repository = backup_repository::read_repository_settings(lookup_in(settings));
-  // These modes exit without running the node. A file that was lost in a disaster must not prevent them.
+  // --restore, --recover-alone and --set-aside exit without running the node, so skip the settings that only
+  // a running node needs. Those settings may name a file, such as a key, that was lost in a disaster, and a
+  // missing file must not prevent the recovery.
   if (!options.check_config_only &&
       (!options.restore_file.empty() || options.recover_alone || options.set_aside)) {
     return {};

@@ -7,8 +7,8 @@
 
 namespace parley::parleyd {
 
-// All other fields of `options` must be filled in already. Reads the files that the settings name, but
-// contacts no server.
+// Validates the settings of the background work, and stores them in `options`. All other fields of `options`
+// must be filled in already. Reads the files that the settings name, but contacts no server.
 [[nodiscard]] Parsed<void> fill_operations_options(const Settings& settings, Options& options);
 
 }  // namespace parley::parleyd

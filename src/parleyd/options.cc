@@ -235,7 +235,8 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
               {"peer", options.peer, own_peer},
               {"http", options.http, own_peer},
               {"advertise-client", options.advertise_client, options.client},
-              // Peers dial the address in --cluster, so that address is the default for a listed node.
+              // If --cluster lists this node, advertise the listed address by default, because peers dial
+              // that one.
               {"advertise-peer", options.advertise_peer, is_listed ? own_peer : options.peer}};
   for (const auto& row : rows) {
     auto address = address_of(settings, row.key, row.fallback);
@@ -365,8 +366,9 @@ Parsed<Options> read_options(const Settings& settings) {
     return std::unexpected(std::move(checked).error());
   }
   auto listening = check_listen_conflicts(settings, options);
-  // No peer connects to a single node, so a wrong port in its --cluster list is only a warning, unless two
-  // listen addresses also conflict.
+  // A wrong port in the --cluster list is an error in a cluster of several nodes. For a single node it is
+  // only a warning, because no peer connects to that node. If two listen addresses conflict, however, the
+  // start fails anyway, and the wrong port is reported as the likely cause.
   if (settings.contains("cluster") && (options.cluster.size() > 1 || !listening)) {
     if (const auto port_error = find_wrong_port_in_cluster(options)) {
       return setting_error(find_setting(settings, "cluster"), *port_error);
@@ -417,7 +419,9 @@ std::vector<base::Address> exposed_addresses(const Options& options) {
 
 std::optional<std::string> find_wrong_port_in_cluster(const Options& options) {
   const auto self = std::ranges::find(options.cluster, options.id, &ListedPeer::id);
-  // If --advertise-peer names another address, peers dial that one too, so the listed address does no harm.
+  // Check this node's --cluster entry only if it is also the address that the node advertises to its peers.
+  // If --advertise-peer names a different address, peers dial both addresses, so they reach the node even if
+  // the entry has the wrong port.
   if (self == options.cluster.end() || self->address != options.advertise_peer) {
     return std::nullopt;
   }

@@ -47,17 +47,21 @@ struct Options {
   // The operator's own certificate. If empty, the node presents one from the cluster's CA.
   std::string certificate_file;
   std::string key_file;
-  // Unset without --acme. `answers_http` is not filled in, because it depends on whether `redirect` can be
-  // bound.
+  // The settings for obtaining the public certificate. Unset without --acme. Parsing leaves
+  // `acme->answers_http` false, because the node can answer HTTP-01 challenges only if it later succeeds in
+  // binding the `redirect` port.
   std::optional<operations::PublicCertificateSettings> acme;
   std::optional<base::Address> redirect;  // The plaintext port that redirects browsers to HTTPS.
-  bool is_redirect_default = false;       // True if only --acme has turned `redirect` on.
+  // True if `redirect-http` is not set. The node then starts even if it cannot bind the `redirect` port.
+  bool is_redirect_default = false;
   outbound::ClientOptions outgoing;
   std::optional<operations::BackupSettings> backups;
-  // The files that the settings of ACME and of the backups name, which the node must be able to read.
+  // The paths of the files that the ACME and backup settings refer to, such as `acme-ca`. `parleyd
+  // check-config` verifies that the user as whom the service runs can read them.
   std::vector<std::string> operations_files;
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
-  std::string restore_name;  // Empty selects the newest backup in the folder or bucket.
+  // The name of the scheduled backup to restore. If empty, the newest one in the folder or bucket is used.
+  std::string restore_name;
   backup_repository::RepositorySettings restore_repository;  // The key and the S3 settings for --restore.
   std::string config_file;                                   // Empty without --config.
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.

@@ -70,7 +70,7 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
 bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
   const auto probe = probe_cluster(files, options);
   if (!probe) {
-    return true;  // The recovery itself reports what is wrong with the folder.
+    return true;  // The folder is unusable. Continue, so that the recovery reports why.
   }
   for (const ProbedMember& other : probe->others) {
     fmt::print("Node {} {}.\n", other.member.id.value(), describe_probed(other, probe->applied));

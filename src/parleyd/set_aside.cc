@@ -73,7 +73,9 @@ wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const
     return done;
   }
   if (to.parent_path() != aside / blobs::kFolder) {
-    return move_by_copying(files, from, to);  // The log is on a separate disk, and is small enough to copy.
+    // The rename failed because `from` is on another disk than `to`. Apart from the blobs, only the log can
+    // be on a separate disk, and the log is small enough to copy.
+    return move_by_copying(files, from, to);
   }
   done = link_to_blob_disk(files, aside);
   return done ? files.rename(from, to) : done;

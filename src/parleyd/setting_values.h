@@ -19,7 +19,7 @@ using Parsed = std::expected<T, std::string>;  // The error is a message for the
 // default.
 [[nodiscard]] Setting find_setting(const Settings& settings, std::string_view key);
 
-// Returns an error that begins with the place where the setting was written.
+// Returns an error message that begins with the setting's source, such as a flag or the settings file.
 [[nodiscard]] std::unexpected<std::string> setting_error(const Setting& setting, const std::string& reason);
 
 // Returns the address in the setting `key`, or `fallback` if it is not set. Like other programs, parleyd

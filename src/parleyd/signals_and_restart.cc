@@ -34,7 +34,9 @@ bool has_terminal() {
 
 void prepare_process() {
   umask(077);
-  prctl(PR_SET_NAME, "parleyd");  // After restart_process(), the name would otherwise be "exe".
+  // Set the name that `ps` shows. restart_process() executes /proc/self/exe, so a restarted process would
+  // otherwise be named "exe".
+  prctl(PR_SET_NAME, "parleyd");
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
     files.rlim_cur = files.rlim_max;

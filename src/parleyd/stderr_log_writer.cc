@@ -76,7 +76,8 @@ class StderrLogWriter::Queue {
   std::condition_variable pushed_;   // Signalled by push() and stop().
   std::condition_variable written_;  // Signalled when no lines are left to write.
   Lines waiting_;
-  // The lines being written. The writer thread changes them under the mutex, but reads them without it.
+  // The lines being written. Only the writer thread changes them, and it holds the mutex to do so. That
+  // thread can therefore read them without the mutex.
   Lines batch_;
   bool is_writing_ = false;
   bool stopping_ = false;

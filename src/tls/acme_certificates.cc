@@ -28,9 +28,11 @@ OwnedExtension dns_name_extension(const std::string& domain) {
   return extension;
 }
 
-// Returns the critical extension acmeIdentifier, whose value is the key authorization's hash.
+// Returns the X.509 extension acmeIdentifier (RFC 8737), with which a certificate answers a TLS-ALPN-01
+// challenge. The extension is marked critical, and holds the SHA-256 hash of `key_authorization`.
 OwnedExtension acme_identifier_extension(std::string_view key_authorization) {
-  const std::string der = "\x04\x20" + sha256(key_authorization);  // An OCTET STRING of 32 bytes.
+  // In DER, 0x04 0x20 begins an OCTET STRING of 32 bytes.
+  const std::string der = "\x04\x20" + sha256(key_authorization);
   const Owned<ASN1_OBJECT, ASN1_OBJECT_free> id(OBJ_txt2obj("1.3.6.1.5.5.7.1.31", 1));
   const Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> value(ASN1_OCTET_STRING_new());
   ensure_openssl(id && value &&
@@ -46,7 +48,8 @@ std::optional<std::int64_t> unix_time_of(const ASN1_TIME* time) {
   return ASN1_TIME_to_tm(time, &parts) == 1 ? std::optional(::timegm(&parts)) : std::nullopt;
 }
 
-// OpenSSL stores an integer without the zero byte that DER puts before a positive number's high bit.
+// Returns the certificate's serial number as DER encodes it. DER puts a zero byte before a positive number
+// whose high bit is set. OpenSSL stores the number without that byte, so it is added here.
 std::string serial_number_of(const X509& certificate) {
   const ASN1_INTEGER& serial = *X509_get0_serialNumber(&certificate);
   const bool needs_zero = serial.length == 0 || (serial.data[0] & 0x80) != 0;
@@ -60,7 +63,8 @@ Result<std::string> create_signing_request(std::string_view key_pem, const std::
   if (!key) {
     return std::unexpected(key.error());
   }
-  // The subject stays empty, because a common name cannot hold a domain of more than 64 characters.
+  // The domain goes only into the subjectAltName extension. The subject stays empty, because its common name
+  // is limited to 64 characters and a domain may be longer.
   const Owned<X509_REQ, X509_REQ_free> request(X509_REQ_new());
   const OwnedExtension names = dns_name_extension(domain);
   STACK_OF(X509_EXTENSION)* extensions = nullptr;

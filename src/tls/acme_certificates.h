@@ -22,10 +22,12 @@ namespace parley::tls {
 struct IssuedCertificate {
   std::int64_t not_before_unix_s = 0;
   std::int64_t not_after_unix_s = 0;
-  std::string pem;               // The certificate without its issuers.
+  std::string pem;               // The domain's certificate alone, without the rest of the chain.
   std::string der;               // The same in DER.
   std::string authority_key_id;  // Empty if the certificate lacks this extension.
-  std::string serial_number;     // The content bytes of the DER integer, so with a leading zero if needed.
+  // The serial number as the content bytes of a DER integer. DER puts a zero byte in front of a positive
+  // number whose highest bit is set, and that byte is included.
+  std::string serial_number;
 };
 // Fails unless the chain has a certificate for the credential's key that is valid for `domain`.
 [[nodiscard]] Result<IssuedCertificate> inspect_issued_certificate(const Credential& credential,

@@ -1,4 +1,4 @@
-// The OpenSSL helper that acme_keys.cc and acme_certificates.cc share.
+// Declares read_p256_key(), which parses a P-256 key from PEM text for acme_keys.cc and acme_certificates.cc.
 #pragma once
 
 #include <string_view>

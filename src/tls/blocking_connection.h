@@ -23,9 +23,10 @@ class BlockingConnection {
   [[nodiscard]] static std::expected<BlockingConnection, Failure> connect(
       const base::Address& address, Time deadline,
       std::chrono::milliseconds timeout_per_address = std::chrono::seconds(3));
-  // Performs the TLS handshake. `host` has the same meaning as in Stream's constructor.
+  // Performs the TLS handshake. If `context` verifies certificates, the server's certificate must be valid
+  // for `host`. An empty `host` disables that name check.
   [[nodiscard]] std::expected<void, Failure> start_tls(const Context& context, const std::string& host);
-  // Requires a previous call of start_tls().
+  // Returns the connection's TLS stream, which exists only after start_tls() has been called.
   [[nodiscard]] const Stream& stream() const { return *stream_; }
 
   // Sends `request`, and returns the bytes that the server sends until it closes. Stops reading after 1 MiB.

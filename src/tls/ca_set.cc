@@ -63,7 +63,8 @@ bool is_offer_or_token(std::string_view name) {
   return name.starts_with(kOfferFilePrefix) || name.starts_with(kJoinTokenFilePrefix);
 }
 
-// Also matches the temporary files that a crash during a switch leaves behind, which may contain a key.
+// Returns true for the files to delete at the end of a CA rotation: offers, join tokens, and temporary files
+// left by a crash while a CA's file was being written. Those temporary files may contain a private key.
 bool is_rotation_leftover(std::string_view name) {
   return is_offer_or_token(name) || (name.contains("authority.") && name.contains(".part-"));
 }
@@ -97,8 +98,12 @@ void remove_oldest_offers(const std::string& folder) {
   }
 }
 
-// authority.crt and authority.key cannot be replaced in one step. A switch therefore first writes the file
-// with the previous CA. While that file exists beside the one with the next CA, load() ignores the pair.
+// Finishes switching to the new CA in a CA rotation, if a switch has begun: writes `current` to authority.crt
+// and authority.key, and deletes next-authority.pem.
+//
+// A crash between the two writes would leave a certificate and a key that do not match. So a switch begins by
+// writing previous-authority.pem. While both .pem files exist, load() ignores authority.crt and
+// authority.key, and reads the current CA from next-authority.pem.
 Result<void> complete_switch(const std::string& folder, const CertificateAuthority& current) {
   if (!file_exists(next_ca_file(folder)) || !file_exists(previous_ca_file(folder))) {
     return {};
@@ -162,7 +167,8 @@ Result<void> CaSet::trust_offer(std::string_view fingerprint) {
     if (is_rotating()) {
       return std::unexpected("this node still trusts a second CA from an earlier rotation");
     }
-    // The offer is gone if an earlier attempt has renamed it.
+    // A missing offer file (ENOENT) is not an error here, because an earlier, interrupted call may have
+    // renamed the file already. The code below checks that the renamed file holds the expected CA.
     if (::rename(offer.c_str(), next_ca_file(folder_).c_str()) != 0 && errno != ENOENT) {
       return base::file_error("rename", offer);
     }
@@ -195,7 +201,8 @@ Result<void> CaSet::switch_to(std::string_view fingerprint) {
   return complete_switch(folder_, current_);
 }
 
-// The second CA's file is deleted last, so that a node that crashes earlier repeats this step.
+// The file of the CA that is being dropped is deleted last. If the node crashes before that, it restarts with
+// the CA rotation still in progress, and calls this function again.
 Result<void> CaSet::drop_other() {
   auto done = complete_switch(folder_, current_);
   if (done) {

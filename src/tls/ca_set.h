@@ -24,7 +24,7 @@ namespace parley::tls {
 
 class CaSet {
  public:
-  // Only reads the folder, so it is safe while a node uses that folder.
+  // Reads the CAs from a node's TLS folder. It writes nothing, so it is safe while a node uses that folder.
   [[nodiscard]] static Result<CaSet> load(const std::string& folder);
 
   // The CA from which the node issues its certificates.
@@ -50,7 +50,8 @@ class CaSet {
 
   std::string folder_;
   CertificateAuthority current_;
-  // At most one of these two is set.
+  // The second CA that is trusted during a CA rotation: `next_` is the new CA before switch_to(), and
+  // `previous_` is the old CA after it. At most one of the two is set.
   std::optional<CertificateAuthority> next_;
   std::optional<CertificateAuthority> previous_;
 };

@@ -64,7 +64,7 @@ class CertificateBuilder {
     ensure_openssl(extension && X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
   }
 
-  // Does nothing if `source` has no extension of that kind.
+  // Copies the extension whose NID is `kind` from `source` into the new certificate, if `source` has one.
   void copy_extension(int kind, const X509& source) {
     if (const int index = X509_get_ext_by_NID(&source, kind, -1); index >= 0) {
       ensure_openssl(X509_add_ext(certificate_.get(), X509_get_ext(&source, index), -1) == 1);

@@ -25,7 +25,8 @@ class CertificateAuthority {
   [[nodiscard]] CertificateAuthority create_successor(std::int64_t now_unix_s) const;
 
   [[nodiscard]] const Credential& credential() const { return credential_; }
-  // Returns the certificate followed by the private key. from_pem() accepts this text for both of its parts.
+  // Returns the certificate followed by the private key, as one PEM text. To load that text again, pass it to
+  // from_pem() as both the chain and the key of the Credential.
   [[nodiscard]] std::string to_pem_with_key() const { return credential_.chain_pem + credential_.key_pem; }
   // Returns the SHA-256 hash of the CA's certificate, as raw bytes.
   [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
@@ -41,7 +42,9 @@ class CertificateAuthority {
   explicit CertificateAuthority(Credential credential);
   Credential credential_;
   std::string fingerprint_;
-  std::string private_number_;  // Keys are derived from this, because one key has several encodings in PEM.
+  // The CA's private key as a raw big-endian number, which is the input of derive_key(). The PEM text would
+  // not do, because the same key can be encoded in several ways, and each would yield different derived keys.
+  std::string private_number_;
 };
 
 }  // namespace parley::tls

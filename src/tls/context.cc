@@ -68,7 +68,7 @@ Result<void> use_credential(SSL_CTX* context, const Credential& credential) {
   return is_accepted ? Result<void>() : std::unexpected("the certificate cannot be used: " + last_error());
 }
 
-// Adds the CAs in `authorities_pem` to the trusted roots. If the PEM text is malformed, none is trusted.
+// Adds the CAs in `ca_pem` to the trusted roots. If the PEM text is malformed, none of them is trusted.
 void trust_cas(SSL_CTX* context, const std::string& ca_pem) {
   if (const auto authorities = read_certificates(ca_pem)) {
     for (const Certificate& authority : *authorities) {
@@ -94,19 +94,22 @@ bool is_for_host(const std::optional<HostCertificates::Entry>& entry, std::strin
 
 }  // namespace
 
-// Chooses a connection's certificate from the ClientHello. OpenSSL's callback for the server name would not
-// do, because it runs before the offered protocols are known.
+// Chooses a connection's certificate from the ClientHello. The choice depends on the host name and on the
+// offered ALPN protocols, because an ACME server requests the challenge certificate through ALPN. OpenSSL's
+// callback for the server name (SNI) is not used, because it runs before those protocols are known.
 class CertificateSelector {
  public:
   static int on_client_hello(SSL* ssl, int* /*alert*/, void* /*user_data*/) {
-    // Stream stores this pointer in every connection.
+    // Stream's constructor has stored a pointer to its `host_certificates_` in the connection's ex_data slot
+    // 0.
     const auto& certificates =
         *static_cast<std::shared_ptr<const HostCertificates>*>(SSL_get_ex_data(ssl, 0));
     if (!certificates) {
       return SSL_CLIENT_HELLO_SUCCESS;
     }
-    constexpr std::size_t kListHeaderBytes = 2;  // The list's length.
-    constexpr std::size_t kNameHeaderBytes = 3;  // The name's type and length.
+    // The SNI and ALPN extensions each hold a list, which begins with a two-byte length.
+    constexpr std::size_t kListHeaderBytes = 2;
+    constexpr std::size_t kNameHeaderBytes = 3;  // SNI's host name follows a type byte and a two-byte length.
     const auto host = hello_extension(ssl, TLSEXT_TYPE_server_name, kListHeaderBytes + kNameHeaderBytes);
     const auto protocols =
         hello_extension(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, kListHeaderBytes);
@@ -131,7 +134,8 @@ Context::Context() : context_(SSL_CTX_new(TLS_method()), SSL_CTX_free) {
   SSL_CTX* const context = context_.get();
   ensure_openssl(context != nullptr && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
                  SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1);
-  // Finite-field groups are excluded, because they let any client keep the network thread busy for 100 ms.
+  // Offer only elliptic curves for the key exchange. With a finite-field Diffie-Hellman group, any client
+  // could keep the network thread busy for 100 ms with one handshake.
   std::string groups = "X25519:P-256:P-384";
   ensure_openssl(SSL_CTX_ctrl(context, SSL_CTRL_SET_GROUPS_LIST, 0, groups.data()) == 1);
   // Session resumption is disabled, because connections are long-lived.
@@ -141,8 +145,8 @@ Context::Context() : context_(SSL_CTX_new(TLS_method()), SSL_CTX_free) {
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                 SSL_MODE_RELEASE_BUFFERS);
-  // Without AUTO_RETRY, a read returns after each record that has no application data. A client that sends
-  // only such records therefore cannot hold the thread.
+  // Turn SSL_MODE_AUTO_RETRY off, so that a read returns after each TLS record that has no application data.
+  // Otherwise a client could keep the thread inside one read by sending an endless stream of such records.
   SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
   SSL_CTX_set_read_ahead(context, 1);
 }

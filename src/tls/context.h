@@ -27,7 +27,7 @@ class Context {
  public:
   // For serving clients and browsers. Allows TLS 1.2 and 1.3, and prefers HTTP/2.
   [[nodiscard]] static Result<Context> for_server(const Credential& credential);
-  // For answering a TLS-ALPN-01 challenge. It selects only kAcmeProtocol.
+  // For answering a TLS-ALPN-01 challenge. The only ALPN protocol that it accepts is kAcmeProtocol.
   [[nodiscard]] static Result<Context> for_challenge(const Credential& credential);
   // For both ends of a connection between nodes. Requires TLS 1.3, and a certificate from the CA in `ca_pem`
   // or in `other_ca_pem`. The former must have issued `credential`.
@@ -40,11 +40,12 @@ class Context {
   // For a new machine that redeems a join token. The caller must check the server's certificate itself.
   [[nodiscard]] static Context for_join();
 
-  // Returns a copy of this server context that prefers `certificates` for the clients that ask for their
-  // hosts.
+  // Returns a copy of this server context with additional certificates. A client that asks for the host name
+  // of one of `certificates` gets that certificate instead of the context's own.
   [[nodiscard]] Context with(HostCertificates certificates) const;
 
-  // Describes the public certificate, or else the context's own certificate, which must exist.
+  // Describes the public certificate if with() has added one. Otherwise describes the context's own
+  // certificate, so the context must then have one.
   [[nodiscard]] CertificateInfo certificate_info() const;
   // Returns true if a client that asks for `host` gets a certificate that is valid for `host`.
   [[nodiscard]] bool is_valid_for_host(const std::string& host) const;
@@ -54,7 +55,8 @@ class Context {
   friend class CertificateSelector;
   Context();
   std::shared_ptr<ssl_ctx_st> context_;
-  std::shared_ptr<const HostCertificates> host_certificates_;  // May be null.
+  // The certificates that with() has added. Null if this context was not created by with().
+  std::shared_ptr<const HostCertificates> host_certificates_;
 };
 
 // The certificates that a server presents only to clients that ask for a certain host name (SNI).
@@ -64,7 +66,9 @@ struct HostCertificates {
     Context context;
   };
   std::optional<Entry> public_certificate;
-  std::optional<Entry> challenge;  // Only for clients that also offer kAcmeProtocol.
+  // The certificate that answers a TLS-ALPN-01 challenge. It is presented only to a client that asks for its
+  // host and offers kAcmeProtocol through ALPN.
+  std::optional<Entry> challenge;
 };
 
 }  // namespace parley::tls

@@ -16,10 +16,13 @@
 namespace parley::tls {
 namespace {
 
-// In a response, this text follows the CA. It is followed by the payload's size, a newline and the payload.
+// The response to a join request begins with the CA in PEM. If the token has a payload, the response
+// continues with this marker, the payload's size, a newline and the payload.
 constexpr std::string_view kPayloadMarker = "PAYLOAD ";
 
-// `request` is the secret of an unused token, or the secret and the claim of a bound token.
+// Returns the path of the file that represents a join token. For an unused token, `request` is the token's
+// secret. For a token that a machine has used and may use again, it is the secret followed by that machine's
+// claim.
 std::string token_file(const std::string& folder, std::string_view request) {
   return folder + "/" + std::string(kJoinTokenFilePrefix) + base::to_hex(sha256(request));
 }
@@ -58,7 +61,10 @@ Result<std::string> fingerprint_for_token(const std::string& folder) {
   return cas->current().fingerprint().substr(0, kJoinTokenHalfBytes);
 }
 
-// Uses up or binds the token that `request` names, and returns the payload to send.
+// Redeems the join token whose secret is at the start of `request`, and returns the payload to send.
+// - If the request includes a claim and the token has a payload, the token becomes *bound* to that claim: its
+//   file is renamed, so that only the same machine can repeat the request.
+// - Otherwise the token's file is deleted, and the result is empty.
 Result<std::string> redeem_token_file(const std::string& folder, std::string_view request,
                                       std::int64_t now_unix_s) {
   const std::string unused = token_file(folder, request.substr(0, kJoinTokenHalfBytes));
@@ -69,7 +75,8 @@ Result<std::string> redeem_token_file(const std::string& folder, std::string_vie
     return std::unexpected(
         "its join token was not issued by this node, has already been used, or is more than an hour old");
   }
-  // The token of an older release has no payload, and its file may be readable only by root.
+  // Check for a payload by the file's size, without opening the file. A token from an older release has no
+  // payload, and its file may be readable only by root, so opening it could fail.
   std::error_code ignored;
   if (!has_claim || std::filesystem::file_size(file, ignored) == 0) {
     if (::unlink(file.c_str()) != 0) {
@@ -129,7 +136,8 @@ std::expected<JoinGrant, Failure> send_join_request(const base::Address& peer, c
         "the node does not belong to the cluster that issued this join token, so the token was not sent; "
         "after a CA rotation, create a new token");
   }
-  // One write makes one TLS record, so the node receives the secret and the claim together.
+  // Send the secret and the claim in one write, which makes one TLS record. The node redeems the token as
+  // soon as it has read the secret, so it would miss a claim that arrived later.
   const auto response = connection->round_trip(token.secret + claim);
   return response ? parse_join_response(*response, token) : std::unexpected(response.error());
 }
@@ -164,7 +172,8 @@ Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_
   if (const auto stored = write_tls_file(file, payload); !stored) {
     return std::unexpected(stored.error());
   }
-  // A rotation that ran meanwhile may have deleted the tokens before this file existed.
+  // A CA rotation deletes all join tokens. If one began after the fingerprint was read, it may have done so
+  // before this token's file was written. So check again, and delete the file if a rotation has begun.
   if (fingerprint_for_token(folder) != fingerprint) {
     ::unlink(file.c_str());
     return std::unexpected("a CA rotation has just begun; try again when it has finished");

@@ -5,9 +5,11 @@
 // machine, such as its settings.
 //
 // The machine's request is the secret, optionally followed by a claim, which is a hash that identifies the
-// machine. The first request with a claim binds a token with a payload to that claim. The same machine can
-// then repeat the request until the token expires, so a lost response or a failed setup needs no new token.
-// Any other request uses the token up, and gets only the CA.
+// machine. There are two cases:
+// - If the request has a claim and the token has a payload, the node returns the CA and the payload, and
+//   binds the token to that claim. Only the same machine can then repeat the request, until the token
+//   expires. So a lost response or a failed setup needs no new token.
+// - If there is no claim or no payload, the node returns only the CA, and deletes the token.
 //
 // These functions may be called from any thread. All except to_string() and parse_join_token() block on disk
 // or network I/O.
@@ -42,8 +44,8 @@ struct JoinToken {
 // rotation.
 [[nodiscard]] Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s,
                                                   std::string_view payload = {});
-// The node's side of a request. Returns the response, which contains `ca` with its private key. Fails if the
-// token is unknown, expired, already used, or bound to another claim.
+// Handles a new machine's request to redeem a join token. Returns the response, which contains `ca` with its
+// private key. Fails if the token is unknown, expired, already used, or bound to another machine's claim.
 [[nodiscard]] Result<std::string> answer_join_request(const std::string& folder,
                                                       const CertificateAuthority& ca,
                                                       std::string_view request, std::int64_t now_unix_s);
@@ -56,7 +58,7 @@ struct JoinToken {
 
 struct JoinGrant {
   CertificateAuthority ca;
-  std::string payload;  // Empty if the token has none.
+  std::string payload;  // The data that was stored with the token, such as settings. May be empty.
 };
 // Like fetch_ca(), but also returns the payload. The claim is derived from `machine_identity`, which must be
 // the same in every attempt of this machine, and which other machines must not share or be able to guess.

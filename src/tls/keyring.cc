@@ -120,7 +120,7 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   auto is_new = options_.chain_file.empty() ? Result<bool>(false) : reload_files(now_unix_s);
   are_files_refused_ = !is_new.has_value();
   if (!is_new && !file_credential_) {
-    return is_new;  // No certificate is in use yet.
+    return is_new;  // Fail at once, because there is no previously loaded certificate to fall back on.
   }
   publish_problem(now_unix_s);
   return is_new;
@@ -138,9 +138,10 @@ Result<bool> Keyring::reload_files(std::int64_t now_unix_s) {
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
-  // At startup any certificate is better than none, because the cluster needs this node to start. Later, a
-  // certificate never replaces a better one. The files are checked at every refresh, so a renewal is used
-  // once it is valid.
+  // If a certificate is already loaded, reject the new certificate files if their problem is more severe than
+  // the loaded certificate's. Every refresh checks the files again, so a rejected certificate is used once it
+  // has become valid. At startup, accept the files despite any problem, because the cluster may need this
+  // node.
   if (file_credential_) {
     const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
     if (new_problem.kind > check_files(*file_credential_, *default_for_clients_, now_unix_s).kind) {
@@ -229,7 +230,8 @@ Result<void> Keyring::change_cas(const std::function<Result<void>(CaSet&)>& step
 }
 
 bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
-  // If no rotation has begun this long after an offer, the offer has probably been abandoned.
+  // Join tokens are refused for this long after the node has received an offer of a new CA, because a CA
+  // rotation is about to begin. If none has begun by then, the offer has probably been abandoned.
   constexpr std::int64_t kPauseAfterOffer_s = 10;
   const std::scoped_lock lock(mutex_);
   return cas_.is_rotating() || is_rotation_unfinished_ ||
@@ -237,7 +239,8 @@ bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
 }
 
 Result<std::string> Keyring::redeem_join_token(std::string_view request, std::int64_t now_unix_s) const {
-  // The CA is read first, so that a token of the old CA can never be answered with the new CA.
+  // Read the CA before checking for a CA rotation. In the opposite order, a rotation could replace the CA
+  // right after the check, and a token that was issued for the old CA would obtain the new one.
   const CertificateAuthority ca = cas().current();
   if (refuses_joins(now_unix_s)) {
     return std::unexpected("it sent a join token while the cluster's CA is being rotated");

@@ -56,8 +56,8 @@ class Keyring {
   // another name get the same certificate as before. After an error, nothing has changed.
   [[nodiscard]] Result<void> set_public_certificate(const std::string& host, const Credential& credential,
                                                     std::int64_t now_unix_s);
-  // Presents `credential` to the clients that ask for `host` and offer kAcmeProtocol, until the next call of
-  // either of these two methods.
+  // Answers the TLS-ALPN-01 challenge: presents `credential` to the clients that ask for `host` and offer
+  // kAcmeProtocol. This lasts until the next call of this method or of clear_challenge_certificate().
   [[nodiscard]] Result<void> set_challenge_certificate(const std::string& host, const Credential& credential);
   void clear_challenge_certificate();
   // Sets what port 80 responds to an HTTP-01 challenge with this token. An empty token ends the challenge.
@@ -66,22 +66,25 @@ class Keyring {
 
   // Returns a copy of the CAs that this node trusts.
   [[nodiscard]] CaSet cas() const;
-  // Calls CaSet::store_offer(), and refuses joins for the next few seconds, in which the rotation begins.
+  // Stores the new CA with CaSet::store_offer(). It also makes the node refuse joins for a few seconds,
+  // because a rotation is about to begin, and a machine that joined now would not have the new CA.
   [[nodiscard]] Result<void> store_offered_ca(const CertificateAuthority& offered, std::int64_t now_unix_s);
   // Runs one step of a CA rotation on the set of CAs. New connections then use the resulting set.
   [[nodiscard]] Result<void> change_cas(const std::function<Result<void>(CaSet&)>& step,
                                         std::int64_t now_unix_s);
-  // Keeps joins refused after this node has completed its own steps, while other members have not.
+  // Records whether a CA rotation is still in progress in the cluster. While it is, refuses_joins() returns
+  // true, even after this node has completed its own steps of the rotation.
   void set_rotation_unfinished(bool is_unfinished) { is_rotation_unfinished_ = is_unfinished; }
   // Returns true during a CA rotation. A machine that joined then would not have the new CA.
   [[nodiscard]] bool refuses_joins(std::int64_t now_unix_s) const;
 
-  // Uses up the join token that `request` names, and returns the response. See tls/join_token.h for both.
+  // Uses up the join token whose secret is in `request`, and returns the response to send to the joining
+  // machine. tls/join_token.h describes the request and the response.
   [[nodiscard]] Result<std::string> redeem_join_token(std::string_view request,
                                                       std::int64_t now_unix_s) const;
 
  private:
-  // These methods require update_mutex_.
+  // The caller of these methods must hold update_mutex_.
   [[nodiscard]] Result<void> renew_node_certificate(const CaSet& cas, std::int64_t now_unix_s);
   [[nodiscard]] Result<bool> reload_files(std::int64_t now_unix_s);
   void publish_client_context();
@@ -98,11 +101,14 @@ class Keyring {
   std::mutex update_mutex_;
   std::optional<std::int64_t> renewed_unix_s_;
   std::optional<Credential> file_credential_;
-  std::optional<Context> default_for_clients_;  // Presents the operator's files or the node's certificate.
+  // The TLS context for clients whose host name has no certificate in `host_certificates_`. It presents the
+  // certificate from the operator's files, or else the node's own certificate.
+  std::optional<Context> default_for_clients_;
   HostCertificates host_certificates_;
   std::optional<Credential> public_credential_;
 
-  // Guards the remaining fields, and is held only briefly. Changing `cas_` needs both mutexes.
+  // Guards the remaining fields, and is held only briefly. Code that changes `cas_` must hold update_mutex_
+  // too.
   mutable std::mutex mutex_;
   CaSet cas_;
   std::optional<std::int64_t> offered_unix_s_;

@@ -143,7 +143,7 @@ Handshake Stream::handshake() {
   if (failure_) {
     return Handshake::failed;
   }
-  ERR_clear_error();  // All connections of a thread share one OpenSSL error queue.
+  ERR_clear_error();  // Discard errors left by other connections, which share this thread's error queue.
   const int result = SSL_do_handshake(ssl_.get());
   has_unread_ = result == 1 && SSL_has_pending(ssl_.get()) == 1;
   return result == 1 ? Handshake::done : classify_error(result);

@@ -67,8 +67,8 @@ class Stream {
 
   struct Socket {
     int descriptor = -1;
-    // True if the last recv() returned no data. Any input that OpenSSL still holds is then an incomplete
-    // record.
+    // True if the last recv() returned no data. Any input that OpenSSL still holds is then an incomplete TLS
+    // record, so read() can return nothing more until the socket is readable again.
     bool is_drained = false;
   };
 
@@ -77,7 +77,8 @@ class Stream {
   Handshake classify_error(int result);
 
   Socket socket_;
-  std::shared_ptr<const HostCertificates> host_certificates_;  // Keeps them alive for the handshake.
+  // Keeps the certificates alive, because the handshake selects one of them through a pointer in `ssl_`.
+  std::shared_ptr<const HostCertificates> host_certificates_;
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
   bool has_unread_ = false;
   std::optional<Failure> failure_;

@@ -37,7 +37,9 @@ std::string date_problem(const X509& certificate, std::int64_t now_unix_s) {
   return ASN1_TIME_cmp_time_t(first, now_unix_s) > 0 ? "is not valid yet" + period : "";
 }
 
-// Returns the words that start a problem's text, which name `certificate` unless it is the leaf.
+// Returns the words that name the faulty certificate of a chain in an error message. They go in front of a
+// description such as "has expired". For the leaf certificate the result is empty, because the message is
+// about the leaf unless it says otherwise.
 std::string name_in_chain(const X509& certificate, bool is_leaf) {
   return is_leaf ? "" : "has a chain in which " + quoted_name(X509_get_subject_name(&certificate)) + " ";
 }
@@ -83,7 +85,8 @@ int record_worst_problem(int is_ok, X509_STORE_CTX* context) {
 
 Owned<X509_STORE, X509_STORE_free> trusted_roots(std::string_view extra_roots_pem) {
   Owned<X509_STORE, X509_STORE_free> store(X509_STORE_new());
-  // The folder is read on demand. Loading the system's bundle file would take tens of milliseconds.
+  // Use the system's folder of CA certificates, from which OpenSSL reads only the files that it needs.
+  // Loading the system's bundle of all CAs would take tens of milliseconds.
   ensure_openssl(store && X509_STORE_load_path(store.get(), X509_get_default_cert_dir()) == 1);
   if (const auto extra = read_certificates(extra_roots_pem)) {
     for (const Certificate& root : *extra) {
@@ -127,7 +130,8 @@ CertificateProblem verify_chain(const Credential& server, std::string_view extra
     worst = {ProblemKind::invalid, "cannot be verified: " + last_error()};
   }
   ERR_clear_error();
-  // OpenSSL skips the dates of the chain's last certificate if it does not know that certificate's issuer.
+  // Check the validity period of the chain's last certificate here, because OpenSSL skips that check if it
+  // does not know that certificate's issuer.
   const auto* const built = X509_STORE_CTX_get0_chain(context.get());
   if (const int length = sk_X509_num(built); length > 0 && worst.kind != ProblemKind::invalid) {
     const X509& last = *sk_X509_value(built, length - 1);

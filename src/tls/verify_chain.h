@@ -9,8 +9,9 @@
 
 namespace parley::tls {
 
-// Ordered by severity. The first two problems may be harmless: clients may have installed a private CA, and a
-// proxy in front may serve the public name.
+// The problems that a certificate can have, from least to most severe. Two of them may be harmless:
+// - `missing_issuer`, because the clients may have installed the private CA that issued the certificate.
+// - `wrong_name`, because a proxy in front of the node may serve the public name.
 enum class ProblemKind : std::uint8_t { none, missing_issuer, wrong_name, invalid, invalid_cluster_ca };
 
 // Returns the value for the "kind" label of the metric parley_certificate_problem.
@@ -21,13 +22,15 @@ struct CertificateProblem {
   std::string text;  // A message for the operator.
 };
 
-// Returns the most severe problem of the chain, ignoring host names. The text continues a sentence that
-// starts with "the certificate in FILE". Trusted roots are the system's and the self-signed certificates in
-// `extra_roots_pem`. An unknown root is not a problem as long as the chain includes the leaf's issuer.
+// Verifies the certificate chain of `server`, ignoring host names, and returns its most severe problem. The
+// problem's `text` is worded to follow the words "the certificate in FILE".
+// The trusted roots are those of the system, and the self-signed certificates in `extra_roots_pem`. An
+// unknown root is not a problem as long as the chain includes the leaf's issuer.
 [[nodiscard]] CertificateProblem verify_chain(const Credential& server, std::string_view extra_roots_pem,
                                               std::int64_t now_unix_s);
 
-// Returns "has expired (…)" or "is not valid yet (…)" for the first certificate in `pem`, or an empty string.
+// Checks the validity period of the first certificate in `pem`. Returns an empty string if the certificate is
+// valid now, and otherwise "has expired (…)", "is not valid yet (…)" or "cannot be read".
 [[nodiscard]] std::string check_dates(std::string_view pem, std::int64_t now_unix_s);
 
 }  // namespace parley::tls

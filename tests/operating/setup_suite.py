@@ -28,7 +28,9 @@ WHITE_ON_BLACK = "\x1b[38;5;231;48;5;16m"
 
 
 class Host:
-    """The folder and the ports of one machine. It starts with the package's settings and an edit by the operator."""
+    """The folder and the ports of one machine. Its parleyd.toml is the packaged file plus one line, which stands for an
+    edit by the operator.
+    """
 
     def __init__(self, folder):
         folder.mkdir()
@@ -158,7 +160,8 @@ class Setup(ProgramTest):
         self.assertIn("token", host.register("ann", link))
         host.kill()
         self.assertEqual(self.set_up(host)["adminLink"], "")
-        # The operator's commands find the node without --data, but not when a server is named.
+        # The operator's commands find the local node's admin socket without --data. With --servers, they act as an
+        # ordinary client instead, and need a login.
         self.assertRegex(self.parley("admin", "people"), r"ann .*admin")
         self.assertIn("leader", self.parley("cluster", "status"))
         self.assertIn("majority", self.parley("cluster", "doctor", code=None))
@@ -171,7 +174,8 @@ class Setup(ProgramTest):
     def test_registration_is_closed_before_the_node_first_serves_its_port(self):
         host = self.first
         os.mkfifo(self.folder / "log")
-        # The command cannot start the node until this test opens the log, so the test can start the node first.
+        # The log is a FIFO, so `parley setup` blocks just before it starts the node, until this test opens the FIFO.
+        # Meanwhile the test starts the node itself, and checks that registration is closed already.
         with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *host.flags, *host.domain, "--log", self.folder / "log")],
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
             next(line for line in process.stderr if "Starting the node" in line)
@@ -210,7 +214,8 @@ class Setup(ProgramTest):
                 next(line for line in process.stderr if step in line)
                 process.send_signal(stop)
                 rest = process.stderr.read()
-            # On a busy machine the signal may arrive only after the node has started.
+            # On a busy machine the signal may arrive only after the node has started. Nothing is undone then, so the
+            # undo is checked only if no node is running.
             if stop == signal.SIGINT and not host.pid():
                 self.assertIn("as it was before", rest)
                 self.assertEqual((process.returncode, host.files()), (-signal.SIGINT, before))
@@ -259,7 +264,8 @@ class Setup(ProgramTest):
         joined = self.set_up(second, "--join", code)
         self.assertEqual((joined["nodeId"], joined["members"]), (2, 2))
 
-        # A third node is ready only once it votes, which takes two seconds after its first contact with the leader.
+        # Interrupt the setup of a third node while it waits to be ready. There is time for that, because a third node
+        # is ready only once it is a voter, two seconds after its first contact with the leader.
         code = self.invite()
         with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *third.flags, "--join", code)], stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE, text=True) as process:
@@ -277,7 +283,8 @@ class Setup(ProgramTest):
         self.set_up(second, "--join", self.invite())
         old_ca = (tls / "authority.crt").read_text()
         obstacle = second.folder / "tls/authority.part-1"
-        obstacle.mkdir()  # Node 2 cannot delete this, so it cannot complete the last step.
+        # The CA rotation's last step deletes files with such names. It fails on this folder, so node 2 cannot finish.
+        obstacle.mkdir()
         with subprocess.Popen([BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data], stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as rotation:
             try:
@@ -316,7 +323,7 @@ class Setup(ProgramTest):
         self.folder.chmod(0o755)
         host.data.mkdir()
         os.chown(host.data, user, user)
-        # That user may have no access to the build folder.
+        # Run copies of the programs, because the node runs as `user`, who may have no access to the build folder.
         parley = shutil.copy(BUILD / "parley", self.folder)
         shutil.copy(BUILD / "parleyd", self.folder)
         self.command(parley, "setup", *host.flags, *host.domain, "--encrypt-backups")

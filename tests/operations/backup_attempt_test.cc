@@ -83,7 +83,8 @@ TEST_F(BackupAttemptTest, LoweringBackupKeepFreesAFullDisk) {
   max_objects = 10;
   EXPECT_THAT(back_up(1), ::testing::HasSubstr("lower backup-keep"));
   EXPECT_EQ(count_objects("backups/"), 3);
-  EXPECT_EQ(count_objects("data/"), 9);  // Each backup has a state, a blob and an index.
+  // Three backups with three data objects each: the state, one blob and one index.
+  EXPECT_EQ(count_objects("data/"), 9);
   settings.keep.recent = 1;
   EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));
   EXPECT_TRUE(backup_repository::restore_fake_chat(access) == newest);

@@ -44,7 +44,8 @@ class BackupCluster {
     }
   }
 
-  // Runs every task once in each step of the given time.
+  // Advances the simulated time by `duration`, in increments of `step`. Before each increment, runs every
+  // node's backup task once.
   void run_for(std::chrono::seconds duration, std::chrono::seconds step = std::chrono::seconds(1)) {
     for (; duration.count() > 0; duration -= step) {
       for (const auto& [id, task] : tasks) {
@@ -61,7 +62,8 @@ class BackupCluster {
   [[nodiscard]] backup_repository::Repository repository() const {
     return backup_repository::Repository::open(access(), {}).value();
   }
-  // Returns the beginnings of the backups' names, newest first. Ten characters give the date.
+  // Returns the names of the backups in the repository, newest first, each cut to `characters` characters. A
+  // name begins with the backup's time, so the default leaves only the date, such as "2027-01-22".
   [[nodiscard]] std::vector<std::string> kept(std::size_t characters = 10) const {
     std::vector<std::string> names = repository().backup_names().value();
     for (std::string& name : names) {
@@ -104,7 +106,8 @@ class BackupCluster {
       expected[repository().backup_names()->front()] = chat;
     }
     EXPECT_EQ(attempts.size(), 28U);
-    // The week begins on Friday the 15th at 08:00, so the 17th is the last day of the previous calendar week.
+    // The simulation begins on Friday the 15th at 08:00. The weekly rule keeps the backup of Sunday the 17th,
+    // because that is the last day of the previous calendar week.
     EXPECT_THAT(kept(13), ::testing::ElementsAre("2027-01-22-02", "2027-01-21-20", "2027-01-21-14",
                                                  "2027-01-20-20", "2027-01-19-20", "2027-01-17-20"));
     const std::vector<std::string> names = repository().backup_names().value();
@@ -118,7 +121,8 @@ class BackupCluster {
   BackupSettings settings;
   backup_repository::FakeChat chat;
   std::map<std::uint32_t, std::unique_ptr<BackupTask>> tasks;
-  // The node of each attempt, and the seconds since the start of the simulation.
+  // One entry for each backup attempt: the id of the node that made it, and its time in seconds since the
+  // start of the simulation.
   std::vector<std::pair<std::uint32_t, std::int64_t>> attempts;
   // Runs when a node copies its state. A nonempty result makes the attempt fail with that error.
   std::function<std::string(std::uint32_t id, const std::stop_token&)> on_attempt;

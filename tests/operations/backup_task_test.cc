@@ -120,7 +120,8 @@ TEST_F(BackupTaskTest, AnotherNodeTakesOverOnlyAfterTheLeaseOfADeadNodeExpires) 
   EXPECT_TRUE(nodes.status().running_node.is_none());
   EXPECT_THAT(nodes.status().last_error, HasSubstr("node 2: the node stopped"));
   nodes.run_for(minutes(1));
-  cluster.revive(2);  // Its late result must not count.
+  // Node 2 can now report its old, failed attempt. Its lease has expired, so the report must be ignored.
+  cluster.revive(2);
   nodes.run_for(minutes(1));
   EXPECT_THAT(makers(), ElementsAre(2, 3));
   EXPECT_EQ(nodes.status().last_error, "");
@@ -243,7 +244,8 @@ TEST_F(BackupTaskTest, WaitsForTheUpgradeOfAllNodes) {
   EXPECT_THAT(makers(), ElementsAre(2));
 }
 
-// Returns the interval in seconds, or the setting and the message of the error.
+// Parses `texts` as backup settings. Returns the backup interval in seconds, "off" if backups are disabled,
+// or "SETTING: MESSAGE" on an error.
 std::string parse_backup_setting_texts(std::map<std::string, std::string> texts) {
   const auto parsed =
       parse_backup_settings([&texts](std::string_view key) { return texts[std::string(key)]; });

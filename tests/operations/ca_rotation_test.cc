@@ -21,7 +21,7 @@
 namespace parley::operations {
 namespace {
 
-// Three nodes that share a CA, and have stored the secret "key".
+// A cluster of three nodes that share a CA, and have stored a secret record with the name "key".
 class RotatingCluster {
  public:
   RotatingCluster() {
@@ -36,7 +36,7 @@ class RotatingCluster {
     EXPECT_TRUE(tls::store_ca(folder(id), [this] { return old_ca; }));
     restart(id);
   }
-  // Discards everything that the node holds in memory.
+  // Simulates a restart of the node, by creating its keyring and its task anew from its TLS folder.
   void restart(std::uint32_t id, bool allows_plaintext = false) {
     keyrings[id] = *tls::Keyring::open({.node = base::NodeId(id), .folder = folder(id)}, fake.now_unix_s());
     tasks[id] = std::make_unique<CaRotation>(
@@ -55,8 +55,8 @@ class RotatingCluster {
   }
   [[nodiscard]] RotationRecord record() { return *read_rotation(fake.node(1), node::ReadMode::stale); }
 
-  // Runs the tasks in turn until the rotation has reached `phase`, or clearly cannot. Calls `after` each
-  // time.
+  // Runs the nodes' tasks in turn until the rotation has reached `phase`, for at most 20 rounds. Whenever a
+  // node's task has run, the callback `after` is called with that node's id.
   void run(RotationPhase phase = RotationPhase::finished,
            const std::function<void(std::uint32_t)>& after = {}) {
     for (int round = 0; round < 20; ++round) {
@@ -135,7 +135,8 @@ TEST(CaRotationTest, SurvivesARestartAndALeaderChangeAfterEveryStep) {
   cluster.expect_finished();
 }
 
-// Every write fails once, in the given way, and its writer then restarts.
+// Every write of a cluster record fails at its first try, and the node that made the write then restarts. The
+// test repeats this for each kind of WriteFault.
 TEST(CaRotationTest, SurvivesACrashAtEveryWrite) {
   for (const WriteFault fault :
        {WriteFault::refused, WriteFault::unknown_lost, WriteFault::unknown_applied}) {
@@ -187,7 +188,10 @@ TEST(CaRotationTest, TwoSimultaneousStartsAgreeOnOneCa) {
   int requests = 0;
   std::string winner;
   cluster.fake.on_ask([&](base::NodeId from, base::NodeId, std::string_view) {
-    if (from == base::NodeId(1) && ++requests == 5) {  // Node 1 has delivered its first offer.
+    // Make node 2 start its own rotation when node 1 has delivered exactly one offer. Node 1's first three
+    // requests only check whether each member can accept a new CA, and its fourth delivers the first offer.
+    // This hook runs before each request, so node 2 starts before the fifth.
+    if (from == base::NodeId(1) && ++requests == 5) {
       winner = cluster.tasks[2]->start()->fingerprint_hex;
     }
     return true;
@@ -228,7 +232,8 @@ TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
       }
       cluster.run();
       cluster.expect_finished();
-      // The removed machine has the first new key, so that CA must not remain.
+      // The removed machine has received the key of `first_ca`, so the rotation must then end with a
+      // different CA. If node 3 returned instead, the rotation must end with `first_ca`.
       EXPECT_EQ(base::to_hex(cluster.record().new_ca) != first_ca, is_removed);
     }
   }

@@ -86,7 +86,8 @@ TEST(NodeIdReservation, DoesNotWrapAround) {
   EXPECT_EQ(reserved.error().reason, "NO_NODE_ID_LEFT");
 }
 
-// Throws in its second call, and otherwise asks to wait forever.
+// A task whose run_once() throws in its second call. Every other call returns a delay so long that the task
+// runs again only when it is woken.
 class ThrowingTask final : public Task {
  public:
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& /*stop*/) override {

@@ -39,10 +39,11 @@ class FakeCluster {
   // The reference stays valid as long as the cluster, even if the node is killed or removed.
   [[nodiscard]] ClusterAccess& node(std::uint32_t id);
 
-  // Starts a new term. With id 0 there is no leader. Writes and linearizable reads need a leader that is
-  // alive, and a majority of members that are alive.
+  // Makes node `id` the leader of a new term. With id 0 there is no leader. Writes and linearizable reads
+  // need a leader that is alive, and a majority of members that are alive.
   void set_leader(std::uint32_t id);
-  // All calls of a dead node fail, and so do requests to it. If it led, the cluster has no leader afterwards.
+  // Makes all of the node's calls fail, as well as direct requests to it. If the node was the leader, the
+  // cluster has no leader afterwards.
   void kill(std::uint32_t id);
   void revive(std::uint32_t id);
   void add_member(std::uint32_t id);
@@ -51,9 +52,11 @@ class FakeCluster {
   // While a member runs an older release, writes fail with UPGRADE_UNFINISHED, and requests to that member
   // fail with UNIMPLEMENTED.
   void set_older_release(std::uint32_t id, bool is_older = true);
-  // Until it is called with false, the node's stale reads return the records as they are now.
+  // Makes the node's stale reads keep returning the records as they are at the time of this call, ignoring
+  // later writes. A call with `is_frozen` false ends this.
   void freeze_stale_reads(std::uint32_t id, bool is_frozen = true);
-  // Sets a function that edits every status before it is returned. NodeStatus::self says whose it is.
+  // Sets a function that can change each result of ClusterAccess::status() before it is returned.
+  // NodeStatus::self identifies the node whose status is being read.
   void edit_status(std::function<void(node::NodeStatus&)> edit);
   // Does what `parleyd --restore` does to the state: gives it a new cluster id, and marks it as a rehearsal.
   void restore();
@@ -64,10 +67,12 @@ class FakeCluster {
 
   // Applies `fault` to the next `count` writes.
   void fail_next_writes(WriteFault fault, int count = 1);
-  // Sets a function that runs before each write that could reach the log, and chooses the write's fault. If
-  // the function kills the writer or the leader, its fault still decides whether the write takes effect.
+  // Sets a function that runs before each write that could reach the log, and returns the fault to apply to
+  // that write. The function may kill the writing node or the leader. Even then, only the returned fault
+  // decides whether the write takes effect.
   void on_write(std::function<WriteFault(base::NodeId writer, const Record& record)> hook);
-  // Sets a function that runs before each peer request. If it returns false, the request times out unseen.
+  // Sets a function that runs before each direct request. If the function returns false, the request is not
+  // delivered, and the sender gets a timeout.
   void on_ask(std::function<bool(base::NodeId from, base::NodeId to, std::string_view topic)> hook);
 
   // These methods bypass the nodes and their faults.

@@ -40,7 +40,8 @@ class AcmeCluster {
 
   explicit AcmeCluster(std::uint32_t first_with_acme = 1) {
     spdlog::set_level(spdlog::level::err);
-    // The ACME server may pick any live node.
+    // A real ACME server may connect to any node, so a challenge passes only if every live node that uses
+    // ACME has the expected answer.
     server.validate = [this](const std::string&, const std::string& token, const std::string& expected) {
       return std::ranges::all_of(nodes_, [&](const Node& each) {
         return !each.is_alive || !each.task || each.keyring->http_challenge_response(token) == expected;
@@ -84,7 +85,8 @@ class AcmeCluster {
     cluster.set_leader(2);
   }
 
-  // Runs every live node's task until it waits, once every `step_s` for `duration_s`.
+  // Simulates `duration_s` seconds in steps of `step_s`. In each step, every live node's task runs repeatedly
+  // until it has no immediate work left.
   void run(std::int64_t duration_s = 10, std::int64_t step_s = 1) {
     for (std::int64_t elapsed_s = 0; elapsed_s < duration_s; elapsed_s += step_s) {
       for (Node& each : nodes_) {
@@ -167,9 +169,11 @@ TEST_F(PublicCertificate, SendsAndWritesNothingWhileNothingIsDue) {
   EXPECT_EQ(std::pair(server.requests.size(), cluster.writes().size()), before);
 }
 
-// Runs one order on a new cluster for each event of some kind, and expects exactly one certificate each time.
-// `arm` installs a hook, which calls the given function at each event and disturbs the order if that returns
-// true. Returns the number of events.
+// Checks that an order yields exactly one certificate, wherever it is disturbed. The order is run repeatedly,
+// each time on a new cluster: the first run is disturbed at the first event (such as a request to the ACME
+// server), the second run at the second event, and so on. Returns the number of events in an undisturbed run.
+// `arm` defines the events and the disturbance. It installs a hook that, at each event, calls the function
+// passed to `arm`, and disturbs the order if that function returns true.
 int disturb_each_event(bool is_renewal, const std::function<void(AcmeCluster&, std::function<bool()>)>& arm) {
   for (int event = 0;; ++event) {
     SCOPED_TRACE(::testing::Message() << "event " << event << (is_renewal ? " of a renewal" : ""));
@@ -212,7 +216,8 @@ TEST(PublicCertificateFailover, YieldsOneCertificateIfTheLeaderDiesAtAnyWrite) {
   }
 }
 
-// The old leader is paused just before a request, and sends it after its successor has finished the order.
+// The old leader is paused just before a request to the ACME server. It sends that request only after the new
+// leader has finished the order.
 TEST(PublicCertificateFailover, YieldsOneCertificateIfADeposedLeaderContinues) {
   const auto arm = [](AcmeCluster& nodes, const std::function<bool()>& is_now) {
     nodes.server.before = [&nodes, is_now](const std::string&) {
@@ -318,7 +323,8 @@ TEST_F(PublicCertificate, BacksOffAndStaysInUseWhileTheServerIsDown) {
     cluster.set_leader(1 + second % 3);
     run(1);
   }
-  EXPECT_EQ(server.requests.size(), 7U);  // After 0, 2, 6, 14, 30, 62 and 126 seconds.
+  // The retry delay doubles each time, so the requests are sent at 0, 2, 6, 14, 30, 62 and 126 seconds.
+  EXPECT_EQ(server.requests.size(), 7U);
   EXPECT_TRUE(presents_newest());
   EXPECT_THAT(error_at(3), HasSubstr("cannot connect to ca.test. Check that the ACME server is up"));
   server.before = nullptr;
@@ -380,10 +386,13 @@ TEST_F(PublicCertificate, FollowsTheRenewalWindowWithinTheWeeklyLimit) {
   constexpr std::int64_t kWindowStart_s = 1'801'440'000;
   EXPECT_THAT(node(2).task->status().next_attempt_unix_s.value(),
               ::testing::AllOf(::testing::Ge(kWindowStart_s), ::testing::Le(kWindowStart_s + kOneDay_s)));
-  // From now on, the window of every new certificate lies in the past.
+  // The fake server recommends the same renewal window for every certificate. Move the clock past that
+  // window, so that every new certificate is due for renewal at once.
   cluster.set_time(kWindowStart_s + kOneDay_s);
   run(6 * kOneDay_s, kOneHour_s);
-  EXPECT_EQ(server.orders.at(1).replaces, "a2V5.AIA");  // The key id "key", and the serial number 128.
+  // ARI identifies the replaced certificate by its issuer's key id and its serial number, each encoded in
+  // base64url. In the fake server's certificate, these are the text "key" and the number 128.
+  EXPECT_EQ(server.orders.at(1).replaces, "a2V5.AIA");
   EXPECT_EQ(server.issued.size(), 1U + 5U);
   EXPECT_THAT(error_at(2), HasSubstr("5 certificates"));
   run(2 * kOneDay_s, kOneHour_s);
@@ -483,7 +492,8 @@ TEST(PublicCertificateSettingsOfNodes, AFollowerOrdersIfTheLeaderDoesNotUseAcme)
 
 TEST_F(PublicCertificate, IsOrderedAgainAfterARestoreButOnlyOnceThatIsConfirmed) {
   obtain_first();
-  // The backup contains a CA rotation that the restored cluster will never finish.
+  // Simulate restoring a backup that was made during a CA rotation. The restored cluster has the record of
+  // that rotation, but will never finish it.
   ASSERT_TRUE(
       write_rotation(cluster.node(1), {.phase = RotationPhase::distributing,
                                        .cluster_id = base::to_string(cluster.node(1).status().cluster_id)}));
@@ -508,7 +518,9 @@ TEST_F(PublicCertificate, GetsNewKeysAfterACaRotationAndTheOldOnesAreDistrusted)
   fail_requests("new-order", acme::FakeServer::unreachable());
   run();
   EXPECT_TRUE(server.accounts.at(server.orders[0].account_url).is_deactivated);
-  EXPECT_EQ(server.revoked.size(), 1U);  // The certificate in use stays valid until it is replaced.
+  // The rotation has exposed the keys of the first certificate and of its renewal. Only the first is revoked
+  // now, because the nodes still present the renewal, and the order for its replacement fails.
+  EXPECT_EQ(server.revoked.size(), 1U);
   fail_requests("revoke", acme::FakeServer::unreachable());
   run(30);
   EXPECT_EQ(server.issued.size(), 3U);

@@ -21,7 +21,8 @@ using ParsedText = std::expected<std::string, std::string>;
 
 bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
 
-// Removes the scheme, and whatever a browser's address bar shows after the host and port of a chat.
+// Returns the host and port of an address that may have been copied from a browser. Removes the scheme, the
+// query, the fragment and final slashes. Fails if the address has a path.
 ParsedText host_and_port_of(std::string text) {
   if (const std::size_t end = text.find("://"); end != std::string::npos) {
     std::string scheme = text.substr(0, end);

@@ -91,7 +91,8 @@ class Completion {
     return {};
   }
 
-  // Asks /readyz, which also covers whether the node votes and has copied all files.
+  // Returns true if the local node's /readyz reports ready. Among other things, the node must have copied all
+  // files, and must be a voter unless it is the second node of two.
   [[nodiscard]] bool is_ready() const {
     base::Address client = listen_address_of(plan_.settings, "client");
     client = {client.host.empty() || client.host == "*" ? "127.0.0.1" : client.host,
@@ -143,8 +144,8 @@ class Completion {
     if (!has_accounts) {
       return std::unexpected(has_accounts.error());
     }
-    // A chat that has accounts needs no invitation for a first admin. Its admin may have opened registration
-    // on purpose, so that only causes a warning.
+    // A chat that has accounts needs no invitation for a first admin. If its registration is open, warn but
+    // leave it open, because an admin may have opened it on purpose.
     if (*has_accounts) {
       if (*is_open) {
         reporter_.warn({"OPEN_REGISTRATION",
@@ -164,7 +165,9 @@ class Completion {
     return {};
   }
 
-  // Ctrl-C only shortens this wait, because the chat works without the public certificate.
+  // Records in the summary which kind of certificate the node uses. With ACME, it may first wait for the
+  // public certificate. Ctrl-C ends that wait without failing the setup, because the chat works without that
+  // certificate.
   void describe_certificate() {
     summary_.ca_file = tls::ca_certificate_file(machine_.paths.tls);
     summary_.why_private_ca = plan_.why_private_ca;

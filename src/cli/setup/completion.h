@@ -9,7 +9,9 @@
 
 namespace parley::cli::setup {
 
-// Every error has the outcome `unknown`, because the node keeps running and may still become ready.
+// Carries out the steps of `parley setup` that follow the node's start, and returns the summary to show to
+// the operator. Every error has the outcome `unknown`, because the node keeps running and may still become
+// ready.
 [[nodiscard]] base::Result<Summary> complete_setup(const Request& request, const Machine& machine,
                                                    const Plan& plan, const Reporter& reporter);
 

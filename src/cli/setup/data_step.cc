@@ -20,7 +20,8 @@ base::Result<DataStep> step_for_join(const Request& request, const Machine& mach
   const std::string id = machine.settings.contains("id") ? machine.settings.at("id") : "1";
   const bool is_in_that_cluster =
       !machine.cluster_id.empty() && cluster_tag_of(machine.cluster_id) == line.cluster_tag;
-  // A node that is stopped or still joining reports no cluster, so only its CA shows where it belongs.
+  // A node that is stopped or still joining reports no cluster id. Assume that such a node belongs to the
+  // join line's cluster if the machine has that cluster's CA.
   const bool seems_in_that_cluster =
       machine.cluster_id.empty() && has_ca_of(line, machine) && !machine.was_removed && !request.starts_over;
   if (machine.has_data && id == std::to_string(line.node.value()) &&

@@ -6,8 +6,9 @@
 
 namespace parley::cli::setup {
 
-// Returns a plan without settings. Fails if the request conflicts with the machine's data or CA, and does not
-// ask to start over.
+// Decides whether the machine's data and CA are kept, created or set aside, and returns a Plan with those
+// decisions. The plan's settings are filled in later. Fails if the request conflicts with the existing data
+// or CA and does not ask to start over.
 [[nodiscard]] base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine);
 
 }  // namespace parley::cli::setup

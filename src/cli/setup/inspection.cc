@@ -194,7 +194,8 @@ void inspect_network(const Request& request, Machine& machine) {
 }
 
 base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan) {
-  // Returns the ports of a node with these settings, including parleyd's defaults, by their key.
+  // Returns the addresses on which a node with these settings listens, each with the key of its setting. A
+  // missing setting gets parleyd's default.
   const auto listeners_of = [](SettingValues settings) {
     settings.insert({{"http", "127.0.0.1:8080"},
                      {"client", "127.0.0.1:7700"},

@@ -8,7 +8,8 @@
 
 namespace parley::cli::setup {
 
-// Reads the settings, the data folder and the CA. Leaves the facts about the network empty.
+// Describes this machine from its settings, its data folder and its CA. The fields for the machine's
+// addresses and the chat's domain stay empty until inspect_network() fills them.
 [[nodiscard]] base::Result<Machine> inspect_machine(const Request& request);
 
 // Checks that this user may set the machine up, and takes a lock that prevents a second `parley setup` from
@@ -23,9 +24,10 @@ void inspect_network(const Request& request, Machine& machine);
 // https: if that is taken and no flag names it, the plan is changed to do without it.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
-// Presents the join line's token to the inviting node, and returns the cluster's CA. Also stores the shared
-// settings in `request`, and puts this machine's address on the route to that node first in
-// `machine.addresses`. The same machine may repeat the call until the token expires.
+// Presents the join line's token to the inviting node, and returns the cluster's CA. The same machine may
+// repeat the call until the token expires. The call also updates its arguments:
+// - `request` receives the shared settings.
+// - The local address from which this machine reaches the inviter becomes the first of `machine.addresses`.
 [[nodiscard]] base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machine& machine);
 
 // Returns a warning for each node in the `join` setting whose peer port this machine cannot reach.

@@ -30,7 +30,7 @@ constexpr const char* kUnitOverrideFolder = "/etc/systemd/system/parleyd.service
 
 ServiceUser current_user() { return {::geteuid(), ::getegid()}; }
 
-// Returns `prefix` followed by the time, and by a number if such a path exists already.
+// Returns a path that does not exist yet: `prefix`, the current date and time, and if necessary a number.
 std::string unused_dated_path(const std::string& prefix) {
   const std::string dated = fmt::format("{}{:%Y%m%d-%H%M%S}", prefix, fmt::gmtime(std::time(nullptr)));
   std::string path = dated;
@@ -70,7 +70,8 @@ std::string find_foreign_entry(const std::string& folder, const std::vector<std:
 std::optional<Warning> check_backup_age(const std::string& output) {
   constexpr std::chrono::hours kOldBackupAge{25};
   std::tm made{};
-  const std::size_t at = output.rfind(", made ");  // See backup::describe().
+  // Find the backup's creation time, which backup::describe() prints after ", made ".
+  const std::size_t at = output.rfind(", made ");
   if (at == std::string::npos || ::strptime(&output[at], ", made %Y-%m-%d %H:%M:%S UTC", &made) == nullptr) {
     return std::nullopt;
   }
@@ -102,8 +103,9 @@ class Installation {
         service_(machine) {}
 
   // Runs the steps in order, and reverses them if one fails. The new settings make the node reachable from
-  // the network, so they are written only just before the node starts. Even a power failure therefore cannot
-  // leave a reachable chat with open registration, and the next `parley setup` continues from what it finds.
+  // the network, so they are written only after prepare_data() has made registration in a new chat require an
+  // invitation. Even a power failure therefore cannot leave a chat in which any stranger can register. After
+  // such a failure, the next `parley setup` continues the installation.
   base::Result<void> run() {
     for (const auto step :
          {&Installation::stop_node_for_new_data, &Installation::make_folders,
@@ -117,7 +119,8 @@ class Installation {
         return std::unexpected(roll_back(running ? done.error() : running.error()));
       }
     }
-    // Users may be writing by now, so the changes must stay even if this last step fails.
+    // Enable the service at boot. If that fails, only warn instead of undoing the setup, because the node is
+    // already running and users may have written to the chat.
     if (const auto enabled = service_.enable(); !enabled) {
       reporter_.warn({"NOT_ENABLED", "the node will not start at boot: " + enabled.error().message});
     }
@@ -130,8 +133,9 @@ class Installation {
     error.outcome = undone ? base::Outcome::refused : base::Outcome::unknown;
     error.message += undone ? "\nThis machine is as it was before. You can run the command again."
                             : "\nNot all changes could be reversed: " + undone.error().message;
-    // The leader adds a node on receiving its request, even if the leader cannot connect back to that node.
-    // This machine cannot see whether that has happened, and only a member may remove a node.
+    // The failed join may have left this node in the cluster: the leader adds a node on receiving its
+    // request, even if it cannot connect back to that node. This machine can neither check that nor remove
+    // the node, which only a member may do. So explain to the operator how to clean up.
     if (has_asked_to_join_) {
       error.message += fmt::format(
           "\nThe cluster may still list node {0} as a learner that does not respond. Running this command "
@@ -221,8 +225,8 @@ class Installation {
   }
 
   base::Result<void> set_old_data_aside() {
-    // Disable the service until the new data is ready. Otherwise a reboot would start the node with the old
-    // settings, which make it reachable from the network.
+    // Disable the service until the new data is ready. Otherwise a reboot would start the node with an empty
+    // chat and the old settings, and anyone on the network could register in that chat.
     if (request_.starts_over && plan_.data_step != DataStep::keep && machine_.uses_systemd &&
         run_program({"systemctl", "is-enabled", "parleyd"})) {
       undo_.on_undo([this] { return service_.enable(); });
@@ -253,7 +257,7 @@ class Installation {
                                                      {});
     auto moved = undo_.make_folder(aside, 0700, current_user());
     for (const std::filesystem::path& entry : entries) {
-      // Leave files that a setting names in place, such as a certificate that the operator supplied.
+      // Do not move a file whose path appears in a setting, such as a certificate that the operator supplied.
       const bool is_named =
           std::ranges::any_of(plan_.settings, [&](const auto& each) { return each.second == entry; });
       if (moved && !is_named && is_regular_file(entry, ignored)) {
@@ -313,7 +317,8 @@ class Installation {
     return written && machine_.uses_systemd && !plan_.changes.empty() ? allow_folders_in_unit() : written;
   }
 
-  // The package's unit lets the node write only to the package's own folders.
+  // Writes a systemd drop-in file that lets the node write to the data, TLS and backup folders that the
+  // operator chose. The package's systemd unit allows writes only to the default folders.
   base::Result<void> allow_folders_in_unit() {
     std::string lines;
     for (const std::string& folder : {paths_.data, paths_.tls, backup_folder_of(plan_.settings)}) {
@@ -415,7 +420,8 @@ class Installation {
       reporter_.warn(*old);
     }
     if (takes_over_backup_folder()) {
-      // A network file system may refuse this. `parley cluster doctor` then reports the failing backups.
+      // Let the service's user write new backups to the folder. A failure, which is possible on a network
+      // file system, does not stop the restore. `parley cluster doctor` will report the failing backups.
       std::ignore = run_program({"chown", "--recursive", owner_argument(), restore.location});
     }
     return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
@@ -490,8 +496,10 @@ class Installation {
     return plan_.data_step == DataStep::join ? start_and_join() : service_.start(reporter_.stop);
   }
 
-  // Fails only while the node has received nothing from the cluster. The cluster cannot depend on such a
-  // node, so its data may be deleted. Any later moment is too late for that, because the node may soon vote.
+  // Starts the node, and waits until it has contact with the cluster that it joins. A failure makes the
+  // caller undo the setup, which deletes the node's data. So this function fails only if the node has
+  // received nothing from the cluster. After the first contact, the node may become a voter, and the cluster
+  // may depend on its data.
   base::Result<void> start_and_join() {
     const auto read_record = [this] {
       return base::read_regular_file(base::membership_record_path(paths_.tls)).value_or("");
@@ -510,8 +518,10 @@ class Installation {
     if (contacted) {
       return {};
     }
-    // The node may have joined since it last responded. It has then rewritten the membership record, at the
-    // latest while stopping. If it does not start again, complete_setup() reports that.
+    // The wait has failed, but the node may have joined the cluster just after it was last polled, and then
+    // its data must be kept. A node that has joined rewrites the membership record, at the latest while it
+    // stops. So stop the node, and if the record has changed, restart it and count the join as successful.
+    // complete_setup() reports a failed restart.
     if (service_.stop() && read_record() != record_before) {
       (void)service_.start({});
       return {};

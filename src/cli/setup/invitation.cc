@@ -71,8 +71,9 @@ base::Result<SharedSettings> collect_shared_settings(const SettingValues& settin
   return shared;
 }
 
-// Nodes refuse joins until every member has completed a CA rotation. This machine's TLS folder does not show
-// that, because its node may have completed its own steps already.
+// Fails if a CA rotation is in progress, because nodes refuse joins until every member has completed it. The
+// check asks the node instead of looking at this machine's TLS folder, because this node may have completed
+// its own steps while other members have not.
 base::Result<void> check_no_ca_rotation(const LocalNode& node) {
   auto is_rotating = node.is_rotating_ca();
   if (is_rotating.value_or(false)) {
@@ -80,7 +81,8 @@ base::Result<void> check_no_ca_rotation(const LocalNode& node) {
                    "the cluster's CA is being rotated, and no machine can join until that has finished; wait "
                    "for it with `parley cluster rotate-ca --wait`, and then invite again");
   }
-  // A node or a cluster of an older release cannot be rotating its CA.
+  // Go on if the node answered that no rotation is in progress. Also go on after the two errors that mean
+  // that the node or another member runs an older release, because such a cluster cannot rotate its CA.
   if (is_rotating || is_rotating.error().code == base::Code::unimplemented ||
       is_rotating.error().reason == "UPGRADE_UNFINISHED") {
     return {};

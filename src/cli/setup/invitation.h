@@ -15,7 +15,8 @@ struct Invitation {
   std::vector<Warning> warnings;
 };
 
-// If `node` is set, the new machine gets that id instead of a new one.
+// Creates the join line for one new machine, as `parley cluster invite` prints it. The machine gets the id
+// `node`, or a newly reserved id if `node` is none.
 [[nodiscard]] base::Result<Invitation> invite_machine(const std::string& settings_file, base::NodeId node,
                                                       const std::stop_token& stop);
 

@@ -10,8 +10,9 @@
 namespace parley::cli::setup {
 namespace {
 
-// The argument is this prefix, followed in hexadecimal by the body's length, the body and the body's
-// checksum. The digit in the prefix is the version of the format.
+// The argument of `parley setup --join` starts with this prefix, whose digit is the version of the format.
+// Three parts follow in hexadecimal: the length of the body, the body (the encoded JoinLine), and the body's
+// checksum.
 constexpr std::string_view kArgumentPrefix = "join1x";
 constexpr std::size_t kLengthBytes = 2;
 constexpr std::size_t kChecksumBytes = 4;
@@ -57,7 +58,7 @@ std::expected<std::string, std::string> checked_body(std::string_view digits) {
         "the join line is cut off, perhaps at a line break: its code has only {} of {} characters",
         kArgumentPrefix.size() + digits.size(), kArgumentPrefix.size() + needed_digits));
   }
-  // Any text after the code, such as a shell prompt that was copied with the line, is ignored.
+  // Ignore any text after the checksum, such as a shell prompt that was copied with the line.
   std::string bytes = base::from_hex(digits.substr(0, needed_digits)).value_or("");
   bytes.erase(0, kLengthBytes);
   std::string body = take_bytes(bytes, body_bytes);

@@ -20,7 +20,7 @@ struct JoinLine {
   base::NodeId node;  // The id that the new node takes.
   std::int64_t expires_unix_s = 0;
   std::uint16_t http_port = 0;    // The port on which the inviter listens for browsers.
-  std::uint32_t cluster_tag = 0;  // See cluster_tag_of().
+  std::uint32_t cluster_tag = 0;  // A checksum of the id of the inviter's cluster (see cluster_tag_of()).
   bool operator==(const JoinLine&) const = default;
 };
 

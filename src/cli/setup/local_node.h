@@ -24,16 +24,17 @@ struct NodeState {
   base::NodeId id;
   bool knows_leader = false;
   std::vector<MemberState> members;
-  std::string trouble;  // What the node cannot do now. Empty if all is well.
+  // A description of the problems that keep the node from doing part of its work. Empty if there are none.
+  std::string trouble;
 
-  // Returns null if `member` is not a member.
+  // Returns the element of `members` that has this node id, or null if the cluster has no such member.
   [[nodiscard]] const MemberState* find(base::NodeId member) const;
 };
 
 struct PublicCertificateState {
   bool is_issued = false;
   std::string last_error;
-  std::string next_attempt;  // In local time. May be empty.
+  std::string next_attempt;  // The local time of the next try, or empty if the node reports none.
 };
 
 // True if a node accepts connections on the admin socket in `data_folder`.
@@ -52,7 +53,7 @@ class LocalNode {
   [[nodiscard]] base::Result<std::string> create_invitation() const;
   [[nodiscard]] base::Result<base::NodeId> reserve_node_id() const;
   [[nodiscard]] base::Result<void> confirm_restore() const;
-  // True until every member has completed the newest CA rotation.
+  // Returns true if a CA rotation has begun, and some member has not completed it yet.
   [[nodiscard]] base::Result<bool> is_rotating_ca() const;
   // True if the cluster was restored from a backup, and the restore has not been confirmed.
   [[nodiscard]] base::Result<bool> is_rehearsal() const;

@@ -69,7 +69,8 @@ std::expected<base::FileDescriptor, int> bind_socket(const std::string& host, st
   if (socket.fd() < 0) {
     return std::unexpected(errno);
   }
-  // These options match a node's listeners: recently closed connections do not count, and "::" includes IPv4.
+  // Use the same options as a node's listeners, so that this bind succeeds if the node's would: recently
+  // closed connections do not block the port, and "::" includes IPv4.
   const int on = 1;
   const int off = 0;
   ::setsockopt(socket.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
@@ -126,7 +127,8 @@ std::expected<void, int> try_listening(const base::Address& address) {
 }
 
 std::vector<std::uint16_t> find_free_loopback_ports(std::size_t count) {
-  std::vector<base::FileDescriptor> held;  // Keeping the sockets open makes the ports differ.
+  // The sockets stay open until the end, so that the system cannot assign the same port twice.
+  std::vector<base::FileDescriptor> held;
   std::vector<std::uint16_t> ports;
   while (ports.size() < count) {
     auto socket = bind_socket("127.0.0.1", 0);

@@ -24,8 +24,8 @@
 namespace parley::cli::setup {
 namespace {
 
-// The start may take this long, because a node checks its state before it opens its admin socket, and a state
-// can be large.
+// How long to wait for a node to start. The limit is generous, because a node checks its state, which
+// can be large, before it opens its admin socket.
 constexpr std::chrono::seconds kNodeStartLimit{600};
 constexpr std::chrono::seconds kNodeStopLimit{90};
 constexpr std::size_t kShownLogLines = 5;

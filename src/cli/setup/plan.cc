@@ -21,7 +21,8 @@ bool is_listed(const std::vector<std::string>& addresses, const std::string& add
   return std::ranges::find(addresses, address) != addresses.end();
 }
 
-// The package's systemd unit hides these folders from the node.
+// Returns true if the node cannot access `path` when it runs as a service, because the package's systemd unit
+// hides the folders listed here.
 bool is_hidden_from_service(const std::string& path) {
   return std::ranges::any_of(std::array{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"},
                              [&path](const char* folder) { return (path + "/").starts_with(folder); });
@@ -86,7 +87,8 @@ class SettingsPlanner {
     if (request_.join) {
       set("id", std::to_string(request_.join->node.value()));
     } else if (request_.chat && (!has("advertise-http") || chat() != request_.chat->host_port)) {
-      // If the node listens on the port of the chat's old address, move it to the port of the new address.
+      // The chat's public address is being set or changed. If the HTTP listener uses the port of the old
+      // address, switch the listener to the port of the new address.
       if (const base::Address http = listen_address_of(plan_.settings, "http");
           http.port != 0 && http.port == chat().port) {
         set("http", base::to_string({http.host, request_.chat->host_port.port}));
@@ -95,8 +97,8 @@ class SettingsPlanner {
     }
   }
 
-  // Different ports are correct behind a router or a proxy that forwards the domain's port, so this is no
-  // error.
+  // Warns if the node's HTTP port differs from the port in the chat's public address, which links contain.
+  // This is not an error, because a router or a proxy may forward the public port to the node's port.
   void warn_if_links_use_another_port() {
     if (!request_.join && request_.http_port != 0 && request_.http_port != chat().port) {
       plan_.warnings.push_back(
@@ -157,8 +159,8 @@ class SettingsPlanner {
 
   void plan_listener(const std::string& key, std::uint16_t asked_port, std::uint16_t default_port) {
     base::Address listen = listen_address_of(plan_.settings, key);
-    // --address resets the host on which each port listens. The exception is `http` behind a reverse proxy,
-    // whose host the operator has chosen to suit the proxy.
+    // If --address is given, the listener's host is replaced with listen_host(). The exception is `http`
+    // behind a reverse proxy, whose host the operator has chosen to suit the proxy.
     const bool is_moved = !request_.address.empty() && (key != "http" || !has("proxies"));
     const bool is_asked = asked_port != 0 || is_moved;
     if (!is_asked && !is_first_setup_) {
@@ -208,8 +210,9 @@ class SettingsPlanner {
         plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
   }
 
-  // --no-acme leaves no setting behind. So if the settings name the chat's address already but have no
-  // `acme`, the operator has chosen to do without it.
+  // Returns true if a restore or --start-over replaces a chat that had the same address. ACME is then not
+  // turned on by default: --no-acme is not recorded in the settings, so old settings without `acme` mean that
+  // the operator chose to do without it.
   [[nodiscard]] bool replaces_chat_at_same_address() const {
     const auto former = chat_address_of(machine_.settings);
     return (request_.restore || request_.starts_over) && former && former->host_port == chat();
@@ -306,8 +309,9 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
   return {};
 }
 
-// Checks a new backup key for an unchanged backup location. All backups in one location must use the same
-// key, or none. So a newly generated key is refused, and a key that the operator supplies causes a warning.
+// Checks a change of the backup encryption key while the backup location stays the same. All backups in one
+// location must use the same key, or all be unencrypted. So a newly generated key is refused, and a key that
+// the operator supplies causes a warning.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
   if (!machine.has_data || request.join || request.restore || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||
@@ -374,7 +378,8 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
                               "browsers do not trust certificates from Let's Encrypt's staging server; after "
                               "the trial, run `parley setup --acme letsencrypt` on every machine"});
   }
-  // Check DNS only for a single server, because the domain of a cluster need not lead to every member.
+  // Check that the domain resolves to this machine, but only for a single server. In a cluster, the domain
+  // need not resolve to every member.
   if (!request.join && machine.recorded_members <= 1) {
     warn_about_dns(machine, *plan);
   }

@@ -11,7 +11,7 @@ namespace parley::cli::setup {
 
 // Where the node's data comes from.
 enum class DataStep : std::uint8_t {
-  keep,    // The machine is set up already. Only settings that flags name may change.
+  keep,    // The machine is set up already. Keep its data, and change only the requested settings.
   create,  // A new chat.
   adopt,   // Keep a single node's existing chat, and finish setting it up, as after an interrupted setup.
   restore,
@@ -30,12 +30,14 @@ struct Plan {
   // True if a CA must be stored. It comes from the cluster in a join, and is otherwise created.
   bool needs_ca = false;
 
-  SettingChanges changes;  // Only those that differ from the settings file.
+  SettingChanges changes;  // The settings whose new values differ from those in the settings file.
   SettingValues settings;  // All settings after the changes.
   SettingValues files;     // The contents of the files to write, by path.
   bool creates_backup_key = false;
 
-  std::string why_private_ca;  // Explains why ACME is off. May be empty.
+  // Why the chat uses a certificate from the cluster's CA instead of ACME, for the summary. Empty if ACME is
+  // on, or if setup has no particular reason to report.
+  std::string why_private_ca;
   std::vector<Warning> warnings;
 
   [[nodiscard]] bool changes_nothing() const {
@@ -43,7 +45,8 @@ struct Plan {
   }
 };
 
-// Fails if the request would harm what is on the machine, or contradicts itself.
+// Decides which changes carry out `request` on `machine`. Fails if the request would harm what is on the
+// machine, or contradicts itself.
 [[nodiscard]] base::Result<Plan> make_plan(const Request& request, const Machine& machine);
 
 // Returns the address in a setting such as `http`, with "*" as the host for all addresses. The port is zero

@@ -13,7 +13,8 @@
 namespace parley::cli::setup {
 
 struct Reporter {
-  std::function<void(const std::string&)> begin_step;  // Prints a line that stays on the screen.
+  // Prints a line that announces the next step of the setup.
+  std::function<void(const std::string&)> begin_step;
   std::function<void(const Warning&)> warn;
   std::stop_token stop;
 

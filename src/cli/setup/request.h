@@ -36,22 +36,28 @@ struct Request {
   bool starts_over = false;
 
   std::string address;  // The host at which other machines reach this one. Empty if it must be detected.
-  // Each port is zero unless a flag names it.
+  // The ports on which the node is to listen. Each is zero if the command line does not specify it.
   std::uint16_t http_port = 0;
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
-  std::string redirect_port;  // A port, "off", or empty.
-  SettingChanges settings;    // The settings that have a flag of the same name.
-  SettingValues files;        // The contents of the files that flags name, by their key in kSharedFiles.
+  // The requested redirect port: a port number, or "off". Empty if the command line does not specify it.
+  std::string redirect_port;
+  // The changes from those flags of `parley setup` that are named after a setting, such as --acme.
+  SettingChanges settings;
+  // The contents of the files that flags such as --backup-key-file name. Each key is the name of a setting in
+  // kSharedFiles.
+  SettingValues files;
   // A fresh key, used if the machine has no backup key yet. Empty without --encrypt-backups.
   std::string new_backup_key;
-  SharedSettings shared;  // With `join`, what the inviter has sent.
+  SharedSettings shared;  // The shared settings that the inviter has sent. Set only together with `join`.
 
   std::string data_folder;  // Each of these three paths is empty if the default is to be used.
   std::string tls_folder;
   std::string log_file;
   bool may_use_systemd = true;
-  std::optional<std::chrono::seconds> wait;  // Replaces the time limits for joining and for the certificate.
+  // The value of --wait. It replaces the default limits on how long to wait for each stage of a join, and for
+  // the public certificate.
+  std::optional<std::chrono::seconds> wait;
 };
 
 struct Paths {
@@ -60,7 +66,7 @@ struct Paths {
   std::string data;
   std::string tls;
   std::string default_backups;
-  std::string log_file;  // Used only without systemd.
+  std::string log_file;  // The file that receives the node's output. Used only without systemd.
   std::string parleyd;
 
   // Returns the path of a file that records from which backup the current data was restored, as the text of
@@ -81,13 +87,18 @@ struct Machine {
 
   std::string settings_text;
   SettingValues settings;
-  SettingValues files;  // The contents of the readable files that the settings name, by key in kSharedFiles.
+  // The contents of the files that settings such as `backup-key-file` refer to. Each key is the name of a
+  // setting in kSharedFiles. Unreadable files are left out.
+  SettingValues files;
 
   bool has_data = false;
   bool was_removed = false;  // The data belongs to a node that its cluster has removed.
-  // The number of nodes in the membership record (base/membership_record.h). Zero if there is no record.
+  // How many cluster members this machine's membership record lists (base/membership_record.h). Zero if the
+  // machine has no such record.
   std::size_t recorded_members = 0;
-  std::string restored_from;  // The contents of Paths::restore_marker().
+  // Identifies the backup from which the data was restored, as Paths::restore_marker() records it. Empty if
+  // the data was not restored.
+  std::string restored_from;
   bool is_running = false;
   std::string cluster_id;  // Empty unless the node is running and belongs to a cluster.
 

@@ -6,8 +6,8 @@
 
 namespace parley::cli::setup {
 
-// `machine` is the result of inspect_machine(). An error with a refused outcome has left the machine
-// unchanged.
+// Sets up this machine as `request` describes, and returns the summary to show. `machine` is the result of
+// inspect_machine(). If the outcome of an error is "refused", the machine is unchanged.
 [[nodiscard]] base::Result<Summary> run_setup(Request request, Machine machine, const Reporter& reporter);
 
 }  // namespace parley::cli::setup

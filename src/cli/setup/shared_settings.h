@@ -32,7 +32,9 @@ struct SharedSettings {
   // The values of those settings in kSharedKeys that are set. There are two further keys: `join` lists the
   // members' peer addresses, and `redirect-http` is a port or "off".
   SettingValues values;
-  SettingValues files;  // The contents of each file, by its key in kSharedFiles.
+  // The contents of the key and certificate files that the settings name. Each is stored under the key of its
+  // setting, such as "backup-key-file". kSharedFiles lists these settings.
+  SettingValues files;
   bool operator==(const SharedSettings&) const = default;
 };
 

@@ -32,7 +32,8 @@ struct Summary {
   std::string backup_key_file;
   bool has_new_backup_key = false;
 
-  std::string admin_link;  // Empty if the chat has accounts.
+  // The invitation link with which the first admin registers. Empty if the chat already has accounts.
+  std::string admin_link;
 };
 
 // Returns the lines that describe the node and the next steps, without the admin's link. Paragraphs are

@@ -62,8 +62,8 @@ std::set<Path> list_two_levels(const Path& folder) {
   return paths;
 }
 
-// Moves the contents of `from` into `to`, and deletes `from`. A subfolder that exists in both is merged,
-// because it may be a mount point.
+// Moves the contents of `from` into `to`, and deletes `from`. A subfolder that exists in both is merged
+// rather than replaced, because the one in `to` may be a mount point, which a rename cannot replace.
 base::Result<void> merge_folder(const Path& from, const Path& to) {
   std::error_code error;
   for (const Path& entry : list_folder(from)) {
@@ -103,7 +103,8 @@ base::Result<void> UndoLog::make_folder(const std::string& path, mode_t mode, Se
     return refusal("FILE", base::file_error("create", path).error());
   }
   on_undo([path] { return delete_path(path); });
-  ::chmod(path.c_str(), mode);  // The umask must not lock the service out.
+  // The umask may have made mkdir() omit permissions that the service needs, so set the full mode.
+  ::chmod(path.c_str(), mode);
   return set_file_owner(path, owner);
 }
 

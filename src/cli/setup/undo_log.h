@@ -23,11 +23,13 @@ class UndoLog {
   // Writes the file atomically. If `path` is a symbolic link, writes the file that it points to.
   [[nodiscard]] base::Result<void> write_file(const std::string& path, std::string_view contents, mode_t mode,
                                               ServiceUser owner);
-  // Does nothing if `from` does not exist.
+  // Moves `from` to `to`. Does nothing if `from` does not exist.
   [[nodiscard]] base::Result<void> move(const std::string& from, const std::string& to);
-  // Arranges to delete whatever appears from now on in `folder` and its direct subfolders.
+  // Arranges for undo() to delete the files and folders that are created from now on in `folder` and in its
+  // direct subfolders.
   void delete_additions_on_undo(const std::string& folder);
-  // Arranges to move everything in `subfolder` back to the same place in its parent folder.
+  // Arranges for undo() to move the contents of `subfolder` up into its parent folder, and to delete
+  // `subfolder`. This restores data that was set aside in `subfolder`.
   void move_back_on_undo(const std::string& subfolder);
   void on_undo(Step step) { steps_.push_back(std::move(step)); }
 

@@ -22,8 +22,9 @@ backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& att
                                                         const Repository& repository) {
   const auto source = attempt.open_source(repository.stop());
   if (!source) {
-    // The copy may lack space because a backup folder shares its disk. A source's errors are only text; this
-    // one comes from node::FreeSpaceMonitor::check_free_space().
+    // The copy of the state may have failed because backups in a folder on the same disk use up the space.
+    // Report that as no_space, so that the caller tries to free some. open_source() returns its errors only
+    // as text, so match the message of node::FreeSpaceMonitor::check_free_space().
     const bool may_be_crowded_out = source.error().contains("not enough disk space") &&
                                     !backup_repository::is_s3_location(attempt.settings.repository.location);
     return backup_repository::fail(may_be_crowded_out ? ErrorKind::no_space : ErrorKind::failed,
@@ -113,7 +114,8 @@ std::string reclaim_space(const BackupAttempt& attempt, const Repository& reposi
 }  // namespace
 
 BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt, const std::stop_token& stop) {
-  // The files with the keys are read for each attempt, so that new S3 credentials need no restart.
+  // Read the files that hold the S3 credentials and the encryption key again for each attempt, so that new
+  // credentials need no restart.
   const auto access = backup_repository::prepare_access(attempt.settings.repository, attempt.sender);
   return access ? run_backup_attempt(attempt, *access, stop) : std::unexpected(access.error().message);
 }

@@ -1,5 +1,6 @@
-// A backup attempt is one node's try at making a scheduled backup: it writes and verifies the backup, prunes
-// old backups, and collects their garbage. It blocks, and does not read or write the stored BackupRecord.
+// A backup attempt is one node's try at making a scheduled backup: the node writes and verifies the backup,
+// prunes old backups, and collects their garbage. This work blocks the calling thread. The code here does not
+// read or write the stored BackupRecord, so the caller must renew the backup lease and record the result.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +25,11 @@ struct BackupAttempt {
 // The error is a message for the operator.
 using BackupAttemptResult = std::expected<GoodBackup, std::string>;
 
-// Once the backup is verified, a failure to prune is only a warning. An attempt that fails for lack of disk
-// space also prunes and collects garbage. Any other failure leaves the new objects for the next attempt.
+// Writes and verifies one scheduled backup, and then prunes the repository and collects garbage. Failures are
+// handled as follows:
+// - If only the pruning fails, the attempt succeeds with a warning.
+// - If the write fails for lack of disk space, the repository is still pruned and its garbage is collected.
+// - After any other failure, the new objects stay in the repository for the next attempt to use.
 [[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
                                                      const std::stop_token& stop);
 // Like the function above, but writes to `access` instead of the store that the settings describe.

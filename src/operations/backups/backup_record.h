@@ -21,20 +21,22 @@ inline constexpr std::int64_t kBackupLease_s = 45;
 
 struct BackupLease {
   base::NodeId holder;      // None if no backup is running.
-  std::uint64_t token = 0;  // Random, and different for each attempt.
+  std::uint64_t token = 0;  // A random number that identifies the attempt that holds the lease.
   std::int64_t renewed_unix_s = 0;
   bool operator==(const BackupLease&) const = default;
 };
 
 struct RecordedPlace {
-  std::string repository_id;  // Reveals whether two nodes' locations are the same storage.
+  // The id of the backup repository at `place`. Two nodes' locations are the same storage if their repository
+  // ids are equal.
+  std::string repository_id;
   BackupPlace place;
 };
 
 struct BackupRecord {
   // The cluster that wrote the record. A restored cluster finds its predecessor's id here.
   base::ClusterId cluster_id;
-  base::ClusterId origin;  // See backup_repository::BackupSummary::origin.
+  base::ClusterId origin;  // The cluster that made the chat's first scheduled backup.
   std::vector<base::ClusterId> predecessors;
   std::int64_t since_unix_s = 0;  // When this cluster first claimed a backup.
 
@@ -52,7 +54,7 @@ struct BackupRecord {
   // These fields describe the failures since the last good backup.
   std::uint32_t failures = 0;
   std::int64_t failed_unix_s = 0;
-  std::vector<base::NodeId> failed_nodes;  // Each node once. The node that failed most recently is last.
+  std::vector<base::NodeId> failed_nodes;  // The nodes that failed, without duplicates, most recent last.
   std::string last_error;
 
   std::vector<RecordedPlace> places;  // The repositories in use. The first one holds the last good backup.

@@ -9,7 +9,8 @@
 namespace parley::operations {
 namespace {
 
-// These limits keep the record far below the size limit of a cluster record.
+// These limits on the lists and texts in a BackupRecord keep it far below the maximum size of a cluster
+// record.
 constexpr std::size_t kMaxRecordedPredecessors = 32;
 constexpr std::size_t kMaxRecordedNodes = 9;
 constexpr std::size_t kMaxRecordedCharacters = 1'000;
@@ -76,7 +77,9 @@ std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& s
     return 0;
   }
   const std::int64_t step_s = std::clamp<std::int64_t>(interval_s / 4, 2, 10);
-  // A node that lacks blobs waits two steps longer, because it is likely to make an incomplete backup.
+  // Each node waits a multiple of `step_s` before it claims a due backup, so that the most suitable node
+  // claims it first. A node that lacks blobs waits two steps longer, because its backup would probably be
+  // incomplete.
   std::int64_t steps = (is_requested ? 1 : 0) + (status.missing_blobs > 0 ? 2 : 0);
   if (const auto failed = std::ranges::find(record.failed_nodes, status.self);
       failed != record.failed_nodes.end()) {
@@ -84,7 +87,9 @@ std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& s
   } else if (!record.places.empty() && record.places.front().place.node != status.self) {
     steps += 1;
   } else if (record.places.empty() && status.is_leader) {
-    return (steps * step_s) + 2;  // The leader is the busiest node, so a follower gets a head start.
+    // The leader is the busiest node, so it waits 2 seconds longer to let a follower take the backup lease
+    // first.
+    return (steps * step_s) + 2;
   }
   return steps * step_s;
 }
@@ -94,8 +99,9 @@ void record_success(BackupRecord& record, const GoodBackup& backup, std::int64_t
   if (record.served_unix_s == 0 || record.served_unix_s > started_unix_s) {
     record.served_unix_s = started_unix_s;
   }
-  // Advance to the last scheduled time at or before the start of this backup. This skips scheduled times that
-  // were missed, and changes nothing for a requested backup between two scheduled ones.
+  // `served_unix_s` is the latest scheduled time for which a backup has been made. Advance it by whole
+  // intervals, to the last scheduled time at or before the start of this backup. This skips scheduled times
+  // that were missed, and changes nothing for a requested backup between two scheduled ones.
   record.served_unix_s += (started_unix_s - record.served_unix_s) / interval_s * interval_s;
   record.lease = {};
   ++record.finished_attempts;

@@ -22,11 +22,11 @@ void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 [[nodiscard]] std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interval_s,
                                                std::int64_t now_unix_s);
 
-// Returns how long this node leaves a due backup to the other nodes before it claims the backup itself.
-//
-// The node at which the operator requested the backup goes first, and otherwise the node that made the last
-// one. With a folder on each machine's own disk, that keeps the backups together and incremental. Nodes that
-// have failed since the last good backup go last.
+// Returns how long this node waits before it claims a due backup. The delays put the nodes in this order:
+// - First comes the node at which the operator requested the backup, or else the node that made the last one.
+//   If each node backs up to its own disk, successive backups thus go to the same repository, and can be
+//   incremental.
+// - Last come the nodes that have failed since the last good backup.
 [[nodiscard]] std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& status,
                                          std::int64_t interval_s);
 

@@ -29,13 +29,14 @@ struct BackupStatus {
   std::int64_t last_good_unix_s = 0;
   base::NodeId last_good_node;
   std::uint64_t last_good_written_bytes = 0;
-  // Describes a problem that did not make the last good backup fail, with its remedy. Usually empty.
+  // A problem that the last successful backup found but that did not make it fail, and the remedy. Usually
+  // empty.
   std::string warning;
   std::int64_t next_unix_s = 0;
   base::NodeId running_node;
   std::string last_error;
   std::uint64_t finished_attempts = 0;
-  std::vector<BackupPlace> places;  // The most recently written first.
+  std::vector<BackupPlace> places;  // The backup repositories in use, the most recently written first.
 };
 
 }  // namespace parley::operations

@@ -165,9 +165,9 @@ class BackupTask::Scheduler {
     }
   }
 
-  // Returns the seconds since this node first saw this version of the record. Each renewal of the backup
-  // lease creates a new version, so a long wait means that the lease has expired. No time that another node
-  // recorded is used, so differences between the nodes' clocks do not matter.
+  // Returns for how many seconds this node has seen the backup record unchanged at `version`. Each renewal of
+  // the backup lease creates a new version, so a record that stays unchanged for long means that the lease
+  // has expired. Only this node's clock is used, so differences between the nodes' clocks do not matter.
   std::int64_t waited_on(base::Position version) {
     const std::int64_t now_unix_s = cluster_.now_unix_s();
     if (std::exchange(watched_version_, version) != version || now_unix_s < watched_since_unix_s_) {
@@ -283,8 +283,9 @@ class BackupTask::Scheduler {
   // The following fields are used only by run_once().
   std::optional<base::Position> watched_version_;
   std::int64_t watched_since_unix_s_ = 0;
-  // The BackupLease::token that this node last tried to write, while it is unknown whether the write
-  // succeeded.
+  // The BackupLease::token with which this node last tried to take the backup lease, while it is unknown
+  // whether that write succeeded. If the token later appears in the record, this node holds the lease and
+  // starts the backup.
   std::optional<std::uint64_t> unconfirmed_token_;
   std::optional<FinishedAttempt> unreported_;  // A result that could not be written to the record yet.
 };

@@ -16,16 +16,19 @@ namespace parley::operations {
 
 inline constexpr std::string_view kCaOfferTopic = "ca_offer";
 
-// Fails with NO_TLS if a node with these settings cannot take part in a rotation. `keyring` may be null.
+// Checks that this node uses TLS and accepts no plaintext connections, which a CA rotation requires. Fails
+// with NO_TLS otherwise. `keyring` is null if the node runs without TLS.
 [[nodiscard]] base::Result<void> check_uses_only_tls(const tls::Keyring* keyring, bool allows_plaintext);
 
-// Asks all `members` whether they can replace `old_ca`, and only then sends `new_ca` to each of them. The
-// caller must have passed check_uses_only_tls(). Blocks.
+// Asks all `members` whether they can replace `old_ca`, and only then sends `new_ca` to each of them. Blocks
+// while it waits for their responses. Call it only after check_uses_only_tls() has succeeded, because the
+// offer contains a private key.
 [[nodiscard]] base::Result<void> offer_ca(ClusterAccess& cluster, const std::set<base::NodeId>& members,
                                           const tls::CertificateAuthority& old_ca,
                                           const tls::CertificateAuthority& new_ca);
 
-// The member's side of both requests of offer_ca().
+// Handles a request from offer_ca() on the receiving member. The request either asks whether the member can
+// replace its CA, or delivers the new CA.
 [[nodiscard]] base::Result<void> receive_ca_offer(tls::Keyring& keyring, std::string_view request,
                                                   std::int64_t now_unix_s);
 

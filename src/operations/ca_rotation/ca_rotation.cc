@@ -35,8 +35,9 @@ bool was_recipient_removed(const RotationRecord& rotation, const std::set<base::
 
 // Returns the members that keep the current phase from ending:
 // - members that have not completed the phase;
-// - if a recipient of the new CA was removed, also all members that are not recipients. Such a member may be
-//   the removed machine under a new id, and must not receive the key of the second rotation.
+// - if a recipient of the new CA was removed, also all members that are not recipients.
+// The removed machine has the new CA's key, so a second rotation must follow this one. A member that is not a
+// recipient may be that machine under a new id, and must not receive the key of the second rotation.
 std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
                                           const std::set<base::NodeId>& members) {
   std::vector<base::NodeId> awaited;
@@ -77,8 +78,9 @@ CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
                           base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
                         auto done = check_uses_only_tls(keyring.get(), allows_plaintext);
                         if (done) {
-                          // Use this machine's clock rather than the cluster's, because the keyring later
-                          // compares this time with the machine's clock.
+                          // The keyring refuses joins for a few seconds after this offer, and measures that
+                          // pause with the machine's clock. So pass the machine's time rather than the
+                          // cluster's.
                           done = receive_ca_offer(*keyring, request, std::time(nullptr));
                         }
                         return done ? base::Result<std::string>() : std::unexpected(done.error());
@@ -113,8 +115,8 @@ base::Result<RotationStatus> CaRotation::status(node::ReadMode mode) const {
   if (!rotation) {
     return std::unexpected(rotation.error());
   }
-  // Allow joins again now, instead of at the task's next poll. A caller that sees that the rotation has
-  // finished may add a machine at once.
+  // The keyring refuses joins during a rotation. If an up-to-date read shows that no rotation is active,
+  // allow joins again now instead of at the task's next poll, because the caller may add a machine at once.
   if (mode == node::ReadMode::linearizable && !is_active(*rotation)) {
     settings_.keyring->set_rotation_unfinished(false);
   }

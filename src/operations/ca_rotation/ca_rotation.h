@@ -29,13 +29,16 @@ namespace parley::operations {
 
 struct CaRotationSettings {
   std::shared_ptr<tls::Keyring> keyring;  // Null if the node runs without TLS.
-  bool allows_plaintext = false;          // The `insecure` setting.
-  // Applies a change of the trusted CAs to the open peer connections, and returns true once none is left to
-  // replace (see gateway::PeerTransport::renew_connections()). Only run_once() calls it.
+  // True if the node also accepts unencrypted connections (the `insecure` setting). Such a node refuses to
+  // start a CA rotation or to receive the new CA.
+  bool allows_plaintext = false;
+  // Closes or replaces the peer connections that use outdated certificates after the trusted CAs have changed
+  // (see gateway::PeerTransport::renew_connections()). Returns true once no such connection remains. Only
+  // run_once() calls it.
   std::function<bool()> renew_peer_connections = [] { return true; };
 };
 
-// Corresponds to CaRotation in api.proto.
+// The progress of a CA rotation. The message CaRotation in api.proto documents the fields.
 struct RotationStatus {
   RotationPhase phase = RotationPhase::none;
   std::vector<base::NodeId> waiting_for;
@@ -44,7 +47,8 @@ struct RotationStatus {
 
 class CaRotation final : public Task {
  public:
-  // Sets a request handler on `cluster`, so construct it on every node before the tasks start.
+  // Registers the handler through which this node receives a new CA from another member. Handlers must be
+  // registered before the background tasks start, so every node must construct its CaRotation before then.
   CaRotation(ClusterAccess& cluster, CaRotationSettings settings);
 
   // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA.
@@ -54,10 +58,12 @@ class CaRotation final : public Task {
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
 
  private:
-  // Returns true if `rotation` is in progress in this cluster, and concerns this node's CA.
+  // Returns true if `rotation` is in progress in this cluster, and this node's current CA is either the old
+  // or the new CA of that rotation.
   [[nodiscard]] bool is_active(const RotationRecord& rotation) const;
   [[nodiscard]] RotationStatus describe(const RotationRecord& rotation) const;
-  // Offers a new CA to all members, and replaces the record `earlier` with one for that CA.
+  // Begins a new rotation: creates a CA, offers it to all members, and writes the new rotation record.
+  // `earlier` is the current rotation record, which the new one replaces by compare-and-set.
   [[nodiscard]] base::Result<RotationRecord> begin_after(const RotationRecord& earlier);
   [[nodiscard]] base::Result<void> advance(RotationRecord rotation);
   [[nodiscard]] base::Result<void> begin_next_phase(RotationRecord rotation);

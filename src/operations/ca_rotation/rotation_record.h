@@ -21,7 +21,8 @@ struct RotationRecord {
   std::set<base::NodeId> recipients;     // The members that have received the new CA's key.
   std::set<base::NodeId> done;           // The members that have completed the current phase.
   std::uint64_t finished_rotations = 0;  // How many rotations have finished, including this one once it has.
-  base::Position version;                // The version of the cluster record (see Record::version).
+  // The position of this record's last write, which write_rotation() uses for its compare-and-set.
+  base::Position version;
 
   [[nodiscard]] bool is_in_progress() const {
     return phase != RotationPhase::none && phase != RotationPhase::finished;
@@ -29,7 +30,8 @@ struct RotationRecord {
 };
 
 [[nodiscard]] base::Result<RotationRecord> read_rotation(ClusterAccess& cluster, node::ReadMode mode);
-// A compare-and-set, like ClusterAccess::write().
+// Stores `rotation` if the stored record still has `rotation.version`, and returns the new version. See
+// ClusterAccess::write() for the errors.
 [[nodiscard]] base::Result<base::Position> write_rotation(ClusterAccess& cluster,
                                                           const RotationRecord& rotation);
 

@@ -31,7 +31,7 @@ struct Record {
   base::Position version;  // The position of the last write. None if the record does not exist.
 };
 
-// The reason of the error with which write() reports that another write came first.
+// write() fails with this error reason if another write has changed the record since the caller read it.
 inline constexpr std::string_view kRecordChanged = "RECORD_CHANGED";
 
 // Answers a direct request from the member `from`, with a response of at most 64 KiB. `from` is taken from

@@ -75,7 +75,9 @@ NodeClusterAccess::~NodeClusterAccess() { stop(); }
 void NodeClusterAccess::start() { requests_.start(); }
 
 void NodeClusterAccess::stop() {
-  waiter_->stop();  // This comes first, because a handler may be waiting for a record.
+  // End the blocking calls first. requests_.stop() waits for the handlers of direct requests, and a handler
+  // may be blocked in reading or writing a cluster record.
+  waiter_->stop();
   requests_.stop();
 }
 
@@ -134,7 +136,8 @@ base::Result<std::vector<Record>> NodeClusterAccess::list(std::string_view prefi
 }
 
 base::Result<base::NodeId> NodeClusterAccess::highest_node_id() {
-  // The state keeps the addresses of every node that has announced them, even after the node's removal.
+  // Consult the state as well as the current members, so that the ids of removed nodes count too. The state
+  // keeps the addresses that a node has announced even after the node's removal.
   const auto announced = query_state<std::vector<chat::NodeAddresses>>(
       node::ReadMode::linearizable, [](chat::Reader& reader) { return reader.nodes(); });
   if (!announced) {
@@ -192,14 +195,17 @@ base::Result<base::Position> NodeClusterAccess::write(const Record& record) {
     return std::unexpected(supported.error());
   }
   auto result = propose(record, node_.server_time_unix_ms());
-  // After a clock has jumped, the state machine may refuse the time in the request id, and names a time that
-  // it accepts. A second attempt is safe, because at most one write can match the expected version.
+  // A request id contains the time of its creation. After a clock has jumped, the state machine may refuse
+  // that time as too old or too new. Its result then includes an acceptable time, so retry with that. The
+  // write cannot take effect twice, because it is a compare-and-set on the record's version.
   const bool is_forgotten = result && result->verdict == chat::Verdict::request_id_forgotten;
   if (is_forgotten || (result && result->verdict == chat::Verdict::request_id_ahead)) {
     const base::Error first_error = chat::to_error(*result);
     result = propose(record, result->server_time_unix_ms);
     if (is_forgotten && (!result || result->verdict != chat::Verdict::done)) {
-      return std::unexpected(first_error);  // The outcome of the first attempt is still unknown.
+      // A forgotten request id leaves the first attempt's outcome unknown. That attempt may have taken
+      // effect, so the failure of the retry must not be reported as a refusal.
+      return std::unexpected(first_error);
     }
   }
   if (!result) {

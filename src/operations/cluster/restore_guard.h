@@ -24,12 +24,15 @@ class RestoreGuard {
  public:
   explicit RestoreGuard(ClusterAccess& cluster) : cluster_(cluster) {}
 
-  // Reads only this node's state, so it is cheap and needs no leader. The result may stay true for a moment
-  // after a confirmation at another node, but is never false for a rehearsal.
+  // Returns true if the cluster is a rehearsal. It reads only this node's state, so it is cheap and needs no
+  // leader. The result may stay true for a moment after the operator has confirmed the restore at another
+  // node, but is never false for a rehearsal.
   [[nodiscard]] base::Result<bool> is_rehearsal() const;
-  // Returns false for a rehearsal, and also while this node cannot read its state.
+  // Returns whether a task may send outgoing requests, and write or delete backups. The result is false for a
+  // rehearsal, and also while this node cannot read its state.
   [[nodiscard]] bool may_act() const { return !is_rehearsal().value_or(true); }
-  // Ends the rehearsal, and returns whether the cluster was one. Writes nothing in any other cluster.
+  // Ends the rehearsal, and returns whether the cluster was one. If the cluster is not a rehearsal, nothing
+  // is written.
   [[nodiscard]] base::Result<bool> confirm();
 
  private:

@@ -21,9 +21,11 @@ class TaskThread {
   TaskThread(const TaskThread&) = delete;
   TaskThread& operator=(const TaskThread&) = delete;
 
-  // Ends the current wait. If the task is running, it is called again as soon as it returns.
+  // Makes the thread call the task now, instead of waiting until the next call is due. If the task is
+  // running, it is called again as soon as it returns.
   void wake();
-  // Returns at once. Call it on all threads before destroying any, so that their tasks stop in parallel.
+  // Asks the thread to stop, without waiting for it. Call this on all TaskThreads before destroying any of
+  // them, so that their tasks stop in parallel.
   void request_stop() { thread_.request_stop(); }
 
  private:

@@ -93,7 +93,8 @@ v1::BackupStatus to_message(const BackupStatus& status) {
 v1::PublicCertificateStatus to_message(const PublicCertificateStatus& status) {
   v1::PublicCertificateStatus out;
   out.set_domain(status.domain);
-  // `parley setup` waits for these times, so they are absent until the configured server has issued a
+  // Omit the times of a certificate that came from a previously configured ACME server. Otherwise `parley
+  // setup`, which waits for an expiry time in the future, would conclude that the current server has issued a
   // certificate.
   if (status.issued_unix_s && !status.is_from_other_server) {
     out.mutable_issued_at()->set_seconds(*status.issued_unix_s);

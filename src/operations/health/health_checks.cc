@@ -116,8 +116,8 @@ v1::CheckRestartResponse HealthChecks::check_restart() {
   health::RestartVerdict verdict;
   if (!status.cluster_id.is_none()) {
     const TaskSample sample = tasks_.sample();
-    // A stuck CA rotation does not forbid a restart. The restart may be what it needs, and it continues
-    // afterwards.
+    // A CA rotation that is making progress forbids a restart, but a stuck one does not. Restarting the node
+    // may unblock the rotation, which continues after the restart.
     const bool is_ca_rotating = sample.rotation && !health::is_stuck(*sample.rotation, cluster_.now_unix_s());
     verdict = health::check_restart(
         {.self = status.self.value(),

@@ -14,7 +14,8 @@ namespace parley::operations {
 
 class HealthChecks {
  public:
-  // Sets a request handler on `cluster`, so construct it before the tasks start.
+  // Registers the handler that answers other nodes' requests for this node's health report. ClusterAccess
+  // requires all handlers to be set before the background tasks start, so construct this object before then.
   HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local);
 
   [[nodiscard]] v1::GetHealthResponse get_health();
@@ -27,7 +28,9 @@ class HealthChecks {
 
   ClusterAccess& cluster_;
   TaskMonitor& tasks_;
-  const std::string data_option_;  // What a `parley` command needs in order to find this node. May be empty.
+  // The --data option to append to the `parley` commands that findings suggest. Empty if `parley` finds this
+  // node's data folder by itself.
+  const std::string data_option_;
   NodeReports reports_;
   std::mutex cache_mutex_;
   std::vector<health::NodeObservation> cached_reports_;

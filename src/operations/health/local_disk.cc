@@ -32,7 +32,8 @@ bool is_on_local_disk(std::string_view folder, const std::string& mount_table) {
   while (table && ::getmntent_r(table.get(), &mount, buffer.data(), buffer.size()) != nullptr) {
     const std::string_view mount_point = mount.mnt_dir;
     const std::string_view type = mount.mnt_type;
-    // Of two mounts at the same point, the later one hides the earlier one.
+    // The longest mount point that contains the folder decides. The comparison is >= because, of two mounts
+    // at the same point, the later one hides the earlier one.
     if (mount_point.size() >= longest_match && is_below_mount_point(folder, mount_point)) {
       longest_match = mount_point.size();
       is_local = std::ranges::none_of(kRemoteFileSystems,

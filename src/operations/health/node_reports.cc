@@ -41,7 +41,9 @@ void add_status_to_report(const node::NodeStatus& status, HealthReport& report) 
   }
 }
 
-// `requested_s` is this machine's time from just before the report was requested.
+// Parses a node's health report. `requested_s` is this machine's wall time from just before the report was
+// requested. The node read its own clock between that time and now, so its clock's error is taken to be the
+// distance of the reported time from that interval.
 std::optional<health::NodeReport> decode_report(const std::string& bytes, double requested_s) {
   HealthReport in;
   if (!in.ParseFromString(bytes)) {

@@ -16,7 +16,7 @@ class Keyring;
 
 namespace parley::operations {
 
-// What a node knows about itself apart from its NodeStatus.
+// The facts about this node that its health report needs and that NodeStatus does not contain.
 struct LocalNode {
   std::string version;
   std::string data_folder;
@@ -27,7 +27,8 @@ struct LocalNode {
 
 class NodeReports {
  public:
-  // Sets a request handler on `cluster`, so construct it before the tasks start.
+  // Registers the handler that answers the peers' requests for this node's report. ClusterAccess requires all
+  // handlers to be set before the background tasks start, so construct this object before then.
   NodeReports(ClusterAccess& cluster, LocalNode local);
   NodeReports(const NodeReports&) = delete;
   NodeReports& operator=(const NodeReports&) = delete;

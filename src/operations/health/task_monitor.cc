@@ -21,7 +21,8 @@ TaskSample TaskMonitor::sample() {
   return newest_;
 }
 
-// A phase counts as begun when this node first sees it, so the other nodes' clocks do not matter.
+// Copies the progress of a CA rotation into the newest sample. The start time of a phase is the moment at
+// which this node first sees that phase, so the phase's duration does not depend on the other nodes' clocks.
 void TaskMonitor::record_rotation(const RotationStatus& rotation) {
   if (rotation.phase == RotationPhase::none || rotation.phase == RotationPhase::finished) {
     newest_.rotation.reset();

@@ -39,7 +39,7 @@ class TaskMonitor final : public Task {
 
   // Reads the tasks' state, and blocks. A part that cannot be read keeps its previous value.
   TaskSample sample();
-  // Returns the figures of the newest sample, and never blocks.
+  // Returns the metrics from the newest sample. Unlike sample(), it never blocks.
   [[nodiscard]] service::OperationsMetrics metrics() const;
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;

@@ -10,7 +10,8 @@
 
 namespace parley::operations::public_certificate {
 
-// `action` completes the sentence "Could not …", as in "order a certificate".
+// Returns the operator's message for a failed request to the ACME server. `action` completes the sentence
+// "Could not …", as in "order a certificate".
 [[nodiscard]] std::string explain_failed_request(std::string_view action, const acme::Error& error);
 [[nodiscard]] std::string explain_failed_validation(const std::string& domain,
                                                     const acme::Challenge& challenge,

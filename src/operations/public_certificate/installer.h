@@ -1,6 +1,7 @@
-// Installer keeps a node's keyring in step with the replicated State: it installs the public certificate, and
-// the answer to the current challenge. It reads only the node's own copy of the record, so it works without a
-// leader. It also keeps the node's copy of the certificate up to date. Thread-safe.
+// Installer reads the secret record that holds the domain's ACME data (State, in state.h), and installs the
+// public certificate and the answer to the current challenge in this node's keyring. It uses stale reads, so
+// it works without a leader. It also writes the certificate to the local file `copy_file`, so that the node
+// can present it immediately after a restart. Thread-safe.
 #pragma once
 
 #include <mutex>
@@ -21,7 +22,8 @@ class Installer {
         secrets_(secrets),
         keyring_(keyring) {}
 
-  // Reads the record, installs what has changed, and returns the record's contents.
+  // Reads the domain's ACME record, installs its certificate and its challenge if they have changed, and
+  // returns the record's contents.
   [[nodiscard]] base::Result<VersionedState> refresh();
 
  private:

@@ -10,7 +10,8 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// The State must fit into one record, so each list of former keys keeps only its newest entries.
+// The State must fit into one cluster record, so each of the two lists in FormerKeys (replaced ACME accounts
+// and replaced certificates) keeps at most this many entries, the newest ones.
 constexpr std::size_t kMaxFormerKeys = 5;
 constexpr std::int64_t kDistrustRetry_s = 15 * 60;
 

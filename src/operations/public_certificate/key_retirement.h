@@ -6,7 +6,7 @@
 
 namespace parley::operations::public_certificate {
 
-// Stops using the account, and marks it for deactivation.
+// Stops using the current ACME account, and marks it for deactivation at the ACME server.
 void retire_account(StepContext& context);
 // Call this before replacing the current certificate. It saves that certificate and its key in State::former,
 // so that the certificate can be revoked if a CA rotation exposes the key.

@@ -1,5 +1,6 @@
-// NodeSurvey asks every member which version of the State it has installed. A node installs the newest
-// version that it has before it responds, so a survey also spreads a change without delay.
+// A survey asks every member which version of the domain's ACME record (State, in state.h) it has installed
+// in its keyring, and NodeSurvey holds the responses. A node installs the newest version that it has before
+// it responds, so a survey also spreads a new certificate or challenge without delay.
 #pragma once
 
 #include <map>
@@ -18,7 +19,9 @@ struct NodeSurvey {
   std::vector<base::NodeId> silent;          // These members did not respond.
   bool is_healthy_node_silent = false;       // True if a silent member still takes part in consensus.
 
-  // Returns true if all live members that use ACME for this domain have installed at least `version`.
+  // Returns true if every responding member that uses ACME for this domain has installed the certificate and
+  // challenge from `version` of the State record, or from a later version. Returns false if
+  // `is_healthy_node_silent` is set, because the silent member may not have installed them.
   [[nodiscard]] bool have_installed(base::Position version) const;
   [[nodiscard]] bool all_answer_http() const;
   [[nodiscard]] bool all_use(const std::string& directory_url) const;
@@ -27,8 +30,9 @@ struct NodeSurvey {
 [[nodiscard]] NodeSurvey survey_nodes(ClusterAccess& cluster, const std::string& domain,
                                       const std::stop_token& stop);
 
-// Returns true if this node should advance the domain's State. That is the leader's job. If the leader does
-// not use ACME for this domain, it is the job of the live node with the lowest id that does.
+// Returns true if this node is the one that should obtain and renew the certificate for `domain`. That is the
+// leader's job. If the leader does not use ACME for this domain, it is the job of the live node with the
+// lowest id that does.
 [[nodiscard]] bool is_responsible(ClusterAccess& cluster, const std::string& domain,
                                   const std::stop_token& stop);
 

@@ -25,7 +25,8 @@ std::int64_t order_age_s(const StepContext& context) {
   return context.situation.now_unix_s - context.state.order.started_unix_s;
 }
 
-// Returns an empty string if the certificate has no id for renewal information.
+// Returns the id by which ARI requests name the current certificate, or an empty string if there is no such
+// id.
 std::string renewal_id_of(const StepContext& context) {
   const StoredCertificate& certificate = context.state.certificate;
   const auto issued =
@@ -43,8 +44,9 @@ void abandon_order(StepContext& context, const acme::Error& error) {
   back_off(context, "complete the order", error);
 }
 
-// Handles the error of a request that any valid account may send. If the server does not know the account or
-// has deactivated it, the next attempt registers a new one.
+// Backs off after a failed request. If the ACME server does not know the account or has deactivated it, this
+// also forgets the account, so that the next attempt registers a new one. Use it only for requests that every
+// valid account may send, because only then does "unauthorized" prove that the account is invalid.
 void back_off_or_forget_account(StepContext& context, std::string_view action, const acme::Error& error) {
   if (error.problem_type == "accountDoesNotExist" || error.problem_type == "unauthorized") {
     context.state.account = {};
@@ -131,7 +133,8 @@ void choose_challenge(StepContext& context, const acme::Authorization& authoriza
   order.is_validation_requested = false;
 }
 
-// The server may connect to any node, so validation is requested only when all live nodes can answer.
+// Asks the ACME server to validate the domain. The server may connect to any node, so the request is put off,
+// for at most kInstallTimeout_s, until all live nodes have installed the answer to the challenge.
 void request_validation(StepContext& context, const acme::Challenge& challenge) {
   if (!context.are_nodes_ready()) {
     return;
@@ -183,7 +186,7 @@ void finalize_order(StepContext& context, const acme::Order& order) {
   const std::string& type = finalized.error().problem_type;
   if (type == "badCSR" || type == "badPublicKey") {
     abandon_order(context, finalized.error());
-  } else {  // The next fetch of the order shows whether the certificate was issued nevertheless.
+  } else {  // Keep the order: the server may have issued the certificate despite the error.
     back_off(context, "finalize the order", finalized.error());
   }
 }
@@ -250,15 +253,18 @@ void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
 
 void handle_invalid_order(StepContext& context, const acme::Order& order) {
   State& state = context.state;
-  // Find out whether the order became invalid through a failed validation. That is impossible if the order
-  // has a key, which is stored only after validation has passed, or if no challenge was chosen.
+  // Find out whether the order became invalid through a failed validation. Skip this check if no validation
+  // can have failed: either no challenge was chosen yet, or the certificate's key is stored, which happens
+  // only after validation has passed.
   if (state.order.key_pem.empty() && !state.order.challenge_type.empty() &&
       !order.authorization_urls.empty()) {
     const auto authorization =
         context.client.fetch_authorization(account_of(context), order.authorization_urls.front());
     const acme::Challenge* const found =
         authorization ? find_challenge(*authorization, state.order.challenge_type) : nullptr;
-    // If the authorization cannot be fetched, a failed validation is assumed, to stay within the rate limit.
+    // If the authorization cannot be fetched, use a challenge with the default status, `invalid`. The failure
+    // then counts as a failed validation, so that the cluster never undercounts towards the server's rate
+    // limit.
     acme::Challenge challenge =
         found != nullptr ? *found : acme::Challenge{.type = state.order.challenge_type};
     if (challenge.status == acme::Status::invalid) {

@@ -11,8 +11,8 @@
 
 namespace parley::operations::public_certificate {
 
-// Forgets everything about the previous ACME server except the certificate, which stays in use until it is
-// replaced.
+// Forgets everything about the previous ACME server when the settings name a different one. Only the
+// certificate is kept, and stays in use until it is replaced.
 void switch_server(StepContext& context);
 // Creates the account's key, registers the account, or creates the order, whichever is next.
 void start_order(StepContext& context);

@@ -18,7 +18,8 @@ using public_certificate::Step;
 // How often a node checks for a new certificate or a due step. Each check reads the local state twice.
 constexpr std::chrono::milliseconds kCertificateCheckInterval{1'000};
 // How soon to retry while the node's state cannot be read, as is the case just after a start. The wait is
-// short, because a node without a copy of the certificate presents the private CA's until then.
+// short because the state holds the public certificate. Until it is read, a node without a local copy of that
+// certificate presents one from the private CA, about which browsers warn.
 constexpr std::chrono::milliseconds kUnreadableStateRetry{100};
 
 void perform_certificate_step(Step step, public_certificate::StepContext& context) {
@@ -85,7 +86,7 @@ std::chrono::milliseconds PublicCertificateTask::run_once(const std::stop_token&
   }
   publish_status(local->state, situation, is_due ? obstacle(local->state) : "");
   if (!is_due) {
-    session_ = {};  // The server's directory may change before the next renewal.
+    session_ = {};  // Drop the cached ACME directory, which may change before the next renewal.
     return kCertificateCheckInterval;
   }
   const bool has_advanced = !is_paused() && restore_guard_.may_act() &&
@@ -127,7 +128,7 @@ bool PublicCertificateTask::advance(const std::stop_token& stop) {
                                           .stop = stop};
   perform_certificate_step(due_step(state, situation), context);
   if (stop.stop_requested()) {
-    return false;  // A cancelled request is not a failure to record.
+    return false;  // Do not save the State, because a request that the stop cancelled is not a failure.
   }
   if (state == stored->state) {
     pause(context.wait_s);
@@ -189,7 +190,8 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return "This cluster was restored from a backup, so it does not contact the ACME server. If it replaces "
            "the original cluster, run `parley cluster confirm-restore`.";
   }
-  // If all nodes have the new setting, the switch to another server takes a moment, which is no obstacle.
+  // Switching to another ACME server takes a moment even if all nodes have the new setting, so report a
+  // difference only if it lasts longer than this.
   constexpr std::int64_t kSwitchTime_s = 5;
   if (!state.directory_url.empty() && state.directory_url != settings_.directory_url &&
       stalled_s() > kSwitchTime_s) {
@@ -200,8 +202,10 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return save_error_;
   }
   constexpr std::int64_t kStalled_s = 120;
-  // During a backoff, a step seems due to a node whose settings differ from the leader's, for example in the
-  // proxy. That node should report the error behind the backoff.
+  // Report a stall only outside a backoff. A backoff applies only to the settings under which it began, so
+  // that a corrected setting is tried at once. A node whose settings differ from the leader's, for example in
+  // the proxy, therefore considers the next step overdue during the backoff. That node should report the
+  // error that caused the backoff, not a stall.
   if (stalled_s() > kStalled_s && state.backoff.retry_unix_s <= cluster_.now_unix_s()) {
     return "The work on the certificate has made no progress for over two minutes. Check that a majority of "
            "the nodes is running and has free disk space, and that every node runs this release. If so, the "
@@ -219,7 +223,8 @@ void PublicCertificateTask::publish_status(const State& state, const Situation& 
         "The cluster has obtained 5 certificates for this domain within a week, which is the limit of Let's "
         "Encrypt. It orders the next one as soon as that limit allows.";
   }
-  // The failures and the schedule in the State say nothing about a server that the cluster does not use yet.
+  // This node's settings may name an ACME server to which the cluster has not switched yet. The error and the
+  // retry time in the State then concern the old server, so leave them out of the status.
   const bool is_same_server = state.directory_url == settings_.directory_url;
   if (error.empty() && is_same_server) {
     error = state.backoff.error;

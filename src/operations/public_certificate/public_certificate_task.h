@@ -26,7 +26,8 @@ namespace parley::operations {
 
 class PublicCertificateTask final : public Task {
  public:
-  // Sets a handler on `cluster`, which must stop calling it before the task is destroyed.
+  // Registers a handler for direct requests with `cluster`. The handler refers to this task, so `cluster`
+  // must stop calling it before the task is destroyed.
   PublicCertificateTask(PublicCertificateSettings settings, ClusterAccess& cluster,
                         const SecretRecords& secrets, const RestoreGuard& restore_guard,
                         tls::Keyring& keyring, outbound::Sender& sender);
@@ -39,16 +40,19 @@ class PublicCertificateTask final : public Task {
   using State = public_certificate::State;
   using Situation = public_certificate::Situation;
 
-  // Answers a NodeSurvey. Runs on a thread of the ClusterAccess.
+  // Handles a direct request from a NodeSurvey: installs the newest certificate and challenge answer, and
+  // returns this node's NodeReport as JSON. Runs on a thread of the ClusterAccess.
   [[nodiscard]] base::Result<std::string> install_and_report();
   // Reads the newest State, and performs its due step. Returns true if the next step can follow at once.
   [[nodiscard]] bool advance(const std::stop_token& stop);
   [[nodiscard]] bool save(const State& state, const public_certificate::VersionedState& before);
   void pause(std::int64_t wait_s);
   [[nodiscard]] bool is_paused() const;
-  // Returns for how long a step has been due without any change of the State.
+  // Returns for how many seconds the next step of obtaining the certificate has been due while the State has
+  // not changed. Returns 0 if no step is due.
   [[nodiscard]] std::int64_t stalled_s() const;
-  // Says what prevents this node's cluster from performing a step that is due. Empty if nothing does.
+  // Returns a message that explains why the step that is due cannot be performed, or an empty string if
+  // nothing prevents it.
   [[nodiscard]] std::string obstacle(const State& state) const;
   void publish_status(const State& state, const Situation& situation, std::string error);
 
@@ -59,7 +63,8 @@ class PublicCertificateTask final : public Task {
   outbound::Sender& sender_;
   public_certificate::Installer installer_;
 
-  // These fields only pace this node's requests. A failover may lose them.
+  // These fields only pace this node's requests. They are not replicated, because another node that becomes
+  // the leader can continue without them.
   acme::Session session_;
   std::int64_t paused_unix_s_ = 0;
   std::int64_t pause_end_unix_s_ = 0;

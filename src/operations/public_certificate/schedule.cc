@@ -13,16 +13,19 @@ namespace {
 constexpr std::int64_t kMinute_s = 60;
 constexpr std::int64_t kHour_s = 60 * kMinute_s;
 constexpr std::int64_t kWeek_s = 7 * tls::kDay_s;
-// Let's Encrypt allows this many failed validations an hour, and this many certificates a week.
+// Let's Encrypt allows this many failed validations an hour, and this many certificates a week. The cluster
+// delays its attempts so that it stays within both limits.
 constexpr std::size_t kRateLimit = 5;
 
-// Returns true if a node with a wrong clock must have recorded this time. Such a time is ignored, because it
-// could otherwise delay a renewal until the certificate has expired.
+// Returns true if `recorded_unix_s` is more than an hour in the future, which means that a node with a wrong
+// clock recorded it. Callers ignore such a time, because it could otherwise delay a renewal until the
+// certificate has expired.
 bool is_from_the_future(std::int64_t recorded_unix_s, std::int64_t now_unix_s) {
   return recorded_unix_s > now_unix_s + kHour_s;
 }
 
-// Returns true if a wait of at most one day has ended, or was recorded with a wrong clock.
+// Returns true if the wait until `end_unix_s` is over. No wait is longer than a day, so an end that is much
+// further ahead was recorded with a wrong clock, and counts as over too.
 bool has_wait_ended(std::int64_t end_unix_s, std::int64_t now_unix_s) {
   return end_unix_s <= now_unix_s || is_from_the_future(end_unix_s - tls::kDay_s, now_unix_s);
 }
@@ -144,8 +147,9 @@ std::int64_t next_attempt_time(const State& state, const Situation& situation) {
                    certificate_limit_end(state.history, situation.now_unix_s)});
 }
 
-// The limit on certificates applies to one week, or to the certificates' lifetime if that is shorter. A
-// server with such short-lived certificates must allow more frequent renewals than Let's Encrypt's limit.
+// Returns the earliest time at which the rate limit allows another certificate. The limit is counted over one
+// week, as at Let's Encrypt, or over the last certificate's lifetime if that is shorter. An ACME server that
+// issues such short-lived certificates has to allow more frequent renewals.
 std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s) {
   const std::int64_t period_s =
       history.last_lifetime_s > 0 ? std::min(history.last_lifetime_s, kWeek_s) : kWeek_s;
@@ -161,7 +165,7 @@ void record_failed_request(State& state, const Situation& situation, std::string
 }
 
 void record_failed_validation(State& state, const Situation& situation, std::string error) {
-  state.backoff.failed_requests = 0;  // The server is evidently reachable.
+  state.backoff.failed_requests = 0;  // The ACME server reported this failure, so it is reachable.
   state.backoff.failed_validations += 1;
   begin_backoff(state.backoff, situation, wait_after_failed_validations(state.backoff.failed_validations),
                 std::move(error));
@@ -176,7 +180,8 @@ void record_issuance(RateHistory& history, std::int64_t now_unix_s) {
 void apply_renewal_window(StoredCertificate& certificate,
                           const acme::Result<std::optional<acme::RenewalWindow>>& window,
                           std::int64_t now_unix_s) {
-  constexpr std::int64_t kUsualInterval_s = 6 * kHour_s;  // RFC 9773, section 4.3.3.
+  // The default time between two checks of the renewal window (RFC 9773, section 4.3.3).
+  constexpr std::int64_t kUsualInterval_s = 6 * kHour_s;
   if (!window || !*window) {
     certificate.next_window_check_unix_s = now_unix_s + (window ? tls::kDay_s : kUsualInterval_s);
     return;

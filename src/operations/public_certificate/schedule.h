@@ -11,7 +11,8 @@
 
 namespace parley::operations::public_certificate {
 
-// The facts outside the State on which the schedule depends.
+// The inputs of the schedule that are not stored in State (state.h), the replicated record of the public
+// certificate.
 struct Situation {
   const PublicCertificateSettings& settings;
   std::uint64_t generation = 0;  // The number of finished CA rotations.
@@ -20,11 +21,11 @@ struct Situation {
 
 enum class Step : std::uint8_t {
   none,
-  switch_server,         // The settings name another ACME server than the State.
-  retire_account,        // The account's key is exposed.
-  start_order,           // Includes creating and registering an account.
-  advance_order,         // An order is in progress.
-  distrust_former_keys,  // Exposed keys are no longer in use, but the server still trusts them.
+  switch_server,         // Change to the ACME server that the settings now name.
+  retire_account,        // Stop using the ACME account, because its key is exposed.
+  start_order,           // Create an order, after creating and registering an ACME account if needed.
+  advance_order,         // Send the next request of the order that is in progress.
+  distrust_former_keys,  // Revoke the certificates and deactivate the ACME accounts of exposed keys.
   check_renewal_window,
 };
 [[nodiscard]] Step due_step(const State& state, const Situation& situation);
@@ -33,7 +34,8 @@ enum class Step : std::uint8_t {
 [[nodiscard]] std::int64_t renewal_time(const State& state, const Situation& situation);
 // Returns the earliest time for the next order, or for the next request of the order in progress.
 [[nodiscard]] std::int64_t next_attempt_time(const State& state, const Situation& situation);
-// Returns the time until which the limit on certificates forbids another order, or 0.
+// Let's Encrypt issues at most five certificates a week for a domain. If the cluster has reached this limit,
+// returns the time at which it may order again. Otherwise returns 0.
 [[nodiscard]] std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s);
 
 // These functions update the backoff and the rate history. `error` is a message for the operator.
@@ -42,7 +44,8 @@ void record_failed_request(State& state, const Situation& situation, std::string
 void record_failed_validation(State& state, const Situation& situation, std::string error);
 void record_issuance(RateHistory& history, std::int64_t now_unix_s);
 
-// Schedules the renewal inside the server's window, and schedules the next check of that window.
+// Schedules the certificate's renewal inside the renewal window that the ACME server recommends, and
+// schedules the next request for that window.
 void apply_renewal_window(StoredCertificate& certificate,
                           const acme::Result<std::optional<acme::RenewalWindow>>& window,
                           std::int64_t now_unix_s);

@@ -14,12 +14,15 @@ inline constexpr std::string_view kStagingDirectoryUrl =
     "https://acme-staging-v02.api.letsencrypt.org/directory";
 
 struct PublicCertificateSettings {
-  std::string directory_url;    // The ACME server, as acme_directory_url() returns it.
-  std::string domain;           // The certificate's name, as certificate_domain() returns it.
-  std::string email;            // The contact address of the ACME account. May be empty.
-  std::string trusted_cas_pem;  // The CAs of the ACME server's own certificate. If empty, the system's CAs.
-  std::string outgoing_proxy;   // Serves only to notice a corrected setting, which ends a backoff.
-  bool answers_http = false;    // True if this node listens on the redirect port, which HTTP-01 needs.
+  std::string directory_url;  // The ACME server, as acme_directory_url() returns it.
+  std::string domain;         // The certificate's name, as certificate_domain() returns it.
+  std::string email;          // The contact address of the ACME account. May be empty.
+  // The CAs to trust when connecting to the ACME server over HTTPS. If empty, the system's CAs are trusted.
+  std::string trusted_cas_pem;
+  // The proxy for outgoing requests. The task only compares this value with the one at its last failure, so
+  // that it can retry without a backoff once the operator has corrected the setting.
+  std::string outgoing_proxy;
+  bool answers_http = false;  // True if this node listens on the redirect port, which HTTP-01 needs.
   // The file in which this node keeps a copy of the certificate and its key, so that it can present the
   // certificate at its next start before the replicated state is open. If empty, the node keeps no copy.
   std::string copy_file;

@@ -44,7 +44,8 @@ std::string dump_json(const nlohmann::json& value) {
 
 }  // namespace
 
-// A domain can be longer than a record's name may be, so the name contains its hash.
+// Returns the name of the secret record that holds the State for `domain`. The name contains a hash of the
+// domain, because the domain itself could exceed the length limit of a record's name.
 std::string secret_name(const std::string& domain) {
   return "acme/" + base::to_hex(tls::sha256(domain).substr(0, 8));
 }

@@ -32,7 +32,8 @@ struct StoredOrder {
   std::string token;
   std::string key_authorization;
   bool is_validation_requested = false;
-  // The key of the ordered certificate. Once it is stored, the server may have issued that certificate.
+  // The private key for the ordered certificate. It is saved just before the order is finalized. So if it is
+  // not empty, the order may have been finalized, and the server may have issued the certificate already.
   std::string key_pem;
   std::uint64_t generation = 0;
   bool operator==(const StoredOrder&) const = default;
@@ -60,8 +61,11 @@ struct Backoff {
   std::uint32_t failed_validations = 0;
   std::int64_t failed_unix_s = 0;
   std::int64_t retry_unix_s = 0;
-  std::int64_t server_retry_unix_s = 0;  // From the header Retry-After.
-  std::string settings_hash;             // Identifies the settings with which the last attempt failed.
+  // The earliest time for a retry, if the ACME server has named one in a Retry-After header.
+  std::int64_t server_retry_unix_s = 0;
+  // A hash of the settings at the last failure. If the operator changes them, the task ignores
+  // `retry_unix_s`.
+  std::string settings_hash;
   std::string error;
   bool operator==(const Backoff&) const = default;
 };
@@ -70,14 +74,19 @@ struct Backoff {
 struct RateHistory {
   std::vector<std::int64_t> failed_validations_unix_s;
   std::vector<std::int64_t> certificates_unix_s;
-  std::int64_t last_lifetime_s = 0;  // Of the newest certificate.
+  // The validity period of the newest certificate. The task limits how many certificates it orders per week.
+  // If certificates expire in less than a week, it allows that many per validity period instead, so that
+  // renewals are not blocked.
+  std::int64_t last_lifetime_s = 0;
   bool operator==(const RateHistory&) const = default;
 };
 
-// The keys that are no longer in use. The server must be told to distrust them if they are exposed.
+// The keys that are no longer in use. If a CA rotation exposes them, the task asks the ACME server to
+// deactivate their accounts and to revoke their certificates.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
-  // Each `chain_pem` holds only the certificate, not its issuers.
+  // Replaced certificates, which are kept with their keys so that they can be revoked if a CA rotation
+  // exposes those keys. Each `chain_pem` holds only the certificate, not its issuers.
   std::vector<StoredCertificate> certificates;
   std::int64_t retry_unix_s = 0;
   std::string error;
@@ -104,15 +113,19 @@ struct VersionedState {
   bool is_unreadable = false;
 };
 
-// Returns the name of the domain's secret, which is also the topic of the nodes' requests about it.
+// Returns the name of the secret record that holds the domain's State. The same name is the topic of the
+// direct request that asks a node for its NodeReport.
 [[nodiscard]] std::string secret_name(const std::string& domain);
 [[nodiscard]] base::Result<VersionedState> read_state(const SecretRecords& secrets, const std::string& domain,
                                                       node::ReadMode mode);
 [[nodiscard]] std::string to_json_text(const State& state);
 
-// What a node reports about itself to the node that advances an order.
+// One node's response to a survey. The node that is obtaining the certificate collects these reports, for
+// example to check that all nodes have installed a challenge before it asks the ACME server to validate.
 struct NodeReport {
-  std::uint64_t installed_version = 0;  // The version of the record whose contents the node presents.
+  // The version of the State record from which the node has taken the certificate and the challenge that it
+  // currently serves.
+  std::uint64_t installed_version = 0;
   bool answers_http = false;
   std::string directory_url;
 };

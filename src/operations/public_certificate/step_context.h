@@ -13,23 +13,27 @@
 
 namespace parley::operations::public_certificate {
 
-// How long a step waits for live nodes to install a change. A node that takes longer is treated as dead.
+// How long a step waits for all live nodes to start using a new challenge or certificate from the State. A
+// node that takes longer is treated as dead, and the step continues without it.
 inline constexpr std::int64_t kInstallTimeout_s = 30;
 
 struct StepContext {
   State& state;
-  base::Position version;      // The version of the record from which `state` was read.
-  std::int64_t stalled_s = 0;  // How long this step has been due without changing `state`.
+  base::Position version;  // The version of the record from which `state` was read.
+  // For how many seconds the task has been repeating this step without a change to `state`.
+  std::int64_t stalled_s = 0;
   const Situation& situation;
   acme::Client& client;
   ClusterAccess& cluster;
   const std::stop_token& stop;
-  // Set by a step that has to wait without changing `state`: the seconds until it should run again.
+  // If a step leaves `state` unchanged, the task waits this many seconds before it runs the step again. A
+  // step that expects a longer wait raises the value.
   std::int64_t wait_s = 1;
 
   [[nodiscard]] const std::string& domain() const { return situation.settings.domain; }
   [[nodiscard]] NodeSurvey survey() const { return survey_nodes(cluster, domain(), stop); }
-  // Returns true once the live nodes have installed `version`, or have had enough time to do so.
+  // Returns true once all live nodes serve the challenge and the certificate from this `version` of the
+  // State, or once the step has waited kInstallTimeout_s for that.
   [[nodiscard]] bool are_nodes_ready() const {
     return survey().have_installed(version) || stalled_s >= kInstallTimeout_s;
   }

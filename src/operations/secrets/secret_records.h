@@ -28,13 +28,13 @@ struct Secret {
   enum class State : std::uint8_t {
     absent,
     present,
-    // The record exists, but this node's cluster key does not open it. That happens after a backup was
-    // restored with another CA. The owner of the secret should overwrite it.
+    // The record exists, but this node's cluster key cannot decrypt it. That happens after a backup was
+    // restored with another CA. The task that uses the secret should overwrite it with a new value.
     unreadable,
   };
   std::string name;
   std::string value;       // Empty unless the secret is present.
-  base::Position version;  // As in Record.
+  base::Position version;  // The position of the last write. None if the record does not exist.
   State state = State::absent;
 };
 
@@ -49,7 +49,8 @@ class SecretRecords {
   // secret absent. A CA rotation changes the version of every secret without changing its value.
   [[nodiscard]] base::Result<base::Position> write(const Secret& secret) const;
 
-  // Seals every readable secret with the key of this node's current CA, unless it is sealed so already.
+  // Re-encrypts every readable secret with the cluster key that is derived from this node's current CA. Skips
+  // the secrets that already use that key.
   [[nodiscard]] base::Result<void> reseal_all() const;
 
  private:
