@@ -172,8 +172,8 @@ TEST_F(PublicCertificate, SendsAndWritesNothingWhileNothingIsDue) {
 // Checks that an order yields exactly one certificate, wherever it is disturbed. The order is run repeatedly,
 // each time on a new cluster: the first run is disturbed at the first event (such as a request to the ACME
 // server), the second run at the second event, and so on. Returns the number of events in an undisturbed run.
-// `arm` defines the events and the disturbance. It installs a hook that, at each event, calls the function
-// passed to `arm`, and disturbs the order if that function returns true.
+// Before each run, this function calls `arm(nodes, is_now)`, which must install a hook that calls `is_now()`
+// once for each event. If that returns true, the hook must inject its fault, such as killing the leader.
 int disturb_each_event(bool is_renewal, const std::function<void(AcmeCluster&, std::function<bool()>)>& arm) {
   for (int event = 0;; ++event) {
     SCOPED_TRACE(::testing::Message() << "event " << event << (is_renewal ? " of a renewal" : ""));

@@ -28,7 +28,7 @@ class CommandExecutor {
 
   // Applies the command. For a command with a request key, the steps follow rule 5: look for a stored result,
   // check that the request id is neither too old nor too new, check the session, execute the command, and
-  // store the result.
+  // store the result if it is final.
   [[nodiscard]] CommandResult run(const Command& command);
   [[nodiscard]] std::vector<SharedEvent> take_events() { return std::move(events_); }
 

@@ -120,7 +120,8 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
   std::vector<RemoteWriter> remote;
   for (ApplyItem& item : items) {
     if (state_ && !is_replaying_ && apply_one(item)) {
-      // The entry's result stays valid even if the following SQLite commit fails.
+      // The entry's result stays valid even if the following SQLite commit fails, because the entry is
+      // committed in the log, and applying it again gives the same result.
       if (state_->uncommitted_entries() >= limits_.max_transaction_entries) {
         // Publish the events before the commit makes their rows visible to readers. Otherwise a watch whose
         // session has just ended could replay later events from those rows, before it receives the event that
