@@ -23,8 +23,19 @@ test('a finding becomes a sentence without changing a host name or a path', () =
 });
 
 test('backups and the certificate are described with their ages', () => {
-  const backups = { location: 's3://b', isEncrypted: true, isRunning: false, age_s: 10_800, nextIn_s: 600 };
+  const backups = {
+    location: 's3://b',
+    lastLocation: undefined,
+    isEncrypted: true,
+    isRunning: false,
+    age_s: 10_800,
+    nextIn_s: 600,
+  };
   expect(describeBackups(backups, false)).toContain('is 3 hours old. The next is due in 10 minutes.');
+  expect(describeBackups(backups, false)).toContain('is set to store new backups encrypted in s3://b.');
+  expect(describeBackups({ ...backups, lastLocation: '/mnt/a' }, false)).toContain(
+    'is 3 hours old and was written to /mnt/a.',
+  );
   expect(describeBackups({ ...backups, age_s: undefined }, true)).toMatch(/no good backup yet.*paused/u);
   expect(describeCertificate({ domain: 'a.example', age_s: 864_000, left_s: -1 })).toContain(
     'is 10 days old and has expired',

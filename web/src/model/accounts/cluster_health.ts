@@ -34,6 +34,8 @@ export function clusterHealthOf(response: api.GetHealthResponse): ClusterHealth 
     backups: backups?.location
       ? {
           location: backups.location,
+          lastLocation: backups.places.find(({ newestName }) => newestName === backups.lastGoodName)
+            ?.location,
           isEncrypted: backups.encrypted,
           isRunning: backups.runningNodeId !== 0,
           age_s: secondsBetween(backups.lastGoodAt, now),

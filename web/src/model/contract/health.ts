@@ -21,7 +21,8 @@ export interface NodeHealth {
 }
 
 export interface BackupHealth {
-  readonly location: string;
+  readonly location: string; // Where the node that answered is configured to store backups.
+  readonly lastLocation: string | undefined; // Where the last good backup is, if the cluster has recorded it.
   readonly isEncrypted: boolean;
   readonly isRunning: boolean;
   readonly age_s: number | undefined; // The age of the last good backup, if there is one.

@@ -54,13 +54,16 @@ export function expiryLabel(left_s: number | undefined): string {
 }
 
 export function describeBackups(backups: BackupHealth, isRehearsal: boolean): string {
-  const { age_s, nextIn_s = 0 } = backups;
+  const { age_s, lastLocation, nextIn_s = 0 } = backups;
+  const where = lastLocation === undefined ? '' : ` and was written to ${lastLocation}`;
   const last =
-    age_s === undefined ? 'There is no good backup yet.' : `The last good backup is ${spanLabel(age_s)} old.`;
+    age_s === undefined
+      ? 'There is no good backup yet.'
+      : `The last good backup is ${spanLabel(age_s)} old${where}.`;
   let next = nextIn_s > 0 ? `The next is due in ${spanLabel(nextIn_s)}.` : 'The next is due now.';
   if (backups.isRunning) next = 'A backup is running now.';
   if (isRehearsal) next = 'Backups are paused until the restore is confirmed.';
-  return `${last} ${next} Backups are stored ${backups.isEncrypted ? 'encrypted' : 'unencrypted'} in ${backups.location}.`;
+  return `${last} ${next} The node that you are connected to is set to store new backups ${backups.isEncrypted ? 'encrypted' : 'unencrypted'} in ${backups.location}.`;
 }
 
 export function describeCertificate({ domain, age_s, left_s }: CertificateHealth): string {
