@@ -35,7 +35,13 @@ export function Toolbar({ message, active, actions, rules }: MessagePartProps) {
         tool('React', <ReactIcon />, '', (near) => actions.showDialog('react', message, near))}
       {allowed.thread && tool('Reply in thread', <ThreadIcon />, '', () => actions.openThread(message))}
       {allowed.reply &&
-        tool('Reply', <ReplyIcon />, 'tool-wide', () => actions.reply(message), 'Reply with a quote')}
+        tool(
+          'Reply',
+          <ReplyIcon />,
+          'tool-wide',
+          () => actions.reply(message),
+          'Reply here with a quote, without starting a thread',
+        )}
       {allowed.hide
         ? tool(
             'Delete',
