@@ -95,7 +95,7 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
     await page.getByRole('option', { name: `${other} room` }).click();
     await chat.send(`${await composer.inputValue()}${chat.origin}/#/message/${linked}`);
     const links = last.locator('.body').getByRole('link');
-    await expect(links).toHaveText([`#${other} room`, /#\/message\/\d+$/]);
+    await expect(links).toHaveText([`#${other} room`, / › .*: The linked message$/]);
     await links.first().click();
     await expect(chat.message('The linked message')).toBeVisible();
     await chat.room(name).click();

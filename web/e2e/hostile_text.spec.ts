@@ -29,6 +29,7 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
   const first = await eve.post(roomId, `${kBody}\n@${ann.name} #${kTag}`);
   await eve.client(MessageService).pinMessage({ messageId: first });
   await eve.post(roomId, 'A quote', first);
+  await eve.post(roomId, `${cluster.origin(1)}/#/message/${first}`);
   await eve.replyInThread(roomId, first, `${kBody}\n@${ann.name}`);
   await eve.post(await eve.openGroup([ann, ben]), kBody);
 
@@ -68,6 +69,7 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
   for (const part of ['.heading', 'blockquote strong', 'code', 'th', 'td a', 'pre:has(span)', '.room-link'])
     await expectOnlyText(message.locator(part));
   await expectOnlyText(chat.message('A quote'));
+  await expectOnlyText(page.locator('.described-link'));
   await expectOnlyText(page.locator('.bar-sub'));
   // Repeat the typing report until the indicator is seen, because a report may be lost and the indicator
   // expires.

@@ -24,6 +24,7 @@ import { UnreadCounts } from './conversations/unread_counts';
 import { ClusterFiles } from './files/cluster_files';
 import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
+import { LinkedMessages } from './messages/linked_messages';
 import { messageLister } from './messages/shown_messages';
 import { OpenThread } from './messages/thread_timeline';
 import { ConversationTimeline, type TimelineContext } from './messages/timeline';
@@ -65,6 +66,7 @@ export class AccountModel implements FeedHandler {
   private readonly preferences: StoredPreferences;
   private readonly typing: TypingIndicators;
   private readonly profiles: Profiles;
+  private readonly linked: LinkedMessages;
   private readonly files: ClusterFiles;
   private readonly tabs: TabGroup;
   private readonly reader: ClusterReader;
@@ -113,6 +115,7 @@ export class AccountModel implements FeedHandler {
       () => feed.mayWrite.peek() && this.activity.isAvailable.peek(),
     );
     this.profiles = new Profiles(caller, reader, store, account);
+    this.linked = new LinkedMessages(caller, account);
     this.files = new ClusterFiles(
       caller,
       reader,
@@ -180,7 +183,7 @@ export class AccountModel implements FeedHandler {
       files: this.files,
       people: this.profiles,
       rooms: createRooms(caller, this.reader, this.rooms, this.profiles, loadRooms),
-      messages: createMessages(caller, this.reader, account, isMember),
+      messages: createMessages(caller, this.reader, account, isMember, this.linked),
       activity: this.activity,
       preferences: this.preferences,
       saved: this.preferences.saved,
@@ -307,6 +310,7 @@ export class AccountModel implements FeedHandler {
       if (this.unread.apply(event)) this.#refresh('unread');
       if (this.rooms.apply(event)) this.#refresh('rooms');
       this.profiles.apply(event);
+      this.linked.apply(event);
       this.readState.apply(event);
       this.activity.apply(event);
       this.preferences.apply(event);
@@ -356,6 +360,7 @@ export class AccountModel implements FeedHandler {
             this.readState.forgetConfirmed();
             this.activity.restart(asOf);
             this.preferences.restart(asOf);
+            this.linked.clear();
             for (const timeline of this.timelines) void timeline.refresh();
             if (!unread.isComplete) this.#refreshLater('unread');
             if (!conversations.isComplete) this.#refreshLater('conversations');

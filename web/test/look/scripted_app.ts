@@ -300,6 +300,7 @@ const team: Team = {
     pinned: refuse,
     search: refuse,
     locate: refuse,
+    linked: () => undefined,
   },
   activity: {
     isAvailable: signal(false),

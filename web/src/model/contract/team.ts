@@ -96,6 +96,9 @@ export interface MessageLocation {
 
 export interface Messages {
   locate(id: bigint): Promise<Outcome<MessageLocation>>; // Finds where to open a message's permanent link.
+  // Returns the message that a link points to, and loads it if necessary. Returns undefined while it loads, and
+  // if it was deleted or is in none of the user's conversations. Reactive: reads a signal.
+  linked(id: bigint): ListedMessage | undefined;
   edit(id: bigint, body: string): Promise<Outcome>;
   retract(id: bigint): Promise<Outcome>;
   react(id: bigint, emoji: string, isOn: boolean): Promise<Outcome>;

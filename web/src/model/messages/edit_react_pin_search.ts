@@ -7,6 +7,7 @@ import { MessageSchema, MessageService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { MessageLocation, Messages } from '../contract/team';
+import type { LinkedMessages } from './linked_messages';
 import { messageLister } from './shown_messages';
 
 const kSearchPageSize = 20;
@@ -37,10 +38,12 @@ export function createMessages(
   reader: ClusterReader,
   account: bigint,
   isMember: IsMember,
+  linked: LinkedMessages,
 ): Messages {
   const hitOf = messageLister(account);
   return {
     locate: (messageId) => toOutcome(locate(caller, account, isMember, messageId), (location) => location),
+    linked: (messageId) => linked.get(messageId),
     edit: (messageId, body) =>
       toEmptyOutcome(caller.write(methods.editMessage, (requestId) => ({ messageId, body, requestId }))),
     retract: (messageId) =>

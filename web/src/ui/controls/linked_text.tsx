@@ -6,7 +6,7 @@ import { textOf, type Link } from '../text/markdown_tree';
 import { kUrlStart } from '../text/references';
 
 // Returns the URL fragment if the link leads to a message, a room or a person in this chat.
-function placeInThisChat(href: string): string | undefined {
+export function placeInThisChat(href: string): string | undefined {
   const fragment = href.startsWith(appUrl()) ? href.slice(appUrl().length) : '';
   return /^#\/(?:message|room|with)\//u.test(fragment) ? fragment : undefined;
 }

@@ -8,15 +8,20 @@ import { LoadFailure } from '../loading/load_failure';
 import { useProfiles } from '../state/team_context';
 import { useView, type View } from '../state/view_state';
 import { markdownOf, markdownParser, needsParser } from '../text/markdown';
-import { mentionsIn, type MarkdownElement, type MarkdownNode } from '../text/markdown_tree';
+import { mentionsIn, type Link, type MarkdownElement, type MarkdownNode } from '../text/markdown_tree';
 import { namesMeantBy } from '../text/references';
 import { CodeBlock } from './code_block';
+import { describableMessageId, DescribedLink } from './described_link';
 import './markdown.css';
 import { WithRoomLinks } from './room_links';
 
 type Mentions = ShownMessage['mentions'];
 
+// Each described link costs a call to the cluster.
+const kMostDescribedLinks = 3;
+
 interface RenderContext {
+  readonly described?: Link[]; // Collects the links that are described in this message.
   readonly mentions?: Mentions;
   readonly people?: readonly Person[];
   readonly view?: View;
@@ -89,6 +94,14 @@ function renderElement({ tag: Tag, detail }: MarkdownElement, children: Componen
   }
 }
 
+function renderLink(link: Link, { described }: RenderContext): ComponentChild {
+  const messageId = describableMessageId(link);
+  if (messageId === undefined || !described || described.length >= kMostDescribedLinks)
+    return <TextLink link={link}>{renderNodes(link.children, { isLiteral: true })}</TextLink>;
+  described.push(link);
+  return <DescribedLink key={`${described.length} ${messageId}`} link={link} messageId={messageId} />;
+}
+
 function renderNodes(nodes: readonly MarkdownNode[], context: RenderContext): ComponentChild[] {
   return nodes.map((node) => {
     if (typeof node === 'string')
@@ -99,7 +112,7 @@ function renderNodes(nodes: readonly MarkdownNode[], context: RenderContext): Co
       case 'code_block':
         return <CodeBlock block={node} />;
       case 'link':
-        return <TextLink link={node}>{renderNodes(node.children, { isLiteral: true })}</TextLink>;
+        return renderLink(node, context);
       case 'element':
         return renderElement(
           node,
@@ -123,7 +136,10 @@ function WithMentions({
     mentions?.here && mentionsIn(nodes).every((typed) => namesMeantBy(typed).includes('here'));
   const people = useProfiles(isOnlyHere ? [] : (mentions?.ids ?? []));
   const names = people.map(({ name }) => name).join();
-  return useMemo(() => <>{renderNodes(nodes, { mentions, people, view })}</>, [nodes, mentions, names]);
+  return useMemo(
+    () => <>{renderNodes(nodes, { mentions, people, view, described: [] })}</>,
+    [nodes, mentions, names],
+  );
 }
 
 export function MarkdownRenderer({
@@ -136,7 +152,7 @@ export function MarkdownRenderer({
   const nodes = markdownOf(text);
   if (!nodes) return <>{[text, markdownParser.hasFailed && <LoadFailure />]}</>;
   if (mentions && text.includes('@')) return <WithMentions nodes={nodes} mentions={mentions} />;
-  return <>{renderNodes(nodes, {})}</>;
+  return <>{renderNodes(nodes, { described: [] })}</>;
 }
 
 // Returns false while the Markdown parser is loading and one of the messages needs it. A list waits for this
