@@ -316,6 +316,7 @@ const team: Team = {
     markRead: refuse,
     markUnread: refuse,
     markAllRead: refuse,
+    markConversationRead: refuse,
     unreadReplies: () => 0,
     directThreads: signal([]),
     unreadInDirectThreads: () => 0,

@@ -19,6 +19,7 @@ import type { Outcome } from '../contract/common';
 import { ActivityEvents } from './activity_events';
 import { ActivityPages } from './activity_pages';
 import { DirectReplies, type DirectRepliesContext } from './direct_replies';
+import { markDirectRead, markRoomRead } from './mark_conversation_read';
 import type { ReadState } from './read_state';
 
 const kPageSize = 30;
@@ -176,6 +177,17 @@ export class ActivityModel implements Activity {
       return more ? markRest() : this.#reload(position);
     };
     return toEmptyOutcome(markRest());
+  }
+
+  markConversationRead(id: bigint, isRoom: boolean): Promise<Outcome> {
+    const { caller } = this.context;
+    if (!isRoom) return toEmptyOutcome(markDirectRead(caller, id));
+    const items = this.unread.peek().filter(({ message }) => message.roomId === id);
+    const messageIds = items.filter((item) => !isThread(item)).map(({ message }) => message.id);
+    const threads = items
+      .filter(isThread)
+      .map(({ message }) => ({ threadId: message.id, upTo: message.details?.thread?.lastReplyId ?? 0n }));
+    return toEmptyOutcome(markRoomRead(caller, id, { messageIds, threads }));
   }
 
   #track(reload: Promise<void>): void {

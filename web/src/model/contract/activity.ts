@@ -54,6 +54,8 @@ export interface Activity {
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;
+  // Marks a conversation's messages and its activity items as read.
+  markConversationRead(id: bigint, isRoom: boolean): Promise<Outcome>;
   // Returns the number of unread replies in a thread, or zero for a room's thread that the user does not
   // follow. Reactive: reads a signal.
   unreadReplies(threadId: bigint): number;

@@ -3,7 +3,6 @@ import { useComputed } from '@preact/signals';
 import { useId, useRef, useState } from 'preact/hooks';
 import type { NotificationLevel } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
-import type { Outcome } from '../../model/contract/common';
 import type { Room } from '../../model/contract/team';
 import { Dialog } from '../controls/dialog';
 import { ErrorNotice, Switch } from '../controls/form_controls';
@@ -15,8 +14,16 @@ import { useView } from '../state/view_state';
 const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint: string]>> = {
   all: ['All messages', 'Notify me of every new message.'],
   mentions: ['Mentions', 'Notify me of mentions, replies to me, and threads that I follow.'],
-  nothing: ['Nothing (mute completely)', 'Silence this conversation. It still appears in Activity.'],
+  nothing: [
+    'Nothing (mute completely)',
+    'No notifications and no badges, even for mentions. You can still find mentions in Activity.',
+  ],
 };
+
+export const kPartialMute = 'Mute, except for mentions';
+
+export const favoriteActionOf = (row: ConversationRow): string =>
+  row.favorite ? 'Remove from favorites' : 'Add to favorites';
 
 function LevelChoice({ id, row }: { readonly id: bigint; readonly row: ConversationRow }) {
   const { preferences } = useTeam();
@@ -63,16 +70,59 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
 export function MuteSwitch({ room }: { readonly room: Room }) {
   const { rooms } = useTeam();
   const { run, problem } = useAction();
+  const row = useView().app.conversations.value.find(({ id }) => id === room.id);
+  if (row?.level === 'nothing')
+    return (
+      <p class="field-hint">This room is muted completely. Use the bell above the room to change that.</p>
+    );
   return (
     <>
       <Switch
-        label="Mute"
-        hint="Hide the unread count and ignore @all. Mentions of my name still notify me, unless the level is Nothing."
+        label={kPartialMute}
+        hint="Hide the unread count and don't notify me of @all. Mentions of my name, replies to me and threads that I follow still notify me."
         on={room.muted}
         change={(on) => run(() => rooms.mute(room.id, on))}
       />
       <ErrorNotice text={problem} />
     </>
+  );
+}
+
+function useFavoriteToggle(id: bigint): (row: ConversationRow) => void {
+  const view = useView();
+  const { preferences } = useTeam();
+  return ({ favorite }) => {
+    void preferences.setFavorite(id, !favorite).then((outcome) => {
+      if (!outcome.ok) view.showToast(outcome.message);
+    });
+  };
+}
+
+interface NotificationsDialogProps {
+  readonly id: bigint;
+  readonly row: ConversationRow;
+  readonly near: DOMRect;
+  readonly close: () => void;
+}
+
+// The level Nothing includes everything that the mute switch does, so the switch is hidden at that level.
+export function NotificationsDialog({ id, row, near, close }: NotificationsDialogProps) {
+  const toggleFavorite = useFavoriteToggle(id);
+  return (
+    <Dialog title="Notifications" class="menu popover-card" near={near} close={close}>
+      <div class="dialog-body">
+        <LevelChoice id={id} row={row} />
+        {row.room && !row.group && row.level !== 'nothing' && (
+          <div class="partial-mute">
+            <MuteSwitch room={row.room} />
+            {row.room.muted && <p class="field-hint">Choosing another level turns this off.</p>}
+          </div>
+        )}
+        <button type="button" class="button favorite-toggle" onClick={() => toggleFavorite(row)}>
+          {favoriteActionOf(row)}
+        </button>
+      </div>
+    </Dialog>
   );
 }
 
@@ -87,15 +137,11 @@ export function ConversationControls({ conversationId }: { readonly conversation
 
 function Controls({ id }: { readonly id: bigint }) {
   const view = useView();
-  const { preferences } = useTeam();
+  const toggleFavorite = useFavoriteToggle(id);
   const row = useComputed(() => view.app.conversations.value.find((each) => each.id === id)).value;
   const [menu, setMenu] = useState<DOMRect>();
   if (!row) return null;
-  const report = (outcome: Outcome): void => {
-    if (!outcome.ok) view.showToast(outcome.message);
-  };
-  const toggleFavorite = (): void => void preferences.setFavorite(id, !row.favorite).then(report);
-  const favoriteAction = row.favorite ? 'Remove from favorites' : 'Add to favorites';
+  const favoriteAction = favoriteActionOf(row);
   return (
     <>
       <button
@@ -103,7 +149,7 @@ function Controls({ id }: { readonly id: bigint }) {
         class="icon-button only-wide"
         aria-label={favoriteAction}
         data-tip={favoriteAction}
-        onClick={toggleFavorite}
+        onClick={() => toggleFavorite(row)}
       >
         <StarIcon isFilled={row.favorite} />
       </button>
@@ -117,18 +163,7 @@ function Controls({ id }: { readonly id: bigint }) {
       >
         <BellIcon isOff={row.level === 'nothing'} />
       </button>
-      {menu && (
-        <Dialog title="Notifications" class="menu popover-card" near={menu} close={() => setMenu(undefined)}>
-          <div class="dialog-body">
-            {row.room?.muted && <p class="notice">This room is muted. Choosing another level unmutes it.</p>}
-            <LevelChoice id={id} row={row} />
-            {row.room && !row.group && <MuteSwitch room={row.room} />}
-            <button type="button" class="button favorite-toggle" onClick={toggleFavorite}>
-              {favoriteAction}
-            </button>
-          </div>
-        </Dialog>
-      )}
+      {menu && <NotificationsDialog id={id} row={row} near={menu} close={() => setMenu(undefined)} />}
     </>
   );
 }

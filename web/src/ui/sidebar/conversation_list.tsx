@@ -11,6 +11,7 @@ import { useView, type DialogName } from '../state/view_state';
 import { Row } from './conversation_row';
 import { arrange, isUnread, keepPlaces, type PlacedRow, type SectionName } from './sections';
 import { UnreadOutOfSight } from './unread_out_of_sight';
+import { useRowMenu } from './use_row_menu';
 
 // Once the pointer has not moved for this long, the user no longer counts as aiming at a row.
 const kPointerRest_ms = 3_000;
@@ -36,12 +37,12 @@ function useAiming() {
       if (pointerType !== 'touch') isPointing.value = false;
     },
     // Keep the rows in place while one has the keyboard focus, because a row that moves to another section
-    // loses the focus.
+    // loses the focus. The same applies to a row's "more" button.
     onFocusIn: ({ target }: FocusEvent) => {
-      isTabbing.value = target instanceof Element && target.matches('.conversation-row:focus-visible');
+      isTabbing.value = target instanceof Element && target.matches('li > :focus-visible');
     },
     onFocusOut: ({ relatedTarget }: FocusEvent) => {
-      isTabbing.value &&= relatedTarget instanceof Element && relatedTarget.matches('.conversation-row');
+      isTabbing.value &&= relatedTarget instanceof Element && relatedTarget.matches('li > *');
     },
   };
   return { isAiming: isPointing.value || isTabbing.value, handlers };
@@ -145,6 +146,7 @@ export function ConversationList() {
   const before = useRef<readonly PlacedRow[]>([]);
   const { isAiming, handlers } = useAiming();
   const rows = app.conversations.value;
+  const rowMenu = useRowMenu(rows);
   const openKey = rows.find((row) => view.isOpen(row))?.key;
   const isLoaded = useTeam().rooms.isLoaded.value && app.conversationsLoaded.value;
   const placed =
@@ -169,7 +171,7 @@ export function ConversationList() {
   );
   return (
     <div class="conversations-frame" {...handlers}>
-      <div class="conversations" ref={list}>
+      <div class="conversations" ref={list} {...rowMenu.handlers}>
         <Sections placed={placed} openKey={openKey} />
         {rows.length === 0 && (
           <div class="only-narrow onboarding">
@@ -178,6 +180,7 @@ export function ConversationList() {
         )}
       </div>
       <UnreadOutOfSight list={list} layout={[...unreadPlaces, app.settings.collapsedSections.value].join()} />
+      {rowMenu.menu}
     </div>
   );
 }

@@ -2,8 +2,9 @@
 import { pathOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 import { Avatar, Name } from '../controls/avatar';
-import { BellIcon, EditIcon, StatusIcon } from '../controls/icons';
+import { BellIcon, EditIcon, MoreIcon, StatusIcon } from '../controls/icons';
 import { nowSignal } from '../state/clock';
+import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { badgeText } from '../text/labels';
 import { plainText } from '../text/plain_text';
@@ -34,7 +35,7 @@ function RowBadges({ row, isOpen }: RowProps) {
         </span>
       )}
       {row.level === 'nothing' && (
-        <span title="Silenced">
+        <span title="Muted completely">
           <BellIcon isOff />
           <span class="vh">silenced</span>
         </span>
@@ -45,13 +46,13 @@ function RowBadges({ row, isOpen }: RowProps) {
           <span class="vh">{row.queued} queued</span>
         </>
       )}
-      {mentions > 0 && (
+      {isUnread(row) && mentions > 0 && (
         <span class={isDirect(row) ? 'badge badge-for-me' : 'badge badge-mention'}>
           {badgeText(mentions)}
           <span class="vh">{isDirect(row) ? ' unread' : mentions === 1 ? ' mention' : ' mentions'}</span>
         </span>
       )}
-      {row.unread > 0 && (
+      {isUnread(row) && row.unread > 0 && (
         <span class={isDirect(row) ? 'badge badge-for-me' : 'badge badge-quiet'}>
           {badgeText(row.unread)}
           <span class="vh"> unread</span>
@@ -90,12 +91,13 @@ export function LastMessage({ row, now }: { readonly row: ConversationRow; reado
 // open, and the one that opens.
 export function Row({ row, isOpen }: RowProps) {
   const view = useView();
+  const hasMenu = useTeam().activity.isAvailable.value && row.id !== undefined;
   const now = nowSignal.value;
   const { room } = row;
   const quiet = room?.archived ? 'archived' : room?.muted ? 'muted' : undefined;
   const state = isUnread(row) ? ' row-unread' : quiet || row.level === 'nothing' ? ' row-quiet' : '';
   return (
-    <li>
+    <li data-conversation={row.id?.toString()}>
       <a
         class={`conversation-row${isDirect(row) ? '' : ' row-room'}${state}`}
         href={`#/${pathOf(row.peer)}`}
@@ -122,6 +124,18 @@ export function Row({ row, isOpen }: RowProps) {
         {isDirect(row) && <LastMessage row={row} now={now} />}
         <RowBadges row={row} isOpen={isOpen} />
       </a>
+      {/* `useRowMenu` handles the click for all rows. */}
+      {hasMenu && (
+        <button
+          type="button"
+          class="icon-button row-more"
+          aria-label="Conversation actions"
+          aria-haspopup="dialog"
+          data-tip="Mute, mark as read and more"
+        >
+          <MoreIcon />
+        </button>
+      )}
     </li>
   );
 }

@@ -8,7 +8,7 @@ import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { badgeText } from '../text/labels';
 import { onPlainClick } from './conversation_row';
-import { conversationsInActivity, isUnread } from './sections';
+import { activityBadgeCount, isUnread } from './sections';
 
 function ScreenLink({ screen, children }: { readonly screen: Screen; readonly children: ComponentChildren }) {
   const view = useView();
@@ -25,16 +25,10 @@ function ScreenLink({ screen, children }: { readonly screen: Screen; readonly ch
   );
 }
 
-// Counts the unread entries of the Activity screen.
 function ActivityBadge() {
   const { app } = useView();
   const { activity } = useTeam();
-  const count = useComputed(
-    () =>
-      activity.unreadCount.value +
-      activity.directThreads.value.length +
-      conversationsInActivity(app.conversations.value, activity).length,
-  ).value;
+  const count = useComputed(() => activityBadgeCount(app.conversations.value, activity)).value;
   return count === 0 ? null : (
     <span class="badge badge-for-me">
       {badgeText(count)}

@@ -14,7 +14,9 @@ export interface PlacedRow {
 // A list of up to this many rows fits on the screen, so its unread rows need no section of their own.
 const kShortList = 10;
 
-export const isUnread = (row: ConversationRow): boolean => row.unread > 0 || row.forMe > 0;
+// A conversation that is muted completely never asks for attention. Activity still lists its messages.
+export const isUnread = (row: ConversationRow): boolean =>
+  row.level !== 'nothing' && (row.unread > 0 || row.forMe > 0);
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
 
 // Returns the conversations that Activity lists as unread, which are normally the direct and group conversations. In
@@ -28,6 +30,21 @@ export function conversationsInActivity(
     .filter((row) => row.forMe > 0 && (isDirect(row) || !activity.isAvailable.value))
     .map((row) => ({ ...row, forMe: row.forMe - activity.unreadInDirectThreads(row.id) }))
     .filter(({ forMe }) => forMe > 0);
+}
+
+// Counts the unread entries of the Activity screen, except those of conversations that are muted completely.
+export function activityBadgeCount(rows: readonly ConversationRow[], activity: Activity): number {
+  let items = activity.unreadCount.value;
+  let threads = activity.directThreads.value;
+  for (const { id, level, room, forMe } of rows) {
+    if (level !== 'nothing') continue;
+    if (room) items -= forMe;
+    else threads = threads.filter(({ peer }) => peer.conversationId !== id);
+  }
+  // The rooms' counts can load before the activity does, and `items` is negative until then.
+  return (
+    Math.max(0, items) + threads.length + conversationsInActivity(rows.filter(isUnread), activity).length
+  );
 }
 
 const homeOf = (row: ConversationRow): SectionName =>
