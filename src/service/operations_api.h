@@ -24,6 +24,25 @@ class StartCaRotationResponse;
 
 namespace parley::service {
 
+// The counts of pushes and of calls to outgoing hooks. Only the leader delivers, so the figures that describe
+// the present are 0 on a follower.
+struct DeliveryMetrics {
+  struct Kind {
+    // These four count since the node started.
+    std::uint64_t delivered = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t skipped = 0;  // Attempts that needed no request, for example because the message was read.
+    std::uint64_t expired = 0;  // Messages that were dropped after 24 hours.
+    // These three describe the present.
+    std::uint64_t receivers = 0;
+    std::uint64_t failing = 0;  // Receivers whose last attempt failed.
+    std::uint64_t queued = 0;
+  };
+  Kind push;
+  Kind webhook;
+  std::int64_t oldest_queued_s = 0;
+};
+
 // The state of the background tasks, as a node exports it at /metrics. A time of 0 means "never".
 struct OperationsMetrics {
   struct Backups {
@@ -40,6 +59,7 @@ struct OperationsMetrics {
   std::optional<PublicCertificate> public_certificate;  // Empty if this node does not use ACME.
   bool is_restore_unconfirmed = false;
   bool is_ca_rotating = false;
+  DeliveryMetrics delivery;
 };
 
 class OperationsApi {
@@ -59,8 +79,8 @@ class OperationsApi {
   virtual void get_backup_status(node::Deadline deadline, Reply<v1::GetBackupStatusResponse> reply) = 0;
   virtual void confirm_restore(node::Deadline deadline, Reply<v1::ConfirmRestoreResponse> reply) = 0;
 
-  // Returns the metrics about backups, the public certificate and the CA. They are sampled every few seconds,
-  // so this call does not read the state.
+  // Returns the metrics about backups, the public certificate, the CA and deliveries. They are sampled in the
+  // background, so this call does not read the state.
   [[nodiscard]] virtual OperationsMetrics metrics() const = 0;
 };
 

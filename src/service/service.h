@@ -22,6 +22,7 @@
 
 namespace parley::service {
 
+class IntegrationsApi;
 class OperationsApi;
 struct OperationsMetrics;
 
@@ -111,6 +112,8 @@ struct ServiceOptions {
   ResponseObserver on_response;  // Optional. Used for metrics.
   // Serves OperationsService, and must outlive the Service. If null, those methods are unimplemented.
   OperationsApi* operations = nullptr;
+  // Must outlive the Service. If null, the methods that need keys or outgoing requests are unimplemented.
+  IntegrationsApi* integrations = nullptr;
 };
 
 // The work that the service currently has in progress.

@@ -13,6 +13,8 @@
 
 namespace parley::service {
 
+struct DeliveryAttempt;
+
 void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms);
 void convert(const chat::Account& account, v1::Account& out);
 // Converts the message as `viewer` sees it. Only the sender sees the request id.
@@ -26,6 +28,8 @@ void convert(const chat::RoomView& view, v1::Room& out);
 void convert(const chat::JoinNotice& join, v1::Join& out);
 void convert(const chat::ActivityItem& item, chat::AccountId viewer, v1::ActivityItem& out);
 void convert(const chat::Preferences& preferences, v1::GetPreferencesResponse& out);
+// Sets every field except `node_id`.
+void convert(const DeliveryAttempt& attempt, v1::Delivery& out);
 void convert(const node::TypingNotice& notice, v1::Typing& out);
 void convert(const node::AsOf& as_of, v1::AsOf& out);
 void convert(const base::Error& error, v1::ErrorInfo& out);

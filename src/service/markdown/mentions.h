@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "chat/model/activity_types.h"
+
 namespace parley::service {
 
 // Returns the distinct names that follow an "@" outside code, links and email addresses, in lower case and in
@@ -15,5 +17,9 @@ namespace parley::service {
 //
 // The web app must find the same names. Both are tested against tests/service/mention_examples.json.
 [[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);
+
+// Returns the mentions of `body` in the form in which a command carries them. The caller must fill in
+// `online` if `here` is set.
+[[nodiscard]] chat::Mentions parse_mentions(std::string_view body);
 
 }  // namespace parley::service

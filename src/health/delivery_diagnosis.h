@@ -1,0 +1,50 @@
+// The health checks of Web Push and outgoing webhooks. The function is pure. All times are Unix times in
+// seconds, and 0 means "never".
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "health/finding.h"
+
+namespace parley::health {
+
+inline constexpr std::string_view kPushSubject = "push";
+inline constexpr std::string_view kWebhooksSubject = "webhooks";
+
+// What the leader knows about the delivery of pushes and of calls to hooks.
+struct DeliveryState {
+  // The state of the record that holds the VAPID key and the key from which signing secrets are derived.
+  enum class Keys : std::uint8_t {
+    absent,      // Neither push nor an outgoing hook has been used yet.
+    sealed,      // The record is encrypted with the cluster key.
+    unsealed,    // The record is not encrypted, because a cluster without TLS has no cluster key.
+    unreadable,  // The record is encrypted with a key that this cluster does not have.
+  };
+  struct FailingHook {
+    std::uint64_t id = 0;
+    std::string problem;  // The cause of the newest failure. May be empty.
+  };
+
+  Keys keys = Keys::absent;
+  bool is_rehearsal = false;
+  // No setting gives a contact address for the push services, so pushes carry a placeholder.
+  bool has_placeholder_contact = false;
+  std::size_t subscriptions = 0;
+  std::size_t failing_subscriptions = 0;  // Subscriptions whose last push failed.
+  std::size_t hooks = 0;                  // Outgoing hooks and slash commands.
+  std::string push_problem;               // The cause of the newest failed push. May be empty.
+  std::vector<FailingHook> failing_hooks;
+  // How many messages have been dropped because they could not be delivered within 24 hours, and when the
+  // last one was dropped.
+  std::uint64_t expired = 0;
+  std::int64_t last_expired_unix_s = 0;
+};
+
+// Returns no findings if the cluster has no keys, subscriptions or outgoing hooks.
+[[nodiscard]] std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t now_unix_s);
+
+}  // namespace parley::health

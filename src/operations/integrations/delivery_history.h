@@ -1,0 +1,54 @@
+// DeliveryHistory keeps the recent deliveries that this node has received or sent, so that admins can see why
+// a hook or a push fails. The entries are in memory only and are not replicated: a refused payload must not
+// change the state, and a failing receiver must not fill the log. collect() therefore asks all members.
+//
+// Thread-safe. Only collect() blocks. The object must outlive the ClusterAccess's threads, which call it.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "chat/model/integration_types.h"
+#include "operations/cluster/cluster_access.h"
+#include "service/integrations_api.h"
+
+namespace parley::operations {
+
+class DeliveryHistory {
+ public:
+  // Sets the handler for the other members' requests, so construct this before the tasks start.
+  explicit DeliveryHistory(ClusterAccess& cluster);
+  DeliveryHistory(const DeliveryHistory&) = delete;
+  DeliveryHistory& operator=(const DeliveryHistory&) = delete;
+
+  // Keeps the newest 20 attempts and the newest failure of each of the 256 most recently used hooks. In all
+  // methods, a `hook` of none stands for the pushes of all accounts. Successful pushes are not kept.
+  void record(chat::HookId hook, service::DeliveryAttempt attempt);
+
+  // Returns the newest failure that this node has recorded, even if later attempts have succeeded.
+  [[nodiscard]] std::optional<service::DeliveryAttempt> last_failure(chat::HookId hook) const;
+
+  // Asks all members in parallel, and merges their entries. Blocks for up to 2 seconds.
+  [[nodiscard]] v1::ListDeliveriesResponse collect(chat::HookId hook);
+
+ private:
+  struct Entries {
+    std::deque<service::DeliveryAttempt> newest;  // Newest first.
+    std::optional<service::DeliveryAttempt> last_failure;
+    std::uint64_t last_use = 0;  // The value of `record_count_` when the newest attempt was recorded.
+  };
+
+  // Returns this node's entries for `hook` as a serialized ListDeliveriesResponse.
+  [[nodiscard]] std::string encode_own_entries(chat::HookId hook) const;
+
+  ClusterAccess& cluster_;
+  mutable std::mutex mutex_;  // Guards the members below.
+  std::map<chat::HookId, Entries> entries_by_hook_;
+  std::uint64_t record_count_ = 0;
+};
+
+}  // namespace parley::operations

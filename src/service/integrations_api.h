@@ -1,0 +1,65 @@
+// IntegrationsApi is the interface through which the service layer reaches the parts of push and webhooks
+// that are not in the replicated chat state: the keys, outgoing requests, and the recent deliveries. The
+// operations layer implements it. The service checks the caller's permissions before it calls a method.
+//
+// Thread-safe. No method blocks, and a method that takes `reply` calls it exactly once, on any thread.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+
+#include "base/error.h"
+#include "chat/model/integration_types.h"
+#include "node/api/chat_node.h"
+
+namespace parley::v1 {
+class ListDeliveriesResponse;
+}  // namespace parley::v1
+
+namespace parley::service {
+
+// One request that this node received for an incoming hook, or sent to a push service or to a hook's URL.
+// `Delivery` in api.proto describes the fields.
+struct DeliveryAttempt {
+  std::int64_t at_unix_ms = 0;
+  bool has_succeeded = false;
+  chat::MessageId message;
+  unsigned http_status = 0;
+  std::uint32_t duration_ms = 0;
+  std::string problem;  // Never contains a token, a URL's path or a response's body.
+  bool operator==(const DeliveryAttempt&) const = default;
+};
+
+class IntegrationsApi {
+ public:
+  template <class T>
+  using Reply = std::move_only_function<void(base::Result<T>)>;
+
+  virtual ~IntegrationsApi() = default;
+
+  // Replies with the public VAPID key in base64url. This method and the next create the cluster's keys if
+  // they do not exist yet, and fail with KEYS_UNREADABLE if the keys cannot be decrypted.
+  virtual void get_push_key(node::Deadline deadline, Reply<std::string> reply) = 0;
+  // Replies with the "whsec_" secret that signs the calls of the hook whose `Hook::secret` is `salt`.
+  virtual void get_signing_secret(const chat::LinkHash& salt, node::Deadline deadline,
+                                  Reply<std::string> reply) = 0;
+
+  // Sends a test notification from this node, even during quiet hours. Fails with RATE_LIMITED within 2
+  // seconds of the subscription's previous test, or if 16 tests are in progress.
+  virtual void send_test_push(chat::PushSubscription subscription, node::Deadline deadline,
+                              Reply<DeliveryAttempt> reply) = 0;
+
+  // Collects a hook's recent deliveries from all nodes. If `hook` is none, collects the failed pushes.
+  virtual void list_deliveries(chat::HookId hook, node::Deadline deadline,
+                               Reply<v1::ListDeliveriesResponse> reply) = 0;
+  // Adds a request for an incoming hook to this node's recent deliveries.
+  virtual void record_post(chat::HookId hook, DeliveryAttempt attempt) = 0;
+
+  // Checks a URL that a user has entered: its syntax, that it uses HTTPS, and the address rules if its host
+  // is an IP address. Makes no DNS lookup. The error is a message for people that does not quote the path.
+  [[nodiscard]] virtual std::expected<void, std::string> check_url(const std::string& url) const = 0;
+};
+
+}  // namespace parley::service
