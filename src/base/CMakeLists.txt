@@ -8,3 +8,9 @@ parley_library(parley_base
     text/prometheus_text.cc text/terminal_escaping.cc text/trim_and_split.cc
     threads/parker.cc)
 target_link_libraries(parley_base PRIVATE fmt::fmt)
+
+# Time zones are a library of their own, because src/raft must also build in projects that do not have Abseil.
+if(TARGET absl::time)
+  parley_library(parley_time_zone SOURCES time_zone.cc)
+  target_link_libraries(parley_time_zone PRIVATE absl::time)
+endif()
