@@ -1,0 +1,59 @@
+#include "chat/model/delivery_types.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace parley::chat {
+
+bool have_same_subject(const Notice& a, const Notice& b) {
+  return a.conversation == b.conversation && a.topic == b.topic && a.is_edit == b.is_edit;
+}
+
+Notice merged(const Notice& a, const Notice& b) {
+  Notice both = a;
+  both.first = std::min(a.first, b.first);
+  both.last = std::max(a.last, b.last);
+  both.first_unix_ms = std::min(a.first_unix_ms, b.first_unix_ms);
+  both.last_unix_ms = std::max(a.last_unix_ms, b.last_unix_ms);
+  both.count = a.count + b.count;
+  for (const MessageId id : b.newest) {
+    if (id.is_none()) {
+      break;
+    }
+    if (std::ranges::find(a.newest, id) != a.newest.end()) {
+      --both.count;  // Both notices cover this message, as the notices for two edits of one message do.
+    } else if (id > both.newest.back()) {
+      both.newest.back() = id;
+      std::ranges::sort(both.newest, std::greater{});
+    }
+  }
+  return both;
+}
+
+Notice part_after(const Notice& notice, Position position) {
+  if (position < notice.first) {
+    return notice;
+  }
+  Notice part = notice;
+  part.first = position.next();
+  if (notice.is_edit) {
+    return part;
+  }
+  std::uint32_t listed = 0;
+  for (MessageId& id : part.newest) {
+    if (id.value() > position.value()) {
+      ++listed;
+    } else {
+      id = MessageId();
+    }
+  }
+  // If `newest` is still full, the notice may cover further messages after `position`. All that is certain
+  // then is that its first message is not one of them.
+  part.count = listed == part.newest.size() ? std::max(listed, notice.count - 1) : listed;
+  if (part.count == 1) {
+    part.first_unix_ms = part.last_unix_ms;
+  }
+  return part;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,367 @@
+#include "delivery/dispatcher.h"
+
+#include <algorithm>
+#include <span>
+
+namespace parley::delivery {
+namespace {
+
+// The notices of one scan, grouped by the account or the hook that they are for.
+class NoticesByReceiver {
+ public:
+  explicit NoticesByReceiver(const std::vector<chat::AddressedNotice>& notices) {
+    for (const chat::AddressedNotice& addressed : notices) {
+      (addressed.hook.is_none() ? by_account_[addressed.account] : by_hook_[addressed.hook])
+          .push_back(&addressed.notice);
+    }
+  }
+
+  [[nodiscard]] std::span<const chat::Notice* const> of(const chat::Receiver& receiver) const {
+    return receiver.kind == chat::ReceiverKind::push ? find(by_account_, receiver.account)
+                                                     : find(by_hook_, receiver.id);
+  }
+
+ private:
+  template <class Id>
+  using Index = std::map<Id, std::vector<const chat::Notice*>>;
+
+  template <class Id>
+  static std::span<const chat::Notice* const> find(const Index<Id>& index, Id id) {
+    const auto found = index.find(id);
+    if (found == index.end()) {
+      return {};
+    }
+    return found->second;
+  }
+
+  Index<chat::AccountId> by_account_;
+  Index<chat::HookId> by_hook_;
+};
+
+Limits within_record_size(Limits limits) {
+  limits.max_lagging = std::min(limits.max_lagging, Positions::kMaxLagging);
+  limits.max_set_aside = std::min(limits.max_set_aside, Positions::kMaxSetAside);
+  return limits;
+}
+
+}  // namespace
+
+Dispatcher::Dispatcher(Positions saved, std::uint64_t seed, Limits limits)
+    : limits_(std::make_unique<const Limits>(within_record_size(limits))),
+      random_(seed),
+      saved_(std::move(saved)),
+      head_(saved_->shared),
+      applied_(saved_->shared) {
+  counters_.total_expired = saved_->expired;
+  counters_.last_expired_unix_ms = saved_->last_expired_unix_ms;
+}
+
+// The caller may pass a time that it read before its previous call. The steady time must not go back, because
+// receivers stay in `ready_` once their time has come.
+void Dispatcher::set_time(Now now) {
+  now_ = {.steady_ms = std::max(now_.steady_ms, now.steady_ms), .unix_ms = now.unix_ms};
+}
+
+chat::ScanRequest Dispatcher::live_scan() const {
+  return {.after = head_, .known_receivers_version = receivers_version_};
+}
+
+bool Dispatcher::needs_catch_up(const ReceiverQueue& queue) const {
+  return !queue.is_paused() && queue.scanned() < head_;
+}
+
+// The scans alternate between the receivers that are nearest to the head and the receiver that is farthest
+// from it. A receiver that is a day behind therefore does not delay those that are a second behind, and the
+// scans for the farthest receiver also serve every other receiver whose position they pass.
+std::optional<chat::ScanRequest> Dispatcher::catch_up_scan() {
+  if (!may_need_catch_up_) {
+    return std::nullopt;
+  }
+  std::vector<base::Position> positions;
+  for (const auto& [id, slot] : receivers_) {
+    if (needs_catch_up(slot.queue)) {
+      positions.push_back(slot.queue.scanned());
+    }
+  }
+  if (positions.empty()) {
+    may_need_catch_up_ = false;
+    is_turn_of_farthest_ = false;
+    return std::nullopt;
+  }
+  if (!std::exchange(is_turn_of_farthest_, !is_turn_of_farthest_)) {
+    const base::Position nearest = std::ranges::max(positions);
+    std::erase_if(positions, [&](base::Position position) {
+      return nearest.value() - position.value() > limits_->catch_up_span;
+    });
+  }
+  return chat::ScanRequest{
+      .after = std::ranges::min(positions), .until = head_, .known_receivers_version = receivers_version_};
+}
+
+void Dispatcher::on_scan(const chat::ScanResult& result,
+                         const std::function<bool(chat::AccountId)>& is_online, Now now) {
+  set_time(now);
+  // Use a result only together with a current list of receivers. With an outdated list, the head could move
+  // past messages that are due to a receiver which the list lacks.
+  if (result.applied < applied_ || (!result.receivers && result.receivers_version != receivers_version_)) {
+    return;
+  }
+  applied_ = result.applied;
+  if (result.receivers) {
+    saved_ ? resume_from_saved(*result.receivers) : update_receivers(*result.receivers);
+    receivers_version_ = result.receivers_version;
+  }
+  if (result.after <= head_) {
+    head_ = std::max(head_, result.through);
+  }
+  if (result.message_count > 0) {
+    unsaved_ = std::max(unsaved_, Unsaved::scanned_messages);
+  }
+  const NoticesByReceiver by_receiver(result.notices);
+  for (auto& [id, slot] : receivers_) {
+    ReceiverQueue& queue = slot.queue;
+    if (!queue.is_paused() && result.after <= queue.scanned() && queue.scanned() < result.through) {
+      const chat::Receiver& receiver = queue.receiver();
+      const auto notices = by_receiver.of(receiver);
+      const bool may_be_read =
+          !notices.empty() && receiver.kind == chat::ReceiverKind::push && is_online(receiver.account);
+      count_expired(receiver.kind, queue.take_scan(notices, result.through, may_be_read, now_));
+      if (!notices.empty()) {
+        schedule(slot);
+      }
+    }
+    may_need_catch_up_ = may_need_catch_up_ || needs_catch_up(queue);
+  }
+}
+
+void Dispatcher::resume_from_saved(const std::vector<chat::Receiver>& receivers) {
+  std::map<chat::ReceiverId, base::Position> lagging;
+  for (const Positions::Lagging& entry : saved_->lagging) {
+    lagging.emplace(entry.receiver, entry.position);
+  }
+  for (const chat::Receiver& receiver : receivers) {
+    const auto found = lagging.find(receiver.id);
+    add_receiver(receiver, found == lagging.end() ? saved_->shared : found->second);
+  }
+  for (const Positions::SetAside& call : saved_->set_aside) {
+    if (const auto found = receivers_.find(call.receiver); found != receivers_.end()) {
+      found->second.queue.restore(call);
+      schedule(found->second);
+    }
+  }
+  saved_.reset();
+  last_save_ms_ = now_.steady_ms;
+}
+
+void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) {
+  for (auto known = receivers_.begin(); known != receivers_.end();) {
+    if (std::ranges::binary_search(receivers, known->first, {}, &chat::Receiver::id)) {
+      ++known;
+    } else {
+      unschedule(known->second);
+      known = receivers_.erase(known);
+    }
+  }
+  for (const chat::Receiver& receiver : receivers) {
+    const auto known = receivers_.find(receiver.id);
+    if (known == receivers_.end()) {
+      add_receiver(receiver, base::Position());
+    } else if (Slot& slot = known->second; slot.queue.receiver().version != receiver.version) {
+      slot.queue.set_version(receiver.version);
+      schedule(slot);
+    }
+  }
+}
+
+void Dispatcher::add_receiver(const chat::Receiver& receiver, base::Position delivered_through) {
+  const base::Position created_at(receiver.id.value());
+  receivers_.emplace(
+      receiver.id, Slot{.queue = ReceiverQueue(receiver, std::max(created_at, delivered_through), *limits_)});
+}
+
+void Dispatcher::unschedule(Slot& slot) {
+  if (const auto key = std::exchange(slot.waiting, std::nullopt)) {
+    waiting_.erase(*key);
+  }
+  if (const auto key = std::exchange(slot.ready, std::nullopt)) {
+    ready_.erase(*key);
+  }
+  if (const auto key = std::exchange(slot.expiring, std::nullopt)) {
+    expiring_.erase(*key);
+  }
+}
+
+void Dispatcher::schedule(Slot& slot) {
+  unschedule(slot);
+  const ReceiverQueue& queue = slot.queue;
+  const chat::ReceiverId id = queue.receiver().id;
+  if (const auto at_ms = queue.next_attempt_ms()) {
+    if (*at_ms <= now_.steady_ms) {
+      slot.ready = ReadyKey(queue.failures(), *at_ms, id);
+      ready_.insert(*slot.ready);
+    } else {
+      slot.waiting = TimeKey(*at_ms, id);
+      waiting_.insert(*slot.waiting);
+    }
+  }
+  if (const auto sent_at_unix_ms = queue.next_to_expire_unix_ms()) {
+    slot.expiring = TimeKey(*sent_at_unix_ms, id);
+    expiring_.insert(*slot.expiring);
+  }
+  may_need_catch_up_ = may_need_catch_up_ || needs_catch_up(queue);
+}
+
+void Dispatcher::drop_expired() {
+  while (!expiring_.empty() && expiring_.begin()->first <= now_.unix_ms - limits_->lifetime_ms) {
+    Slot& slot = receivers_.at(expiring_.begin()->second);
+    count_expired(slot.queue.receiver().kind, slot.queue.drop_expired(now_));
+    schedule(slot);
+  }
+}
+
+void Dispatcher::count_expired(chat::ReceiverKind kind, std::uint64_t messages) {
+  if (messages == 0) {
+    return;
+  }
+  (kind == chat::ReceiverKind::push ? counters_.push : counters_.hooks).expired += messages;
+  counters_.total_expired += messages;
+  counters_.last_expired_unix_ms = now_.unix_ms;
+  unsaved_ = Unsaved::finished_notices;
+}
+
+// Only the first ready receiver needs to be tested: if it has failed before, so have all that follow it.
+bool Dispatcher::can_start_attempt() const {
+  if (ready_.empty() || in_flight_.size() >= limits_->max_in_flight) {
+    return false;
+  }
+  const bool has_failed = std::get<0>(*ready_.begin()) > 0;
+  return !has_failed || in_flight_after_failure_ < std::max<std::size_t>(limits_->max_in_flight / 2, 1);
+}
+
+std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
+  set_time(now);
+  drop_expired();
+  while (!waiting_.empty() && waiting_.begin()->first <= now_.steady_ms) {
+    schedule(receivers_.at(waiting_.begin()->second));
+  }
+  std::vector<Attempt> attempts;
+  while (attempts.size() < max_attempts && can_start_attempt()) {
+    Slot& slot = receivers_.at(std::get<2>(*ready_.begin()));
+    ReceiverQueue& queue = slot.queue;
+    const bool follows_failure = queue.failures() > 0;
+    in_flight_.emplace(++last_attempt_id_, InFlight{queue.receiver().id, follows_failure});
+    in_flight_after_failure_ += follows_failure ? 1U : 0U;
+    attempts.push_back({last_attempt_id_, queue.receiver(), queue.begin_attempt(now_.steady_ms)});
+    schedule(slot);
+  }
+  return attempts;
+}
+
+void Dispatcher::on_outcome(std::uint64_t attempt, Outcome outcome, std::int64_t retry_after_ms, Now now) {
+  set_time(now);
+  const auto ended = in_flight_.extract(attempt);
+  if (ended.empty()) {
+    return;
+  }
+  in_flight_after_failure_ -= ended.mapped().follows_failure ? 1U : 0U;
+  const auto found = receivers_.find(ended.mapped().receiver);
+  if (found == receivers_.end()) {
+    return;  // The receiver was removed while its attempt was in flight.
+  }
+  const AttemptEnd end{
+      .outcome = outcome,
+      .retry_after_ms = retry_after_ms,
+      .random = random_(),
+      .may_set_aside = outcome == Outcome::message_refused && count_set_aside() < limits_->max_set_aside};
+  if (found->second.queue.end_attempt(end, now_.steady_ms)) {
+    unsaved_ = Unsaved::finished_notices;
+  }
+  schedule(found->second);
+}
+
+std::size_t Dispatcher::count_set_aside() const {
+  std::size_t count = 0;
+  for (const auto& [id, slot] : receivers_) {
+    count += slot.queue.receiver().kind == chat::ReceiverKind::hook ? slot.queue.set_aside_count() : 0U;
+  }
+  return count;
+}
+
+std::optional<std::int64_t> Dispatcher::next_save_ms() const {
+  if (unsaved_ == Unsaved::nothing || receivers_.empty()) {
+    return std::nullopt;
+  }
+  return last_save_ms_ +
+         (unsaved_ == Unsaved::finished_notices ? limits_->save_interval_ms : limits_->idle_save_interval_ms);
+}
+
+std::optional<Positions> Dispatcher::positions_to_save(Now now) {
+  set_time(now);
+  if (const auto due_ms = next_save_ms(); !due_ms || *due_ms > now_.steady_ms) {
+    return std::nullopt;
+  }
+  unsaved_ = Unsaved::nothing;
+  last_save_ms_ = now_.steady_ms;
+  Positions positions{.shared = head_,
+                      .expired = counters_.total_expired,
+                      .last_expired_unix_ms = counters_.last_expired_unix_ms};
+  for (const auto& [id, slot] : receivers_) {
+    if (const base::Position position = slot.queue.delivery_position(); position < head_) {
+      positions.lagging.push_back({id, position});
+    }
+    const std::vector<Positions::SetAside> calls = slot.queue.set_aside();
+    positions.set_aside.insert(positions.set_aside.end(), calls.begin(), calls.end());
+  }
+  // If too many receivers lag, list those that are farthest behind, and lower the shared position until it is
+  // true for the rest. The next leader may then repeat more, but skips nothing.
+  if (positions.lagging.size() > limits_->max_lagging) {
+    std::ranges::sort(positions.lagging, {}, [](const Positions::Lagging& entry) {
+      return std::pair(entry.position.value(), entry.receiver.value());
+    });
+    positions.shared = positions.lagging[limits_->max_lagging].position;
+    positions.lagging.resize(limits_->max_lagging);
+  }
+  return positions;
+}
+
+void Dispatcher::on_save_failed() { unsaved_ = Unsaved::finished_notices; }
+
+std::optional<std::int64_t> Dispatcher::next_due_steady_ms() const {
+  if (can_start_attempt()) {
+    return now_.steady_ms;
+  }
+  std::optional<std::int64_t> earliest_ms = next_save_ms();
+  const auto consider = [&](std::int64_t at_ms) {
+    earliest_ms = std::min(earliest_ms.value_or(at_ms), at_ms);
+  };
+  if (!waiting_.empty()) {
+    consider(waiting_.begin()->first);
+  }
+  if (!expiring_.empty()) {
+    consider(now_.steady_ms + (expiring_.begin()->first + limits_->lifetime_ms - now_.unix_ms));
+  }
+  return earliest_ms;
+}
+
+Stats Dispatcher::stats(Now now) const {
+  Stats figures = counters_;
+  for (const auto& [id, slot] : receivers_) {
+    const ReceiverQueue& queue = slot.queue;
+    const bool is_hook = queue.receiver().kind == chat::ReceiverKind::hook;
+    KindStats& kind = is_hook ? figures.hooks : figures.push;
+    ++kind.receivers;
+    kind.queued += queue.size();
+    if (queue.is_failing()) {
+      ++kind.failing;
+      if (is_hook) {
+        figures.failing_hooks.push_back(id);
+      }
+    }
+    if (const auto sent_at_unix_ms = queue.oldest_unix_ms()) {
+      figures.oldest_queued_ms = std::max(figures.oldest_queued_ms, now.unix_ms - *sent_at_unix_ms);
+    }
+  }
+  return figures;
+}
+
+}  // namespace parley::delivery

@@ -1,0 +1,122 @@
+// Dispatcher decides when each push and each call to a hook is attempted, and which delivery positions can be
+// saved (docs/delivery.md). A leader creates one from the saved positions, and discards it when its term
+// ends.
+//
+// The class is passive and deterministic. Its caller runs the scans, sends the requests, saves the positions
+// and passes in the time. It holds only ids, never the text of a message. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "chat/model/delivery_types.h"
+#include "delivery/positions.h"
+#include "delivery/receiver_queue.h"
+#include "delivery/types.h"
+
+namespace parley::delivery {
+
+class Dispatcher {
+ public:
+  // `seed` determines the jitter of the backoffs.
+  Dispatcher(Positions saved, std::uint64_t seed, Limits limits = {});
+
+  // Returns the scan that continues after the *head*, which is the newest position that has been scanned.
+  [[nodiscard]] chat::ScanRequest live_scan() const;
+  // Returns a scan for receivers that are behind the head, or nullopt if none of them can take more notices.
+  // next_due_steady_ms() does not cover these scans, so after each of them call this again without waiting.
+  [[nodiscard]] std::optional<chat::ScanRequest> catch_up_scan();
+  // Takes the result of either kind of scan. `is_online` returns whether an account has an open watch.
+  void on_scan(const chat::ScanResult& result, const std::function<bool(chat::AccountId)>& is_online,
+               Now now);
+
+  // Drops the expired notices, and returns the attempts to start now. The caller must report the outcome of
+  // each attempt, because its receiver gets no further attempt until then.
+  [[nodiscard]] std::vector<Attempt> take_due(Now now, std::size_t max_attempts);
+  // `retry_after_ms` is the wait that the receiver asked for, or 0. Ignores an unknown id.
+  void on_outcome(std::uint64_t attempt, Outcome outcome, std::int64_t retry_after_ms, Now now);
+
+  // Returns the record to save, if a save is due. The save is assumed to succeed.
+  [[nodiscard]] std::optional<Positions> positions_to_save(Now now);
+  // Makes another save due, `save_interval_ms` after the failed one began.
+  void on_save_failed();
+
+  // Returns when take_due() or positions_to_save() should be called next. The time may be in the past.
+  // Returns nullopt if only a scan or an outcome can cause more work.
+  [[nodiscard]] std::optional<std::int64_t> next_due_steady_ms() const;
+  [[nodiscard]] bool has_receivers() const { return !receivers_.empty(); }
+  // Visits every receiver and every notice, so call it a few times a second at most.
+  [[nodiscard]] Stats stats(Now now) const;
+
+ private:
+  using TimeKey = std::pair<std::int64_t, chat::ReceiverId>;
+  // The receiver's consecutive failures, the time since which it has been ready, and its id.
+  using ReadyKey = std::tuple<std::uint32_t, std::int64_t, chat::ReceiverId>;
+
+  // A receiver's queue, and the keys under which the receiver is in the three ordered sets below.
+  struct Slot {
+    ReceiverQueue queue;
+    std::optional<TimeKey> waiting;
+    std::optional<ReadyKey> ready;
+    std::optional<TimeKey> expiring;
+  };
+  struct InFlight {
+    chat::ReceiverId receiver;
+    bool follows_failure = false;
+  };
+  // What has happened since the last save, in order of how soon it should be saved.
+  enum class Unsaved : std::uint8_t { nothing, scanned_messages, finished_notices };
+
+  void set_time(Now now);
+  void update_receivers(const std::vector<chat::Receiver>& receivers);
+  void resume_from_saved(const std::vector<chat::Receiver>& receivers);
+  void add_receiver(const chat::Receiver& receiver, base::Position delivered_through);
+  // Updates the receiver's keys in the ordered sets. Must be called after every change to its queue.
+  void schedule(Slot& slot);
+  void unschedule(Slot& slot);
+  [[nodiscard]] bool needs_catch_up(const ReceiverQueue& queue) const;
+  void drop_expired();
+  void count_expired(chat::ReceiverKind kind, std::uint64_t messages);
+  [[nodiscard]] bool can_start_attempt() const;
+  [[nodiscard]] std::size_t count_set_aside() const;
+  [[nodiscard]] std::optional<std::int64_t> next_save_ms() const;
+
+  // The queues point to the limits, so the limits must keep their address when the dispatcher is moved.
+  std::unique_ptr<const Limits> limits_;
+  std::mt19937_64 random_;
+  Now now_;  // The time of the latest call.
+
+  // The record that the dispatcher was created from. It is kept until the first scan lists the receivers.
+  std::optional<Positions> saved_;
+  base::Position head_;
+  base::Position applied_;  // The end of the newest read snapshot that a scan has used.
+  std::optional<base::Position> receivers_version_;
+  std::map<chat::ReceiverId, Slot> receivers_;
+  // False if no receiver needs a catch-up scan. This lets catch_up_scan() return without visiting them all.
+  bool may_need_catch_up_ = false;
+  bool is_turn_of_farthest_ = false;  // See catch_up_scan().
+
+  std::set<TimeKey> waiting_;   // The receivers with a later attempt, by its steady time.
+  std::set<ReadyKey> ready_;    // The receivers whose attempt is due, in the order in which they get it.
+  std::set<TimeKey> expiring_;  // The receivers by the send time of their next notice to expire.
+  std::map<std::uint64_t, InFlight> in_flight_;  // By attempt id.
+  std::size_t in_flight_after_failure_ = 0;
+  std::uint64_t last_attempt_id_ = 0;
+
+  Unsaved unsaved_ = Unsaved::nothing;
+  std::int64_t last_save_ms_ = 0;
+  // Only the counters of expired messages are kept up to date here. stats() fills in the other members.
+  Stats counters_;
+};
+
+}  // namespace parley::delivery

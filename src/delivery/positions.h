@@ -1,0 +1,51 @@
+// Positions records how far delivery has progressed for every receiver. The leader saves it as a cluster
+// record, and the next leader resumes from it (docs/delivery.md, Delivery positions).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "chat/model/delivery_types.h"
+
+namespace parley::delivery {
+
+// A receiver's *delivery position* says that everything that was due to the receiver up to that position has
+// been delivered, skipped or dropped, except for the calls in `set_aside`.
+struct Positions {
+  // With both lists at these limits, the encoding still fits into one cluster record.
+  static constexpr std::size_t kMaxLagging = 2'500;
+  static constexpr std::size_t kMaxSetAside = 800;
+
+  struct Lagging {
+    chat::ReceiverId receiver;
+    base::Position position;
+    bool operator==(const Lagging&) const = default;
+  };
+  // A call that a hook has refused several times. It is retried separately, so that later calls can proceed.
+  struct SetAside {
+    chat::ReceiverId receiver;
+    chat::MessageId message;
+    std::int64_t sent_at_unix_ms = 0;
+    bool operator==(const SetAside&) const = default;
+  };
+
+  base::Position shared;         // The delivery position of every receiver that is not in `lagging`.
+  std::vector<Lagging> lagging;  // The receivers whose delivery position is lower.
+  std::vector<SetAside> set_aside;
+  // The messages that all leaders so far have dropped because of their age, and the time of the latest drop.
+  std::uint64_t expired = 0;
+  std::int64_t last_expired_unix_ms = 0;
+  bool operator==(const Positions&) const = default;
+};
+
+// The lists must not exceed their limits.
+[[nodiscard]] std::string encode(const Positions& positions);
+// Returns nullopt if the bytes are damaged or have an unknown version. Empty bytes give the default value.
+[[nodiscard]] std::optional<Positions> decode_positions(std::string_view bytes);
+
+}  // namespace parley::delivery

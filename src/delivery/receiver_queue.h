@@ -1,0 +1,117 @@
+// ReceiverQueue holds the notices that are due to one receiver, and decides which of them to try next, and
+// when. Private to src/delivery, and used only on the thread that uses the Dispatcher.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/ids.h"
+#include "chat/model/delivery_types.h"
+#include "delivery/positions.h"
+#include "delivery/types.h"
+
+namespace parley::delivery {
+
+// What the queue needs to know about an attempt that has ended.
+struct AttemptEnd {
+  Outcome outcome{};
+  std::int64_t retry_after_ms = 0;  // The wait that the receiver asked for, or 0.
+  std::uint64_t random = 0;         // Determines the jitter of the backoff.
+  bool may_set_aside = false;       // Whether the saved record has space for another call that is set aside.
+};
+
+class ReceiverQueue {
+ public:
+  // Nothing up to the position `scanned` is due to the receiver any more. `limits` must outlive the queue.
+  ReceiverQueue(const chat::Receiver& receiver, base::Position scanned, const Limits& limits)
+      : receiver_(receiver), scanned_(scanned), limits_(&limits) {}
+
+  [[nodiscard]] const chat::Receiver& receiver() const { return receiver_; }
+  // Records that the subscription or hook has changed. This ends all backoffs, because the change may have
+  // corrected the cause of the failures.
+  void set_version(base::Position version);
+  // Adds a call that an earlier leader has set aside.
+  void restore(const Positions::SetAside& call);
+
+  // Everything that is due up to this position is in the queue, or is finished.
+  [[nodiscard]] base::Position scanned() const { return scanned_; }
+  // A queue pauses when a notice does not fit, and then takes no scan results until it is half empty.
+  [[nodiscard]] bool is_paused() const { return is_paused_; }
+  // Takes this receiver's notices, in order of `first`, from a scan that began at or before scanned() and
+  // ended at `through`. Returns the number of messages that were dropped because they are too old already.
+  [[nodiscard]] std::uint64_t take_scan(std::span<const chat::Notice* const> notices, base::Position through,
+                                        bool is_online, Now now);
+
+  // Returns the steady time from which begin_attempt() may be called, or nullopt if the queue is empty or an
+  // attempt is in flight.
+  [[nodiscard]] std::optional<std::int64_t> next_attempt_ms() const;
+  // Returns the notices to send. They stay in the queue until end_attempt().
+  [[nodiscard]] std::vector<chat::Notice> begin_attempt(std::int64_t now_ms);
+  // Returns whether any notice was finished or set aside, so that the delivery position may have advanced.
+  [[nodiscard]] bool end_attempt(const AttemptEnd& end, std::int64_t now_ms);
+
+  // Returns the time from which the lifetime of the next notice to expire is counted.
+  [[nodiscard]] std::optional<std::int64_t> next_to_expire_unix_ms() const;
+  // Drops the notices that are too old and are not in flight. Returns the number of their messages.
+  [[nodiscard]] std::uint64_t drop_expired(Now now);
+
+  [[nodiscard]] base::Position delivery_position() const;
+  [[nodiscard]] std::vector<Positions::SetAside> set_aside() const;
+
+  // The number of attempts that have failed since the last delivery.
+  [[nodiscard]] std::uint32_t failures() const { return failures_; }
+  [[nodiscard]] bool is_failing() const { return (failures_ > 0 && size() > 0) || set_aside_count() > 0; }
+  [[nodiscard]] std::size_t size() const {
+    return entries_.size();
+  }  // Includes the calls that are set aside.
+  [[nodiscard]] std::size_t set_aside_count() const;
+  [[nodiscard]] std::optional<std::int64_t> oldest_unix_ms() const;
+
+ private:
+  struct Entry {
+    chat::Notice notice;
+    // For a push, the end of its read wait. For a call that is set aside, the end of its own backoff.
+    std::int64_t not_before_ms = 0;
+    // How often the hook has refused this call. Once the call is set aside, every failure counts.
+    std::uint32_t failures = 0;
+    bool is_set_aside = false;
+    bool is_in_flight = false;
+  };
+
+  [[nodiscard]] bool is_push() const { return receiver_.kind == chat::ReceiverKind::push; }
+  [[nodiscard]] std::size_t capacity() const { return is_push() ? limits_->push_queue : limits_->hook_queue; }
+  [[nodiscard]] bool has_expired(const chat::Notice& notice, Now now) const;
+  // Returns the position up to which the queue has already taken the messages with the notice's subject.
+  [[nodiscard]] base::Position taken_through(const chat::Notice& notice) const;
+  // Both functions return false if the queue is full.
+  [[nodiscard]] bool add_push(const chat::Notice& notice, bool is_online, Now now);
+  [[nodiscard]] bool add_call(const chat::Notice& notice, Now now);
+  [[nodiscard]] std::int64_t ready_at_ms(const Entry& entry) const;
+  [[nodiscard]] Entry& choose_call(std::int64_t now_ms);
+  // Starts the backoff after a failed attempt at `entry`. Returns whether it has set the call aside.
+  [[nodiscard]] bool on_failure(Entry& entry, const AttemptEnd& end, std::int64_t now_ms);
+  void resume_if_half_empty();
+
+  chat::Receiver receiver_;
+  base::Position scanned_;
+  const Limits* limits_;
+  std::vector<Entry> entries_;  // In order of arrival.
+  bool is_paused_ = false;
+  // The notices that were taken before a pause and that reach beyond `scanned_`. Their positions will be
+  // scanned again, and this list keeps their messages from being pushed twice.
+  std::vector<chat::Notice> taken_ahead_;
+
+  // While an attempt is in flight, the receiver's version at its start.
+  std::optional<base::Position> attempt_version_;
+  bool was_last_attempt_set_aside_ = false;
+  std::uint32_t failures_ = 0;
+  std::int64_t backoff_until_ms_ = 0;
+  // For each conversation with a recent push, the time at which its burst wait ends.
+  std::map<chat::ConversationId, std::int64_t> burst_until_ms_;
+};
+
+}  // namespace parley::delivery

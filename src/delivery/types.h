@@ -1,0 +1,88 @@
+// The value types in the interface of Dispatcher (delivery/dispatcher.h).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "chat/model/delivery_types.h"
+#include "delivery/positions.h"
+
+namespace parley::delivery {
+
+// The current time on two clocks. Waits use the steady clock. The age of a message uses the wall clock,
+// because another leader may have stamped the message.
+struct Now {
+  std::int64_t steady_ms = 0;
+  std::int64_t unix_ms = 0;
+};
+
+struct Limits {
+  // The most attempts that may be in flight at once. Receivers whose last attempt failed may use only half of
+  // them, so that receivers that hang cannot hold up the others.
+  std::size_t max_in_flight = 2'048;
+
+  // The most notices in the queue of one subscription, and of one hook.
+  std::size_t push_queue = 64;
+  std::size_t hook_queue = 256;
+  std::size_t set_aside_per_hook = 64;
+  // The most entries in the two lists of a saved record. Higher values than the defaults have no effect.
+  std::size_t max_lagging = Positions::kMaxLagging;
+  std::size_t max_set_aside = Positions::kMaxSetAside;
+
+  // How long a push waits if its account is online, so that the person can read the message in an open app.
+  std::int64_t read_wait_ms = 5'000;
+  // The shortest time between two pushes for one conversation to one subscription.
+  std::int64_t burst_wait_ms = 10'000;
+
+  // The wait after a failure. It doubles with each further failure, up to the maximum.
+  std::int64_t first_backoff_ms = 1'000;
+  std::int64_t max_backoff_ms = 300'000;
+  std::int64_t max_retry_after_ms = 3'600'000;  // The longest wait that a receiver can ask for.
+
+  std::int64_t lifetime_ms = 86'400'000;  // A message of this age is dropped.
+  // The time between two saves while notices are being finished, and while no scanned message is due to any
+  // receiver.
+  std::int64_t save_interval_ms = 1'000;
+  std::int64_t idle_save_interval_ms = 30'000;
+
+  // Receivers that are at most this many positions apart catch up in the same scans.
+  std::uint64_t catch_up_span = 5'000;
+};
+
+// One try at sending a push or a call.
+struct Attempt {
+  std::uint64_t id = 0;
+  chat::Receiver receiver;
+  // For a subscription, one or more notices of the same conversation. For a hook, exactly one notice, whose
+  // message is `newest[0]`, and whose `conversation` may be none.
+  std::vector<chat::Notice> notices;
+};
+
+enum class Outcome : std::uint8_t {
+  delivered,
+  skipped,          // Nothing was due any more, for example because the person has read the message.
+  failed,           // The receiver is unreachable, overloaded or misconfigured.
+  message_refused,  // A hook's receiver responded with an error that this message may have caused.
+};
+
+// The figures for all subscriptions, or for all hooks.
+struct KindStats {
+  std::size_t receivers = 0;
+  // The receivers that have notices waiting after a failed attempt, or that have calls set aside.
+  std::size_t failing = 0;
+  std::size_t queued = 0;     // The notices that are waiting, in flight or set aside.
+  std::uint64_t expired = 0;  // The messages that this dispatcher has dropped because of their age.
+};
+
+struct Stats {
+  KindStats push;
+  KindStats hooks;
+  std::int64_t oldest_queued_ms = 0;        // The age of the oldest message in any queue, or 0.
+  std::vector<chat::HookId> failing_hooks;  // The hooks that `hooks.failing` counts, in order of id.
+  // The messages that this leader and all earlier ones have dropped, and the time of the latest drop.
+  std::uint64_t total_expired = 0;
+  std::int64_t last_expired_unix_ms = 0;
+};
+
+}  // namespace parley::delivery
