@@ -4,7 +4,8 @@ parley_library(parley_chat
     state_machine.cc
     apply/activity_items.cc apply/activity_tasks.cc apply/addressees.cc apply/apply_access_control.cc
     apply/apply_accounts_and_sessions.cc apply/apply_activity.cc apply/apply_automatic_joins.cc
-    apply/apply_cluster_records.cc
+    apply/apply_bots.cc apply/apply_cluster_records.cc apply/apply_hooks.cc apply/apply_push.cc
+    apply/apply_rate_limits.cc
     apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
     apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
@@ -12,10 +13,12 @@ parley_library(parley_chat
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
-    model/request_validation.cc model/session_token.cc model/text_normalization.cc
+    model/delivery_types.cc model/integration_types.cc model/request_validation.cc model/session_token.cc
+    model/text_normalization.cc
     query/message_selection.cc query/page_token.cc query/reader.cc query/reader_access_control.cc
     query/reader_accounts.cc query/reader_activity.cc query/reader_conversations.cc query/reader_event_replay.cc
     query/reader_files.cc query/reader_messages.cc query/reader_rooms.cc query/unread_counter.cc
+    query/delivery_rules.cc query/delivery_scan.cc query/reader_delivery.cc query/reader_integrations.cc
     search/search_index.cc search/search_query.cc search/search_shards.cc search/search_words.cc
     search/word_forms.cc
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
@@ -26,6 +29,9 @@ parley_library(parley_chat
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
     tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc
     tables/attention/deferred_change_table.cc tables/attention/thread_table.cc
+    tables/integrations/bot_table.cc tables/integrations/delivery_queries.cc tables/integrations/hook_table.cc
+    tables/integrations/integration_setting_table.cc tables/integrations/send_budget_table.cc
+    tables/integrations/subscription_table.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

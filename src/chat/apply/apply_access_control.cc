@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::int64_t kLinkDay_ms = 24LL * 3600 * 1000;
 
-AccountId actor_of(const auto& command) { return command.principal.value_or(Principal{}).account; }
-
 AuditAction action_of(Registration registration) {
   if (registration == Registration::by_invitation) {
     return AuditAction::required_invitations;
@@ -45,21 +43,26 @@ void CommandExecutor::set_standing(AccountId account, Standing standing) {
 
 void CommandExecutor::append_audit_entry(AuditAction action, AccountId actor, AccountId subject,
                                          LinkId link) {
-  const Origin from = origin_ != nullptr ? *origin_ : Origin{};
-  store_.audit.append({position_, wall_unix_ms(), action, actor, subject, link, from.address, from.device},
-                      limits_.max_audit_entries);
+  complete_and_append({.action = action, .actor = actor, .subject = subject, .link = link});
 }
 
 void CommandExecutor::append_room_audit_entry(AuditAction action, AccountId actor, RoomId room) {
-  const Origin from = origin_ != nullptr ? *origin_ : Origin{};
-  store_.audit.append({.position = position_,
-                       .at_unix_ms = wall_unix_ms(),
-                       .action = action,
-                       .actor = actor,
-                       .address = from.address,
-                       .device = from.device,
-                       .room = room},
-                      limits_.max_audit_entries);
+  complete_and_append({.action = action, .actor = actor, .room = room});
+}
+
+void CommandExecutor::append_bot_audit_entry(AuditAction action, AccountId actor, AccountId bot,
+                                             std::uint64_t object) {
+  complete_and_append({.action = action, .actor = actor, .subject = bot, .object = object});
+}
+
+void CommandExecutor::complete_and_append(AuditEntry entry) {
+  entry.position = position_;
+  entry.at_unix_ms = wall_unix_ms();
+  if (origin_ != nullptr) {
+    entry.address = origin_->address;
+    entry.device = origin_->device;
+  }
+  store_.audit.append(entry, limits_.max_audit_entries);
 }
 
 CommandResult CommandExecutor::apply(const WrongPassword& command) {
@@ -97,6 +100,9 @@ CommandResult CommandExecutor::apply(const EndSessions& command) {
   }
   if (account->id != actor && !may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
+  }
+  if (store_.is_bot(account->id)) {
+    return refuse(Verdict::not_for_bots);
   }
   const auto sessions = store_.sessions.of_account(account->id);
   if (command.session) {
@@ -152,6 +158,9 @@ CommandResult CommandExecutor::apply(const MakeLink& command) {
     if (!account) {
       return refuse(Verdict::no_such_account);
     }
+    if (store_.is_bot(account->id)) {
+      return refuse(Verdict::not_for_bots);
+    }
     if (store_.access.standing(account->id) == Standing::disabled) {
       return refuse(Verdict::account_disabled);
     }
@@ -201,6 +210,9 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
   const auto account = store_.find(command.target);
   if (!account) {
     return refuse(Verdict::no_such_account);
+  }
+  if (command.standing == Standing::admin && store_.is_bot(account->id)) {
+    return refuse(Verdict::not_for_bots);
   }
   // Admins cannot change their own status, so the chat always keeps at least the caller as an admin. If two
   // admins demote each other, the second command fails may_administer() above.

@@ -18,8 +18,8 @@ CommandResult CommandExecutor::apply(const CreateAccount& command) {
                            .alive = true,
                            .created_at_unix_ms = wall_unix_ms(),
                            .password_version = PasswordVersion(1)};
-  // The first account becomes the admin.
-  if (store_.accounts.list_by_name({}, {}, 1).empty()) {
+  // The first person becomes the admin, even if the operator has already created bots.
+  if (store_.count_people(1) == 0) {
     store_.access.set_standing(account.id, Standing::admin);
   }
   store_.accounts.insert(account, command.password_hash);
@@ -84,7 +84,7 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
 
 std::size_t CommandExecutor::erase_session(const SessionRow& session) {
   store_.sessions.erase(session);
-  return 1 + store_.access.erase_device(session.hash);
+  return 1 + store_.access.erase_device(session.hash) + erase_subscription_of(session.hash);
 }
 
 void CommandExecutor::end_all_sessions(AccountId account, const SessionHash& kept) {
@@ -99,6 +99,9 @@ void CommandExecutor::end_all_sessions(AccountId account, const SessionHash& kep
 CommandResult CommandExecutor::apply(const RenewSession& command) {
   if (!is_authorized(command.principal)) {
     return refuse(Verdict::session_ended);
+  }
+  if (!has_session(command.principal)) {
+    return done(command.principal.account);  // The principal is a bot, and a bot's token never expires.
   }
   SessionRow session = *store_.sessions.find(command.principal.session);
   if (session.is_renewable(now_ms())) {
@@ -133,36 +136,41 @@ CommandResult CommandExecutor::apply(const ChangePassword& command) {
   return done(account->id);
 }
 
-// The deletion takes effect at once, because all queries omit the messages that a deleted account received.
-// Later Sweep commands delete the rows.
 CommandResult CommandExecutor::apply(const DeleteAccount& command) {
   const auto account = store_.accounts.find(command.principal.account);
   if (const Verdict verdict = recheck_password(account, command.checked_version); verdict != Verdict::done) {
     return refuse(verdict);
   }
-  // The last admin may be deleted if it is the only account, because the next account to register becomes the
-  // admin.
-  if (is_last_admin(account->id) && store_.accounts.list_by_name({}, {}, 2).size() > 1) {
+  // The last admin may be deleted if no other person has an account, because the next person to register
+  // becomes the admin.
+  if (is_last_admin(account->id) && store_.count_people(2) > 1) {
     return refuse(Verdict::last_admin);
   }
-  store_.accounts.mark_deleted(account->id);
-  store_.failed_logins.erase_known_addresses(account->id);
-  store_.profiles.erase(account->id);
-  store_.files.release_uses(holder(account->id), now_ms());
-  set_standing(account->id, Standing::member);
-  queue_account_tasks(account->id);
+  delete_account(account->id, account->id);
+  return done(account->id);
+}
+
+// The deletion takes effect at once, because all queries omit the messages that a deleted account received.
+// Later Sweep commands delete the rows.
+void CommandExecutor::delete_account(AccountId account, AccountId actor) {
+  store_.accounts.mark_deleted(account);
+  store_.failed_logins.erase_known_addresses(account);
+  store_.profiles.erase(account);
+  store_.send_budgets.erase(BudgetOwner(account.value()));
+  store_.files.release_uses(holder(account), now_ms());
+  set_standing(account, Standing::member);
+  queue_account_tasks(account);
   if (has_format(StateFormat::fifth)) {
-    store_.tasks.put({.kind = TaskKind::erase_preferences, .subject = account->id.value()});
+    store_.tasks.put({.kind = TaskKind::erase_preferences, .subject = account.value()});
   }
-  end_all_sessions(account->id, {});
-  append_audit_entry(AuditAction::deleted_account, account->id, account->id);
-  AccountDeletion deletion{.account = account->id, .has_notified_all = false, .after_peer = {}};
+  end_all_sessions(account, {});
+  append_audit_entry(AuditAction::deleted_account, actor, account);
+  AccountDeletion deletion{.account = account, .has_notified_all = false, .after_peer = {}};
   deletion.has_notified_all = notify_peers_of_deletion(deletion);
   if (deletion.has_notified_all) {
     deletion.after_peer = {};
   }
   store_.accounts.put_deletion(deletion);
-  return done(account->id);
 }
 
 bool CommandExecutor::notify_peers_of_deletion(AccountDeletion& deletion) {

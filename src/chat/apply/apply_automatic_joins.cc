@@ -30,7 +30,7 @@ CommandResult CommandExecutor::apply(const SetDefaultRoom& command) {
   if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
-  const AccountId actor = command.principal.value_or(Principal{}).account;
+  const AccountId actor = actor_of(command);
   const auto room = store_.rooms.find(command.room);
   if (!room || (command.principal && is_room_hidden_from(store_, room->id, actor))) {
     return refuse(Verdict::no_such_room);
@@ -123,7 +123,8 @@ void CommandExecutor::join_automatically(const Room& room, std::vector<AccountId
     return;
   }
   std::erase_if(accounts, [&](AccountId account) {
-    return !store_.is_active(account) || store_.rooms.find_membership(room.id, account) ||
+    return !store_.is_active(account) || store_.is_bot(account) ||
+           store_.rooms.find_membership(room.id, account) ||
            store_.rooms.count_memberships_of(account) >= base::kMaxRoomsPerAccount;
   });
   accounts.resize(std::min(accounts.size(), base::kMaxRoomMembers - room.member_count));

@@ -29,7 +29,7 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   if (!owner) {
     return refuse(Verdict::no_such_account);
   }
-  const AccountId actor = command.principal.value_or(Principal{}).account;
+  const AccountId actor = actor_of(command);
   if (command.file.is_none()) {
     // Queue a task that deletes the account's files, from the highest file id downwards. Its cursor starts at
     // this command's position, so files that are created later are kept.

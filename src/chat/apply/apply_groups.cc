@@ -40,6 +40,9 @@ CommandResult CommandExecutor::apply(const OpenGroup& command) {
   if (accounts.size() < kMinGroupPeers) {
     return refuse(Verdict::group_too_small);
   }
+  if (contains_bot(accounts)) {
+    return refuse(Verdict::not_for_bots);
+  }
   accounts.push_back(caller);
   std::ranges::sort(accounts);
   const auto existing = store_.rooms.find(store_.rooms.find_group(accounts));

@@ -13,6 +13,7 @@ namespace {
 // and the response to a retry are equal.
 void strip_for_response(Message& message, const SendMessage& command) {
   message.details = {};
+  message.is_from_bot = false;
   if (command.body.empty()) {
     message.body.clear();
   }

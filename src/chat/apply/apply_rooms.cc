@@ -90,6 +90,10 @@ CommandResult CommandExecutor::apply(const ChangeMembers& command) {
   if ((!adds || room->by_invitation) && !has_owner_rights(store_, *membership)) {
     return refuse(Verdict::not_owner);
   }
+  // Only an admin decides which rooms a bot can read, with SetBotRoom. An owner may still remove a bot.
+  if ((adds || command.change == MemberChange::make_owner) && contains_bot(command.accounts)) {
+    return refuse(adds ? Verdict::bot_added_as_person : Verdict::not_for_bots);
+  }
   std::vector<AccountId> accounts = command.accounts;
   Verdict verdict = Verdict::done;
   if (adds) {
@@ -150,7 +154,8 @@ void CommandExecutor::insert_members(const Room& room, const std::vector<Account
   const MessageId join_point(position_.value());
   std::vector<RoomMembership> memberships;
   for (const AccountId account : accounts) {
-    const bool is_owner = room.member_count == 0 && memberships.empty() && !room.is_group();
+    const bool is_owner =
+        room.member_count == 0 && memberships.empty() && !room.is_group() && !store_.is_bot(account);
     memberships.push_back(
         {room.id, account, position_, room.hides_past ? join_point : MessageId(), join_point, is_owner});
     if (!added_by.is_none() && account != added_by) {
@@ -162,7 +167,8 @@ void CommandExecutor::insert_members(const Room& room, const std::vector<Account
     store_.joins.insert_notice(room.id, position_, wall_unix_ms(), accounts);
   }
   if (has_format(StateFormat::fourth)) {
-    // If all earlier members are disabled, the room has no active owner, and a new member must become one.
+    // If all earlier members are disabled or are bots, the room has no active owner, and a new member must
+    // become one.
     ensure_owner(room.id);
   }
 }
@@ -207,6 +213,9 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
 }
 
 std::vector<RoomMembership> CommandExecutor::owner_candidates(RoomId room, std::size_t limit) {
+  if (has_format(StateFormat::seventh)) {
+    return store_.rooms.first_active_people_by_rank(room, limit);
+  }
   return has_format(StateFormat::fourth) ? store_.rooms.first_active_by_rank(room, limit)
                                          : store_.rooms.first_by_rank(room, limit);
 }

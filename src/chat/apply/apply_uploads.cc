@@ -93,7 +93,7 @@ CommandResult CommandExecutor::apply(const SetFileLimits& command) {
   if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
-  const AccountId actor = command.principal.value_or(Principal{}).account;
+  const AccountId actor = actor_of(command);
   const FileLimits before = store_.files.space({}).limits;
   const FileLimits after{command.file_bytes.value_or(before.file_bytes),
                          command.account_bytes.value_or(before.account_bytes),

@@ -24,15 +24,25 @@ CommandResult CommandExecutor::execute_once(const RequestKey& key, const Command
   if (const Verdict window = check_request_id_window(key.id); window != Verdict::done) {
     return refuse(window);
   }
-  if (const Principal* principal = principal_of(command);
-      principal != nullptr && !is_authorized(*principal)) {
-    return refuse(Verdict::session_ended);
-  }
-  CommandResult result = execute(command);
+  const Principal* const principal = principal_of(command);
+  CommandResult result = principal != nullptr ? execute_as(*principal, command) : execute(command);
   if (is_final(result.verdict)) {
     store_result(key, command, result);
   }
   return result;
+}
+
+CommandResult CommandExecutor::execute_as(const Principal& principal, const Command& command) {
+  if (has_session(principal)) {
+    return execute_within_rate_limit(command, principal.account, store_.integration_settings.get().people);
+  }
+  if (store_.bot_with_token(principal.session) != principal.account) {
+    return refuse(Verdict::session_ended);
+  }
+  if (const Verdict verdict = check_bot_may_run(principal.account, command); verdict != Verdict::done) {
+    return refuse(verdict);
+  }
+  return execute_within_rate_limit(command, principal.account, store_.integration_settings.get().bots);
 }
 
 CommandResult CommandExecutor::execute(const Command& command) {
@@ -55,6 +65,10 @@ Verdict CommandExecutor::check_request_id_window(const base::RequestId& id) cons
 }
 
 bool CommandExecutor::is_authorized(const Principal& principal) {
+  return has_session(principal) || store_.bot_with_token(principal.session) == principal.account;
+}
+
+bool CommandExecutor::has_session(const Principal& principal) {
   const auto session = store_.sessions.find(principal.session);
   return session && session->account == principal.account && session->expires_ms > now_ms();
 }

@@ -27,8 +27,8 @@ class CommandExecutor {
       : store_(store), limits_(limits), position_(position) {}
 
   // Applies the command. For a command with a request key, the steps follow rule 5: look for a stored result,
-  // check that the request id is neither too old nor too new, check the session, execute the command, and
-  // store the result if it is final.
+  // check that the request id is neither too old nor too new, check the caller and the rate limit, execute
+  // the command, and store the result if it is final.
   [[nodiscard]] CommandResult run(const Command& command);
   [[nodiscard]] std::vector<SharedEvent> take_events() { return std::move(events_); }
 
@@ -36,8 +36,12 @@ class CommandExecutor {
   // Stored results and helpers for all commands (chat/apply/command_executor.cc).
   [[nodiscard]] CommandResult execute(const Command& command);
   [[nodiscard]] CommandResult execute_once(const RequestKey& key, const Command& command);
+  // Executes the command if the principal is authorized, may run the command, and is within its rate limit.
+  [[nodiscard]] CommandResult execute_as(const Principal& principal, const Command& command);
   [[nodiscard]] Verdict check_request_id_window(const base::RequestId& id) const;
+  // Whether the principal has an unexpired session, or is an enabled bot with one of its tokens.
   [[nodiscard]] bool is_authorized(const Principal& principal);
+  [[nodiscard]] bool has_session(const Principal& principal);
   [[nodiscard]] CommandResult refuse(Verdict verdict) const;
   [[nodiscard]] CommandResult done(AccountId account) const;
   void store_result(const RequestKey& key, const Command& command, const CommandResult& result);
@@ -46,6 +50,10 @@ class CommandExecutor {
   [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
+  // Returns the account that gave a command with an optional principal, or none for the operator.
+  [[nodiscard]] static AccountId actor_of(const auto& command) {
+    return command.principal.value_or(Principal{}).account;
+  }
 
   // Events (chat/apply/emit_events.cc).
   //
@@ -74,6 +82,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const RenewSession& command);
   [[nodiscard]] CommandResult apply(const SetProfile& command);
   [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash);
+  // Deletes a person's or a bot's account. `actor` is the account that the audit log names.
+  void delete_account(AccountId account, AccountId actor);
   // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
   // whether all of them have now been notified.
   [[nodiscard]] bool notify_peers_of_deletion(AccountDeletion& deletion);
@@ -82,7 +92,7 @@ class CommandExecutor {
   // login rate limit is reached (rule 18), the password has changed, or the account was deleted (rule 4).
   [[nodiscard]] Verdict recheck_password(const std::optional<AccountRow>& account,
                                          PasswordVersion checked_version);
-  // Returns the number of rows deleted.
+  // Also erases the session's push subscription. Returns the number of rows deleted.
   std::size_t erase_session(const SessionRow& session);
   void end_all_sessions(AccountId account, const SessionHash& kept);
 
@@ -104,6 +114,10 @@ class CommandExecutor {
   void set_standing(AccountId account, Standing standing);
   void append_audit_entry(AuditAction action, AccountId actor, AccountId subject, LinkId link = {});
   void append_room_audit_entry(AuditAction action, AccountId actor, RoomId room);
+  // `object` is the id of the bot's token, hook or room that the action concerns.
+  void append_bot_audit_entry(AuditAction action, AccountId actor, AccountId bot, std::uint64_t object);
+  // Adds the command's position, time and origin to `entry`, and appends it to the audit log.
+  void complete_and_append(AuditEntry entry);
 
   // Sending messages, marking them as read and deleting them (chat/apply/apply_messages.cc).
   [[nodiscard]] CommandResult apply(const SendMessage& command);
@@ -181,7 +195,8 @@ class CommandExecutor {
   void insert_members(const Room& room, const std::vector<AccountId>& accounts, AccountId added_by);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
-  // Returns the members who can own the room: owners first, then the others, each by time of joining.
+  // Returns the members who can own the room: owners first, then the others, each by time of joining. A bot
+  // can never own a room.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
   // Ensures that a room other than a group has an owner who is not disabled, by promoting the first of
   // owner_candidates() if necessary. Returns the new owner, or none if nobody was promoted.
@@ -198,8 +213,8 @@ class CommandExecutor {
   // finished.
   [[nodiscard]] bool join_pending_rooms(std::size_t& budget);
   [[nodiscard]] bool fill_default_room(Task& task, std::size_t& budget);
-  // Adds the accounts to the room, and records one event for all of them. Skips accounts that are disabled,
-  // deleted or already members, or that would exceed a limit.
+  // Adds the accounts to the room, and records one event for all of them. Skips bots, and accounts that are
+  // disabled, deleted or already members, or that would exceed a limit.
   void join_automatically(const Room& room, std::vector<AccountId> accounts, AccountId actor);
 
   // Uploads, attachments and pictures (chat/apply/apply_uploads.cc).
@@ -243,6 +258,54 @@ class CommandExecutor {
 
   // Cluster records (chat/apply/apply_cluster_records.cc).
   [[nodiscard]] CommandResult apply(const WriteRecord& command);
+
+  // Bots and their tokens (chat/apply/apply_bots.cc).
+  [[nodiscard]] CommandResult apply(const CreateBot& command);
+  [[nodiscard]] CommandResult apply(const UpdateBot& command);
+  [[nodiscard]] CommandResult apply(const DeleteBot& command);
+  [[nodiscard]] CommandResult apply(const SetBotRoom& command);
+  [[nodiscard]] CommandResult apply(const SetBotToken& command);
+  // Returns `done` if a bot may run the command with one of its tokens. Room memberships are not checked
+  // here, because each command checks them in the same way for bots and people.
+  [[nodiscard]] Verdict check_bot_may_run(AccountId bot, const Command& command);
+  [[nodiscard]] bool contains_bot(const std::vector<AccountId>& accounts);
+  // Returns the bot if the caller is an admin or the operator, and the bot is not deleted.
+  [[nodiscard]] std::expected<BotRow, Verdict> bot_to_administer(const std::optional<Principal>& principal,
+                                                                 AccountId bot);
+  [[nodiscard]] Verdict add_bot_to_room(const SetBotRoom& command);
+
+  // Hooks (chat/apply/apply_hooks.cc).
+  [[nodiscard]] CommandResult apply(const CreateHook& command);
+  [[nodiscard]] CommandResult apply(const UpdateHook& command);
+  [[nodiscard]] CommandResult apply(const DeleteHook& command);
+  [[nodiscard]] CommandResult apply(const PostHookMessage& command);
+  // Returns the hook if the caller is an admin or the operator, and the hook exists.
+  [[nodiscard]] std::expected<Hook, Verdict> hook_to_administer(const std::optional<Principal>& principal,
+                                                                HookId id);
+  // Every change to a hook goes through these two functions, which keep the hook's version and the receivers
+  // version (chat/tables/integrations/integration_setting_table.h) up to date.
+  void put_hook(Hook hook);
+  void erase_hook(const Hook& hook);
+  [[nodiscard]] Verdict send_hook_message(const Hook& hook, const PostHookMessage& command);
+
+  // Push subscriptions (chat/apply/apply_push.cc).
+  [[nodiscard]] CommandResult apply(const SubscribePush& command);
+  [[nodiscard]] CommandResult apply(const UnsubscribePush& command);
+  [[nodiscard]] CommandResult apply(const EndReceiver& command);
+  [[nodiscard]] CommandResult apply(const SetPushEnabled& command);
+  // Returns the number of subscriptions deleted, which is 0 or 1.
+  std::size_t erase_subscription_of(const SessionHash& session);
+  void erase_subscription(SubscriptionId id);
+
+  // Rate limits (chat/apply/apply_rate_limits.cc).
+  [[nodiscard]] CommandResult apply(const SetRateLimits& command);
+  // Executes the command unless it would exceed the account's limit. Only a successful command counts.
+  [[nodiscard]] CommandResult execute_within_rate_limit(const Command& command, AccountId account,
+                                                        const RateLimit& limit);
+  // Checks whether one more write is within the limit, without changing the state. If it is, returns the send
+  // budget that the caller must store once the write has succeeded, or nullopt if there is no limit.
+  [[nodiscard]] std::expected<std::optional<SendBudget>, Verdict> check_rate_limit(BudgetOwner owner,
+                                                                                   const RateLimit& limit);
 
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.

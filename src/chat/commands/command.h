@@ -22,10 +22,13 @@
 #include "chat/commands/access_control_commands.h"
 #include "chat/commands/account_commands.h"
 #include "chat/commands/activity_commands.h"
+#include "chat/commands/bot_commands.h"
 #include "chat/commands/cluster_commands.h"
 #include "chat/commands/common_fields.h"
 #include "chat/commands/file_commands.h"
+#include "chat/commands/hook_commands.h"
 #include "chat/commands/message_commands.h"
+#include "chat/commands/push_commands.h"
 #include "chat/commands/room_commands.h"
 
 namespace parley::chat {
@@ -37,7 +40,9 @@ using Command = std::variant<
     SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom, UpdateRoom, JoinOrLeave, ChangeMembers,
     SetMemberState, ChangeMessage, SetProfile, CreateFile, NoteChunk, DeleteFile, SetPicture, SetFileLimits,
     RaiseFormat, DeleteAccountFiles, MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage,
-    SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName, WriteRecord>;
+    SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName, WriteRecord, CreateBot,
+    UpdateBot, DeleteBot, SetBotRoom, SetBotToken, CreateHook, UpdateHook, DeleteHook, PostHookMessage,
+    SubscribePush, UnsubscribePush, EndReceiver, SetPushEnabled, SetRateLimits>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only

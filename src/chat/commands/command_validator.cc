@@ -18,7 +18,8 @@ constexpr std::size_t kMaxPasswordHashBytes = 256;
 // The limit for the case-folded form of a room name or display name. It is generous, because folding can
 // expand one character to 18.
 constexpr std::size_t kMaxKeyBytes = 4'096;
-constexpr std::size_t kMaxBytesPerChar = 4;
+// The limit for each key of a push subscription. The service checks the keys' exact formats.
+constexpr std::size_t kMaxPushKeyBytes = 128;
 
 // Ids are positions, and must fit into SQLite's signed 64-bit integers.
 bool is_id_or_none(IsId auto id) { return std::in_range<std::int64_t>(id.value()); }
@@ -57,6 +58,8 @@ class FieldValidator : public CommandValidator {
   void check(MessageId id) { require(is_id_or_none(id), "a message id is out of range"); }
   void check(RoomId id) { require(is_id_or_none(id), "a room id is out of range"); }
   void check(FileId id) { require(is_id_or_none(id), "a file id is out of range"); }
+  void check(TokenId id) { require(is_id_or_none(id), "a token id is out of range"); }
+  void check(ReceiverId id) { require(is_id_or_none(id), "a hook id or subscription id is out of range"); }
   void check(StateFormat format) {
     require(format >= StateFormat::files && format <= kNewestStateFormat,
             "this version does not support the requested state format");
@@ -91,6 +94,21 @@ class FieldValidator : public CommandValidator {
                 hours.start_minute != hours.end_minute,
             "the start or end of the quiet hours is invalid");
     require(is_valid_text(hours.time_zone, QuietHours::kMaxTimeZoneBytes),
+            "the time zone is too long or not UTF-8");
+  }
+  void check(const RateLimit& limit) {
+    require(std::max(limit.per_minute, limit.burst) <= kMaxRateLimit &&
+                (limit.per_minute == 0 || limit.burst > 0),
+            "a rate limit is out of range");
+  }
+  void check(const PushTarget& target) {
+    require(!target.endpoint.empty() && is_valid_text(target.endpoint, kMaxUrlBytes) &&
+                is_valid_text(target.app_url, kMaxAppUrlBytes),
+            "a URL of the subscription is empty, too long or not UTF-8");
+    require(std::max(target.public_key.size(), target.auth_secret.size()) <= kMaxPushKeyBytes &&
+                is_valid_text(target.server_key, kMaxPushKeyBytes),
+            "a key of the subscription is invalid");
+    require(is_valid_text(target.time_zone, QuietHours::kMaxTimeZoneBytes),
             "the time zone is too long or not UTF-8");
   }
   void check(const std::vector<std::string>& mentioned_names) {

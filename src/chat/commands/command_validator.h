@@ -6,6 +6,8 @@
 
 namespace parley::chat {
 
+inline constexpr std::size_t kMaxBytesPerChar = 4;  // In UTF-8.
+
 // Whether `text` is UTF-8 of at most `max_bytes`.
 [[nodiscard]] bool is_valid_text(const std::string& text, std::size_t max_bytes);
 

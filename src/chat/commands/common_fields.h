@@ -7,6 +7,7 @@
 #include "chat/commands/field_list.h"
 #include "chat/model/access_types.h"
 #include "chat/model/activity_types.h"
+#include "chat/model/integration_types.h"
 #include "chat/model/room_types.h"
 #include "chat/model/types.h"
 
@@ -24,7 +25,7 @@ struct RequestKey {
 };
 
 // The account and session on whose behalf a command runs. The state machine checks the session again when it
-// applies the command (rule 4).
+// applies the command (rule 4). For a bot, `session` is the hash of one of the bot's tokens.
 struct Principal {
   AccountId account;
   SessionHash session;
@@ -63,6 +64,17 @@ template <>
 struct FieldsOf<QuietHours> {
   using Fields = FieldList<Field<1, &QuietHours::start_minute>, Field<2, &QuietHours::end_minute>,
                            Field<3, &QuietHours::time_zone>>;
+};
+template <>
+struct FieldsOf<RateLimit> {
+  using Fields = FieldList<Field<1, &RateLimit::per_minute>, Field<2, &RateLimit::burst>>;
+};
+template <>
+struct FieldsOf<PushTarget> {
+  using Fields = FieldList<Field<1, &PushTarget::endpoint>, Field<2, &PushTarget::public_key>,
+                           Field<3, &PushTarget::auth_secret>, Field<4, &PushTarget::server_key>,
+                           Field<5, &PushTarget::app_url>, Field<6, &PushTarget::time_zone>,
+                           Field<7, &PushTarget::hides_text>>;
 };
 
 }  // namespace parley::chat

@@ -79,6 +79,15 @@ struct CanonicalEncoding {
       add(c.rooms);
     }
   }
+  // Omits the hook's secret, so that a sender can repeat a post with its idempotency key after an admin has
+  // rotated the hook's token.
+  void add(const PostHookMessage& c) {
+    add(c.hook);
+    add(c.key);
+    add(c.body);
+    add(c.answers);
+    add(c.is_private);
+  }
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 51> kScannedTables = {{
+constexpr std::array<ScannedTable, 57> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -85,6 +85,12 @@ constexpr std::array<ScannedTable, 51> kScannedTables = {{
      "audience LIMIT ?"},
     {"item_pace", 1, "SELECT * FROM item_pace WHERE id > ? ORDER BY id LIMIT ?"},
     {"record", 1, "SELECT * FROM record WHERE id > ? ORDER BY id LIMIT ?"},
+    {"bot", 1, "SELECT * FROM bot WHERE account > ? ORDER BY account LIMIT ?"},
+    {"bot_token", 1, "SELECT * FROM bot_token WHERE id > ? ORDER BY id LIMIT ?"},
+    {"hook", 1, "SELECT * FROM hook WHERE id > ? ORDER BY id LIMIT ?"},
+    {"hook_key", 1, "SELECT * FROM hook_key WHERE position > ? ORDER BY position LIMIT ?"},
+    {"subscription", 1, "SELECT * FROM subscription WHERE id > ? ORDER BY id LIMIT ?"},
+    {"send_budget", 1, "SELECT * FROM send_budget WHERE subject > ? ORDER BY subject LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

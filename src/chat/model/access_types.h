@@ -63,8 +63,8 @@ struct Link {
 
 // The facts about the whole chat that the login screen shows.
 struct ChatInfo {
-  std::string name;  // Empty if no name was set.
-  bool has_accounts = false;
+  std::string name;           // Empty if no name was set.
+  bool has_accounts = false;  // Bots do not count, because they cannot log in or become the admin.
 };
 
 // Identifies a session in the list of sessions that users see. It cannot be used to authenticate.
@@ -118,6 +118,22 @@ enum class AuditAction : std::uint8_t {
   set_chat_name = 20,
   added_default_room = 21,
   removed_default_room = 22,
+  // The subject of the actions from here to `hook_gone` is a bot. The deletion of a bot is `deleted_account`.
+  created_bot = 23,
+  updated_bot = 24,
+  added_bot_to_room = 25,
+  removed_bot_from_room = 26,
+  created_token = 27,
+  rotated_token = 28,
+  revoked_token = 29,
+  created_hook = 30,
+  updated_hook = 31,
+  rotated_hook_secret = 32,
+  deleted_hook = 33,
+  hook_gone = 34,  // A hook was disabled because its server responded with HTTP status 410.
+  enabled_push = 35,
+  disabled_push = 36,
+  set_rate_limits = 37,
 };
 
 struct AuditEntry {
@@ -134,6 +150,7 @@ struct AuditEntry {
   RoomId room;
   // Empty if the room is private now, so that the audit log does not reveal a private room's name.
   std::string room_name;
+  std::uint64_t object = 0;  // The id of the bot token or hook that was affected, or 0.
 };
 
 }  // namespace parley::chat

@@ -11,6 +11,8 @@ namespace {
 using base::Code;
 using base::Error;
 
+constexpr std::uint32_t kRateLimitedRetry_ms = 1'000;
+
 Error request_id_window_error(bool is_forgotten) {
   if (is_forgotten) {
     return base::outcome_unknown(Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
@@ -121,6 +123,45 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
      "Another node changed the same cluster record at the same time. Try again."},
     {Verdict::too_many_records, Code::resource_exhausted, "TOO_MANY_RECORDS", "",
      "The cluster has reached its limit of 1,024 records for background work."},
+    {Verdict::no_such_bot, Code::not_found, "BOT_NOT_FOUND", "bot_id",
+     "This bot was not found. It may have been deleted."},
+    {Verdict::no_such_token, Code::not_found, "TOKEN_NOT_FOUND", "token_id",
+     "This bot has no such token. It may have been revoked."},
+    {Verdict::no_such_hook, Code::not_found, "HOOK_NOT_FOUND", "",
+     "This hook was not found. It may have been deleted, or its token may have been replaced."},
+    {Verdict::not_for_bots, Code::permission_denied, "NOT_FOR_BOTS", "",
+     "This is possible only for a person, not for a bot. An admin manages a bot's rooms, tokens and "
+     "description."},
+    {Verdict::command_taken, Code::already_exists, "COMMAND_TAKEN", "command",
+     "A slash command with this name already exists. Choose another name, or delete that command first."},
+    {Verdict::idempotency_key_reused, Code::invalid_argument, "IDEMPOTENCY_KEY_REUSED", "idempotency_key",
+     "This idempotency key was used for a different message within the last 24 hours. Use a new key for each "
+     "message."},
+    {Verdict::too_many_bots, Code::failed_precondition, "TOO_MANY_BOTS", "",
+     "The chat has reached its limit of 100 bots. Delete a bot first."},
+    {Verdict::too_many_tokens, Code::failed_precondition, "TOO_MANY_TOKENS", "",
+     "This bot has reached its limit of 10 tokens. Revoke a token first."},
+    {Verdict::too_many_hooks, Code::failed_precondition, "TOO_MANY_HOOKS", "",
+     "The chat has reached its limit of 200 hooks. Delete a hook first."},
+    {Verdict::too_many_subscriptions, Code::failed_precondition, "TOO_MANY_SUBSCRIPTIONS", "",
+     "The chat has reached its limit of 20,000 devices that receive push notifications. Log out on a device "
+     "that you no longer use."},
+    {Verdict::bot_not_in_room, Code::failed_precondition, "BOT_NOT_IN_ROOM", "",
+     "The hook's bot is not a member of the hook's room. An admin must add the bot to the room first."},
+    {Verdict::hook_disabled, Code::failed_precondition, "HOOK_DISABLED", "",
+     "This hook or its bot is disabled. An admin can enable it again."},
+    {Verdict::push_disabled, Code::failed_precondition, "PUSH_DISABLED", "",
+     "Push notifications are turned off for this chat. An admin can turn them on again."},
+    {Verdict::rate_limited, Code::resource_exhausted, "RATE_LIMITED", "",
+     "This account or hook is sending faster than the chat's rate limit allows. Wait a moment and try again, "
+     "or ask an admin to raise the limit."},
+    {Verdict::too_many_bot_rooms, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
+     "A bot can be in at most 100 rooms. Remove this bot from a room first, or create another bot."},
+    {Verdict::bot_added_as_person, Code::permission_denied, "NOT_FOR_BOTS", "account_ids",
+     "One of these accounts is a bot. An admin must add this room to the bot's rooms instead."},
+    {Verdict::bot_may_not_start_conversation, Code::permission_denied, "NOT_FOR_BOTS", "recipient",
+     "This bot may not start direct conversations. The recipient must write to the bot first, or an admin "
+     "must allow the bot to start conversations."},
 });
 
 }  // namespace
@@ -154,6 +195,9 @@ Error error_of(Verdict verdict) {
   base::ensure(entry != kVerdictErrors.end(), "every verdict except `done` must have an error message");
   Error error = base::refused(entry->code, entry->reason, entry->message);
   error.field = entry->field;
+  if (verdict == Verdict::rate_limited) {
+    error.retry_after_ms = kRateLimitedRetry_ms;
+  }
   return error;
 }
 
@@ -165,6 +209,7 @@ bool is_final(Verdict verdict) {
     case Verdict::request_id_ahead:
     case Verdict::created_by_earlier_attempt:
     case Verdict::too_many_failed_logins:
+    case Verdict::rate_limited:
       return false;
     default:
       return true;

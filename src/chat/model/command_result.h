@@ -43,7 +43,7 @@ enum class Verdict : std::uint8_t {
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.
   too_many_failed_logins = 10,
-  // All the following verdicts are stored. Their error messages are in the .cc file.
+  // All the following verdicts except `rate_limited` are stored. Their error messages are in the .cc file.
   invitation_needed = 11,
   registration_closed = 12,
   no_such_link = 13,
@@ -88,8 +88,26 @@ enum class Verdict : std::uint8_t {
   group_too_small = 52,
   record_changed = 53,
   too_many_records = 54,
+  no_such_bot = 55,
+  no_such_token = 56,
+  no_such_hook = 57,
+  not_for_bots = 58,
+  command_taken = 59,
+  idempotency_key_reused = 60,
+  too_many_bots = 61,
+  too_many_tokens = 62,
+  too_many_hooks = 63,
+  too_many_subscriptions = 64,
+  bot_not_in_room = 65,
+  hook_disabled = 66,
+  push_disabled = 67,
+  // The account or incoming hook has exceeded its rate limit. Not stored, so that a later retry can succeed.
+  rate_limited = 68,
+  too_many_bot_rooms = 69,
+  bot_added_as_person = 70,  // A ChangeMembers command tried to add a bot, which only SetBotRoom can do.
+  bot_may_not_start_conversation = 71,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::too_many_records;
+inline constexpr Verdict kNewestVerdict = Verdict::bot_may_not_start_conversation;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

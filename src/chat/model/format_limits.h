@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "base/limits.h"
+#include "chat/model/integration_types.h"
 
 namespace parley::chat {
 
@@ -90,6 +91,7 @@ struct FormatLimits {
   std::size_t max_followers = 400;       // Per thread.
   std::size_t max_saved_messages = 500;  // Per account.
   std::size_t max_preferences = 2'000;  // The most conversations for which one account can store preferences.
+  std::size_t max_subscriptions = kMaxSubscriptions;  // The most push subscriptions of the whole chat.
 };
 
 }  // namespace parley::chat

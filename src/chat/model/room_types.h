@@ -86,6 +86,7 @@ struct Profile {
   std::string about;
   bool is_alive = false;  // False if the account was deleted.
   FileId picture;
+  bool is_bot = false;
   bool operator==(const Profile&) const = default;
 };
 

@@ -32,11 +32,19 @@ using FileId = base::StrongId<struct FileIdTag>;
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
-enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4, fifth = 5, sixth = 6 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::sixth;
+enum class StateFormat : std::uint8_t {
+  first = 1,
+  teams = 2,
+  files = 3,
+  fourth = 4,
+  fifth = 5,
+  sixth = 6,
+  seventh = 7
+};
+inline constexpr StateFormat kNewestStateFormat = StateFormat::seventh;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
-// itself is never stored.
+// itself is never stored. A bot's token has the same format, and its hash takes the place of a session.
 struct SessionHash {
   std::array<std::uint8_t, 32> bytes{};
   auto operator<=>(const SessionHash&) const = default;
@@ -145,6 +153,7 @@ struct Message {
   bool read = false;
   std::string request_id;  // In text form. Empty unless the viewer is the message's author.
   SharedDetails details;
+  bool is_from_bot = false;  // Whether the sender is a bot. That includes all messages from hooks.
   bool operator==(const Message&) const = default;
 
   // Estimates the message's size in memory or in a response.

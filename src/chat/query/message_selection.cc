@@ -81,7 +81,7 @@ base::Result<void> MessageSelection::select(const MessageQuery& query) {
 
 base::Result<void> MessageSelection::select_room(const MessageQuery& query) {
   const auto membership = require_membership(*store_, query.conversation, caller_);
-  if (!membership && !(query.preview && allows_preview(*store_, query.conversation))) {
+  if (!membership && !(query.preview && allows_preview(*store_, query.conversation, caller_))) {
     return std::unexpected(membership.error() == Verdict::no_such_room ? conversation_not_found()
                                                                        : error_of(membership.error()));
   }
@@ -106,7 +106,7 @@ base::Result<void> MessageSelection::select_thread(const MessageQuery& query) {
   const auto place = locate_thread(*store_, thread_);
   const ConversationId conversation = place ? place->conversation : ConversationId();
   const bool may_read = is_in_conversation(*store_, caller_, conversation) ||
-                        (query.preview && allows_preview(*store_, conversation));
+                        (query.preview && allows_preview(*store_, conversation, caller_));
   if (!place || !may_read || (!query.conversation.is_none() && query.conversation != conversation)) {
     return std::unexpected(error_of(Verdict::no_such_message));
   }

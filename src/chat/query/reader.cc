@@ -68,6 +68,9 @@ base::Result<std::optional<SessionInfo>> Reader::session(const SessionHash& hash
   return state_->query([&]() -> Answer {
     Store& store = state_->store;
     const auto session = store.sessions.find(hash);
+    if (const AccountId bot = session ? AccountId() : store.bot_with_token(hash); !bot.is_none()) {
+      return SessionInfo{.account = bot, .account_name = store.name_of(bot), .format = store.format};
+    }
     if (!session || session->expires_ms <= store.state_row.timestamp.cluster_time_ms) {
       return std::nullopt;
     }
@@ -90,7 +93,7 @@ Account to_account(const AccountRow& row) {
 }
 
 std::optional<Credentials> credentials_of(Store& store, const std::optional<AccountRow>& row) {
-  if (!row || !row->alive) {
+  if (!row || !row->alive || store.is_bot(row->id, row->name)) {
     return std::nullopt;
   }
   return Credentials{.account = to_account(*row),

@@ -17,8 +17,10 @@
 #include "chat/commands/command.h"
 #include "chat/model/cluster_record.h"
 #include "chat/model/command_result.h"
+#include "chat/model/delivery_types.h"
 #include "chat/model/event.h"
 #include "chat/model/format_limits.h"
+#include "chat/model/integration_types.h"
 #include "chat/model/session_token.h"
 #include "chat/model/state_types.h"
 #include "chat/model/types.h"
@@ -135,8 +137,10 @@ class Reader {
   // request, such as a bad page token, a bad pattern or an unknown account. A disk or SQLite failure is
   // returned as Code::unavailable with the reason STATE_UNREADABLE.
   //
-  // session() returns nullopt if the session is unknown or expired, or if its account is deleted.
+  // session() returns nullopt if the session is unknown or expired, or if its account is deleted. It also
+  // accepts the hash of a bot's token, unless the bot is disabled.
   [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
+  // Both functions return nullopt if the account does not exist, or if it is a bot, which has no password.
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
   [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
@@ -160,6 +164,7 @@ class Reader {
   // the operator, who can look up any room.
   [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key,
                                             const RoomOptions& options = {});
+  // For a bot, lists only the rooms of which it is a member, whatever `joined_only` says.
   [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
                                                    const PageRequest& page, const RoomOptions& options = {});
   [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
@@ -218,6 +223,32 @@ class Reader {
   [[nodiscard]] base::Result<Verdict> precheck_access(const Command& command);
   [[nodiscard]] base::Result<LoginLimitStatus> failed_login_budget(LoginNameKey name, AccountId account,
                                                                    const Origin& from);
+
+  // The queries about bots, hooks and push. They do not check whether the caller is an admin. In the results
+  // of bots() and hooks(), a room that is hidden from `viewer` has an empty name. A none `viewer` is the
+  // operator, who sees all names.
+  [[nodiscard]] base::Result<bool> is_bot(AccountId account);
+  [[nodiscard]] base::Result<std::vector<Bot>> bots(AccountId viewer);  // Omits deleted bots.
+  [[nodiscard]] base::Result<std::vector<HookView>> hooks(AccountId viewer);
+  // Returns the incoming hook whose token has the hash `secret`, even if the hook is disabled.
+  [[nodiscard]] base::Result<std::optional<Hook>> incoming_hook(const LinkHash& secret);
+  // Returns the enabled slash commands that work in one of the caller's conversations, in order of name. Only
+  // admins may see a hook's URL and secret, so those fields are empty.
+  [[nodiscard]] base::Result<std::vector<HookView>> slash_commands(AccountId caller,
+                                                                   ConversationId conversation);
+  // Returns the account's push subscriptions whose sessions have not expired, oldest first.
+  [[nodiscard]] base::Result<std::vector<PushDevice>> push_devices(AccountId account);
+  [[nodiscard]] base::Result<IntegrationSettings> integration_settings();
+
+  // The queries with which the leader delivers pushes and calls hooks (docs/delivery.md).
+  //
+  // Finds the subscriptions and hooks that must be notified of the sends and edits in a range of positions.
+  [[nodiscard]] base::Result<ScanResult> scan(const ScanRequest& request);
+  // These two functions check, just before a delivery, that it is still due, and return its content. They
+  // return nullopt if it is not, for example because the message has been read or retracted since the scan.
+  [[nodiscard]] base::Result<std::optional<DuePush>> due_push(SubscriptionId id,
+                                                              const std::vector<Notice>& notices);
+  [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
   // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
   // to the command's account or session. When a write fails its token or password check, the service calls

@@ -27,7 +27,7 @@ base::Result<Registration> Reader::registration() {
 base::Result<ChatInfo> Reader::chat_info() {
   return state_->query([&]() -> base::Result<ChatInfo> {
     Store& store = state_->store;
-    return ChatInfo{store.access.chat_name(), !store.accounts.list_by_name({}, {}, 1).empty()};
+    return ChatInfo{store.access.chat_name(), store.count_people(1) > 0};
   });
 }
 

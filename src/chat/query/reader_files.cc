@@ -13,7 +13,8 @@ constexpr std::size_t kMaxFileRowsScanned = 2'000;  // The number of rows after 
 // Whether `account` can see the message, account or room that uses a file.
 bool sees_holder(Store& store, AccountId account, FileHolder holder, bool room_preview) {
   if (const auto place = store.messages.location(MessageId(holder.value()))) {
-    return can_see(store, account, *place) || (room_preview && allows_preview(store, place->conversation));
+    return can_see(store, account, *place) ||
+           (room_preview && allows_preview(store, place->conversation, account));
   }
   return store.is_alive(AccountId(holder.value())) ||
          !is_room_hidden_from(store, RoomId(holder.value()), account);

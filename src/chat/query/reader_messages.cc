@@ -109,7 +109,7 @@ base::Result<MessageWithHistory> Reader::message(AccountId caller, MessageId id,
     Store& store = state_->store;
     const auto row = store.messages.find(id);
     if (!row || !(can_see(store, caller, row->location) ||
-                  (preview && allows_preview(store, row->location.conversation)))) {
+                  (preview && allows_preview(store, row->location.conversation, caller)))) {
       return std::unexpected(error_of(Verdict::no_such_message));
     }
     MessageWithHistory result{to_message(store, *row, caller), store.details.earlier_texts(id)};

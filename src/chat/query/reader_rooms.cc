@@ -75,7 +75,7 @@ base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, c
     Store& store = state_->store;
     std::vector<RoomView> views;
     const auto add = [&](RoomId id) { views.push_back(state_->room_view(id, caller, options)); };
-    if (joined_only) {
+    if (joined_only || store.is_bot(caller)) {
       std::ranges::for_each(store.rooms.memberships_of(caller, last, limit), add, &RoomMembership::room);
     } else {
       std::ranges::for_each(store.rooms.visible_to(caller, last, limit), add);

@@ -1,5 +1,7 @@
 #include "chat/tables/audit_table.h"
 
+#include <algorithm>
+
 namespace parley::chat {
 namespace {
 
@@ -12,7 +14,8 @@ AuditCategory audit_category_of(const AuditEntry& entry) {
     return AuditCategory::failed_logins;
   }
   const bool affects_other_account =
-      entry.action == AuditAction::ended_sessions && entry.actor != entry.subject;
+      (entry.action == AuditAction::ended_sessions || entry.action == AuditAction::deleted_account) &&
+      entry.actor != entry.subject;
   return affects_other_account || entry.action >= AuditAction::opened_registration ? AuditCategory::admins
                                                                                    : AuditCategory::users;
 }
@@ -21,6 +24,18 @@ AuditCategory audit_category_of(const AuditEntry& entry) {
 // belongs to both.
 std::uint64_t subject_column_of(const AuditEntry& entry) {
   return entry.room.is_none() ? entry.subject.value() : entry.room.value();
+}
+
+// The column `link` holds the id of a link or, in an entry about a bot, the id of the bot's token, hook or
+// room. This function is for an entry as it was read from SQL, with that column in both `link` and `object`.
+void interpret_link_column(AuditEntry& entry) {
+  const bool is_about_bot = entry.action >= AuditAction::created_bot;
+  if (is_about_bot) {
+    entry.link = {};
+  }
+  if (!is_about_bot || !entry.room.is_none()) {
+    entry.object = 0;
+  }
 }
 
 }  // namespace
@@ -32,8 +47,8 @@ void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
       sql_.first<std::int64_t>("SELECT serial FROM audit WHERE shelf = ? ORDER BY position DESC", category)
           .value_or(0);
   sql_.execute("INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", entry.position, category, serial,
-               entry.at_unix_ms, entry.action, entry.actor, subject_column_of(entry), entry.link,
-               entry.address, entry.device);
+               entry.at_unix_ms, entry.action, entry.actor, subject_column_of(entry),
+               entry.link.is_none() ? entry.object : entry.link.value(), entry.address, entry.device);
   if (serial > max_entries) {
     sql_.execute("DELETE FROM audit WHERE position = (SELECT min(position) FROM audit WHERE shelf = ?)",
                  category);
@@ -41,14 +56,17 @@ void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
 }
 
 std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, std::size_t limit) {
-  return sql_.all<AuditEntry>(
+  std::vector<AuditEntry> entries = sql_.all<AuditEntry>(
       "SELECT position, at_unix_ms, action, actor, "
-      "CASE WHEN room.id IS NULL THEN subject ELSE 0 END, link, address, device, "
+      "CASE WHEN room.id = subject THEN 0 ELSE subject END, link, address, device, "
       "(SELECT name FROM account WHERE id = actor), (SELECT name FROM account WHERE id = subject), "
-      "room.id, CASE WHEN room.by_invitation THEN '' ELSE room.name END "
-      "FROM audit LEFT JOIN room ON room.id = subject "
+      "room.id, CASE WHEN room.by_invitation THEN '' ELSE room.name END, link "
+      "FROM audit LEFT JOIN room ON room.id = CASE WHEN action IN (?, ?) THEN link ELSE subject END "
       "WHERE position < ? AND (NOT ? OR shelf = ?) ORDER BY position DESC LIMIT ?",
-      position, admins_only, AuditCategory::admins, limit);
+      AuditAction::added_bot_to_room, AuditAction::removed_bot_from_room, position, admins_only,
+      AuditCategory::admins, limit);
+  std::ranges::for_each(entries, interpret_link_column);
+  return entries;
 }
 
 std::vector<AccountId> AuditTable::subjects_between(AuditAction action, Position after, Position until) {

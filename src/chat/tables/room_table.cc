@@ -139,6 +139,15 @@ std::vector<RoomMembership> RoomTable::first_active_by_rank(RoomId room, std::si
       room, Standing::disabled, limit);
 }
 
+std::vector<RoomMembership> RoomTable::first_active_people_by_rank(RoomId room, std::size_t limit) {
+  return sql_.all<RoomMembership>(
+      "SELECT * FROM seat INDEXED BY seat_by_rank WHERE room = ? AND (SELECT alive FROM account WHERE id = "
+      "seat.account) AND (SELECT standing FROM standing WHERE account = seat.account) IS NOT ? "
+      "AND NOT EXISTS (SELECT 1 FROM bot WHERE account = seat.account) "
+      "ORDER BY owner DESC, since, account LIMIT ?",
+      room, Standing::disabled, limit);
+}
+
 void RoomTable::insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships) {
   if (memberships.empty()) {
     return;

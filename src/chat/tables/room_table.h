@@ -56,6 +56,8 @@ class RoomTable {
   [[nodiscard]] std::vector<RoomMembership> first_by_rank(RoomId room, std::size_t limit);
   // Like first_by_rank(), but skips the members whose accounts are disabled or deleted.
   [[nodiscard]] std::vector<RoomMembership> first_active_by_rank(RoomId room, std::size_t limit);
+  // Like first_active_by_rank(), but also skips bots. Requires state format 7, which added the table `bot`.
+  [[nodiscard]] std::vector<RoomMembership> first_active_people_by_rank(RoomId room, std::size_t limit);
   // The next two methods also update the in-memory cache of the room's members. Discarding the cached list
   // instead would make a later command read all members of a large room again (rule 9).
   void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);

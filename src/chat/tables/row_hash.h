@@ -69,6 +69,12 @@ enum class ReplicatedTable : std::uint8_t {
   deferred_change = 48,
   item_pace = 49,
   record = 50,
+  bot = 51,
+  bot_token = 52,
+  hook = 53,
+  hook_key = 54,
+  subscription = 55,
+  send_budget = 56,
 };
 
 class RowHash {

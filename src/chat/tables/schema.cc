@@ -461,9 +461,76 @@ CREATE TABLE record (
 CREATE UNIQUE INDEX record_by_name ON record (name);
 )sql";
 
+// The tables of state format 7, for bots, hooks, push subscriptions and rate limits. The classes in
+// chat/tables/integrations describe their columns.
+constexpr const char* kFormat7Tables = R"sql(
+CREATE TABLE bot (account INTEGER PRIMARY KEY, starts_conversations INTEGER NOT NULL) STRICT;
+
+CREATE TABLE bot_token (
+  id INTEGER PRIMARY KEY,
+  bot INTEGER NOT NULL,
+  hash BLOB NOT NULL,
+  label TEXT NOT NULL,
+  issued_at_unix_ms INTEGER NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX bot_token_by_hash ON bot_token (hash);
+CREATE INDEX bot_token_by_bot ON bot_token (bot);
+
+CREATE TABLE hook (
+  id INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  kind INTEGER NOT NULL,
+  bot INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  command TEXT NOT NULL,
+  description TEXT NOT NULL,
+  url TEXT NOT NULL,
+  mentions_only INTEGER NOT NULL,
+  enabled INTEGER NOT NULL,
+  secret BLOB NOT NULL
+) STRICT;
+CREATE INDEX hook_by_secret ON hook (secret);
+
+CREATE TABLE hook_key (
+  position INTEGER PRIMARY KEY,
+  hook INTEGER NOT NULL,
+  key INTEGER NOT NULL,
+  digest INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL
+) STRICT;
+CREATE INDEX hook_key_by_key ON hook_key (hook, key);
+
+CREATE TABLE subscription (
+  id INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  session BLOB NOT NULL,
+  endpoint TEXT NOT NULL,
+  public_key BLOB NOT NULL,
+  auth_secret BLOB NOT NULL,
+  server_key TEXT NOT NULL,
+  app_url TEXT NOT NULL,
+  time_zone TEXT NOT NULL,
+  hides_text INTEGER NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX subscription_by_session ON subscription (session);
+CREATE UNIQUE INDEX subscription_by_endpoint ON subscription (endpoint);
+CREATE INDEX subscription_by_account ON subscription (account);
+
+CREATE TABLE send_budget (
+  subject INTEGER PRIMARY KEY,
+  credit INTEGER NOT NULL,
+  at_ms INTEGER NOT NULL
+) STRICT;
+
+-- Finds the members of a room who have chosen NotificationLevel::all, without reading its other members.
+CREATE INDEX preference_for_all ON preference (conversation) WHERE level = 1;
+)sql";
+
 // The SQL that each state format adds to the previous format.
 constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {
-    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables, kFormat5Tables, kFormat6Tables};
+    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables,
+    kFormat5Tables, kFormat6Tables, kFormat7Tables};
 
 int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

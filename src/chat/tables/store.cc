@@ -20,6 +20,26 @@ std::optional<AccountRow> Store::find_including_deleted(const AccountRef& target
   return account && account->name == target.name ? account : std::nullopt;
 }
 
+AccountId Store::bot_with_token(const SessionHash& hash) {
+  const auto token = bots.find_token(hash);
+  return token && is_active(token->bot) ? token->bot : AccountId();
+}
+
+std::size_t Store::count_people(std::size_t limit) {
+  std::size_t count = 0;
+  for (std::string last_name; count < limit;) {
+    const std::vector<AccountRow> next = accounts.list_by_name({}, last_name, 1);
+    if (next.empty()) {
+      break;
+    }
+    last_name = next.front().name;
+    if (!is_bot(next.front().id, last_name)) {
+      ++count;
+    }
+  }
+  return count;
+}
+
 std::int64_t server_time_unix_ms(const StateRow& row) {
   // Return a time at least one millisecond after that of the highest forgotten request id. A new request id
   // from the same millisecond could sort before that id, and would then count as forgotten too.

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "chat/model/format_limits.h"
 #include "chat/sqlite/sqlite.h"
@@ -17,6 +18,12 @@
 #include "chat/tables/audit_table.h"
 #include "chat/tables/event_table.h"
 #include "chat/tables/file_table.h"
+#include "chat/tables/integrations/bot_table.h"
+#include "chat/tables/integrations/delivery_queries.h"
+#include "chat/tables/integrations/hook_table.h"
+#include "chat/tables/integrations/integration_setting_table.h"
+#include "chat/tables/integrations/send_budget_table.h"
+#include "chat/tables/integrations/subscription_table.h"
 #include "chat/tables/join_table.h"
 #include "chat/tables/login_rate_limit_table.h"
 #include "chat/tables/message_detail_table.h"
@@ -57,7 +64,13 @@ struct Store {
         threads(db, format, cache_limit),
         preferences(db, format),
         joins(db, format),
-        records(db, format) {}
+        records(db, format),
+        bots(db, format, cache_limit),
+        hooks(db, format),
+        subscriptions(db, format),
+        send_budgets(db, format),
+        integration_settings(db, format),
+        delivery(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
   // reader moves to a new read snapshot.
@@ -75,6 +88,8 @@ struct Store {
     tasks.clear_cache();
     deferred_changes.clear_cache();
     threads.clear_cache();
+    bots.clear_cache();
+    integration_settings.clear_cache();
     state_row = state_row_table.load();
     format = state_row_table.load_format();
   }
@@ -98,6 +113,18 @@ struct Store {
   [[nodiscard]] bool is_active(AccountId id) {
     return is_alive(id) && access.standing(id) != Standing::disabled;
   }
+  // Whether the account is a bot, even a deleted one. For most people this needs only the cached account,
+  // because only a name that ends with kBotSuffix can be a bot's.
+  [[nodiscard]] bool is_bot(AccountId id) { return is_bot(id, name_of(id)); }
+  // Like is_bot(id), for a caller that has already looked up the account's name.
+  [[nodiscard]] bool is_bot(AccountId id, std::string_view name) {
+    return name.ends_with(kBotSuffix) && bots.find(id).has_value();
+  }
+  // Returns the bot that has a token with this hash. Returns none if there is no such token, or if its bot is
+  // disabled.
+  [[nodiscard]] AccountId bot_with_token(const SessionHash& hash);
+  // Counts the accounts that are neither deleted nor bots, but stops counting at `limit`.
+  [[nodiscard]] std::size_t count_people(std::size_t limit);
 
   // Returns the account's name, even if the account was deleted. Returns an empty string if the account never
   // existed.
@@ -136,6 +163,12 @@ struct Store {
   PreferenceTable preferences;
   JoinTable joins;
   RecordTable records;
+  BotTable bots;
+  HookTable hooks;
+  SubscriptionTable subscriptions;
+  SendBudgetTable send_budgets;
+  IntegrationSettingTable integration_settings;
+  DeliveryQueries delivery;
   StateRow state_row;
 };
 

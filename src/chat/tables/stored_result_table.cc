@@ -102,6 +102,9 @@ ResultOwner result_owner_of(const Command& command) {
   if (const auto* reset = std::get_if<ResetPassword>(&command)) {
     return {hash_of_name({reset->link.bytes.begin(), reset->link.bytes.end()})};
   }
+  if (const auto* post = std::get_if<PostHookMessage>(&command)) {
+    return {static_cast<std::int64_t>(post->hook.value())};
+  }
   const Principal* principal = principal_of(command);
   return {principal != nullptr ? static_cast<std::int64_t>(principal->account.value()) : 0};
 }
@@ -159,8 +162,9 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
     if (stored.session != session_prefix_of(command)) {
       result.verdict = Verdict::created_by_earlier_attempt;
     }
-  } else if (std::holds_alternative<ResetPassword>(command)) {
-    result.account = {};
+  } else if (std::holds_alternative<ResetPassword>(command) ||
+             std::holds_alternative<PostHookMessage>(command)) {
+    result.account = {};  // The owner of these results is not an account.
   } else if (std::holds_alternative<LogIn>(command) || std::holds_alternative<MakeLink>(command)) {
     rebuild_account(result, stored, accounts);
   } else if (const auto* send = std::get_if<SendMessage>(&command)) {

@@ -20,9 +20,9 @@
 namespace parley::chat {
 
 // The scope within which a request id is unique. This is normally the caller's account. It is the account
-// name for CreateAccount, the link for ResetPassword, and 0 for the operator.
+// name for CreateAccount, the link for ResetPassword, the hook for PostHookMessage, and 0 for the operator.
 struct ResultOwner {
-  std::int64_t key = 0;  // An account id, or the hash of a name or link with the sign bit set.
+  std::int64_t key = 0;  // An account id, a hook id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
 };
 [[nodiscard]] ResultOwner result_owner_of(const Command& command);

@@ -31,7 +31,7 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
 Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
   const bool is_shown = row && (viewer.is_none() || can_see(store, viewer, row->location) ||
-                                allows_preview(store, row->location.conversation));
+                                allows_preview(store, row->location.conversation, viewer));
   return is_shown ? quote_of(store, *row) : Quote{.id = id};
 }
 
@@ -174,9 +174,9 @@ bool can_see(Store& store, AccountId account, const MessageLocation& location) {
          (location.lane & (account == recipient ? kLaneHiddenFromRecipient : kLaneHiddenFromSender)) == 0;
 }
 
-bool allows_preview(Store& store, RoomId room) {
+bool allows_preview(Store& store, RoomId room, AccountId account) {
   const auto found = store.rooms.find(room);
-  return found && !found->by_invitation && !found->hides_past;
+  return found && !found->by_invitation && !found->hides_past && !store.is_bot(account);
 }
 
 bool is_in_conversation(Store& store, AccountId account, ConversationId conversation) {
@@ -224,7 +224,8 @@ std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId r
     return *membership;
   }
   const auto found = store.rooms.find(room);
-  return std::unexpected(found && !found->by_invitation ? Verdict::not_in_room : Verdict::no_such_room);
+  const bool is_visible = found && !found->by_invitation && !store.is_bot(account);
+  return std::unexpected(is_visible ? Verdict::not_in_room : Verdict::no_such_room);
 }
 
 bool is_room_hidden_from(Store& store, RoomId room, AccountId account) {
@@ -244,6 +245,7 @@ Message to_message_without_details(Store& store, MessageRow row, AccountId viewe
                   .body = std::move(row.body),
                   .sent_at_unix_ms = row.sent_at_unix_ms,
                   .read = (row.location.lane & kLaneRead) != 0};
+  message.is_from_bot = store.is_bot(message.sender, message.sender_name);
   if (is_room_lane(row.location.lane)) {
     message.recipient_name = existing_room(store, row.location.conversation)->name;
   } else {
@@ -291,7 +293,8 @@ Profile profile_of(Store& store, AccountId account) {
           std::move(row.display_name),
           std::move(row.about),
           store.is_alive(account),
-          store.files.picture_of(holder(account))};
+          store.files.picture_of(holder(account)),
+          store.is_bot(account)};
 }
 
 bool set_event_audience(Event& event, Store& store, const MessageLocation& location) {

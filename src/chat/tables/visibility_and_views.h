@@ -11,8 +11,9 @@
 namespace parley::chat {
 
 [[nodiscard]] bool can_see(Store& store, AccountId account, const MessageLocation& location);
-// Whether any account may read the room without joining it: the room is open, and does not hide its past.
-[[nodiscard]] bool allows_preview(Store& store, RoomId room);
+// Whether `account` may read the room without joining it: the room is open and does not hide its past, and
+// the account is not a bot.
+[[nodiscard]] bool allows_preview(Store& store, RoomId room, AccountId account);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
 // Returns the lanes of a direct conversation that must be read to list its messages. `lanes` must not have
@@ -26,10 +27,11 @@ namespace parley::chat {
                                               const DirectConversationRow& row,
                                               ThreadReplies replies = ThreadReplies::included);
 // Returns the account's membership in the room, or the verdict for a non-member. A private room appears not
-// to exist (no_such_room), while an open room gives not_in_room.
+// to exist (no_such_room), while an open room gives not_in_room. To a bot, an open room appears not to
+// exist either.
 [[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,
                                                                         AccountId account);
-// Whether the room does not exist, or is a private room of which `account` is not a member.
+// Whether the room does not exist, or appears not to exist to `account` (see require_membership()).
 [[nodiscard]] bool is_room_hidden_from(Store& store, RoomId room, AccountId account);
 // Whether the member is an owner of the room, or has the same rights. An admin who is a member has them,
 // except in a group.

@@ -46,7 +46,8 @@ bool frees_space(std::string_view bytes) {
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteFile>(*command) ||
                      std::holds_alternative<chat::DeleteAccountFiles>(*command) ||
-                     std::holds_alternative<chat::DeleteAccount>(*command));
+                     std::holds_alternative<chat::DeleteAccount>(*command) ||
+                     std::holds_alternative<chat::DeleteBot>(*command));
 }
 
 }  // namespace
@@ -64,10 +65,13 @@ void fail(PendingWrite& write, base::NodeProblem trouble, std::string message) {
 }
 
 void finish(PendingWrite& write, chat::CommandResult result) {
-  const bool is_request_id_rejected = result.verdict == chat::Verdict::request_id_ahead ||
-                                      result.verdict == chat::Verdict::request_id_forgotten;
+  // These verdicts store no result and can change with time, so they say nothing about another attempt of the
+  // same write, which may be at an earlier or a later position in the log.
+  const bool concerns_only_this_attempt = result.verdict == chat::Verdict::request_id_ahead ||
+                                          result.verdict == chat::Verdict::request_id_forgotten ||
+                                          result.verdict == chat::Verdict::rate_limited;
   write.attempts.resolve_latest();
-  if (write.attempts.may_have_happened() && is_request_id_rejected) {
+  if (write.attempts.may_have_happened() && concerns_only_this_attempt) {
     base::Error error = chat::to_error(result);
     error.outcome = base::Outcome::unknown;
     error.position = {};  // The verdict is not final, because an earlier attempt may have been executed.

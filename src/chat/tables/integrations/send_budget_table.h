@@ -1,0 +1,44 @@
+// SendBudgetTable enforces the rate limits. It holds a token bucket, called a send budget, for each account
+// and each incoming hook that has sent under a limit. The buckets are replicated and refill in cluster time,
+// so a limit holds across all nodes and across changes of leader.
+//
+// The table exists from state format 7 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "chat/model/integration_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+// The id of the account or incoming hook that a send budget belongs to. Both kinds of id are log positions,
+// so an id never belongs to both.
+using BudgetOwner = base::StrongId<struct BudgetOwnerTag>;
+
+struct SendBudget {
+  BudgetOwner owner;
+  // What is left in the bucket at `at_ms`. One write costs 60,000, the number of milliseconds in a minute, so
+  // that the bucket gains exactly RateLimit::per_minute in each millisecond and no rounding is needed.
+  std::int64_t credit = 0;
+  std::int64_t at_ms = 0;
+};
+
+class SendBudgetTable {
+ public:
+  SendBudgetTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::seventh) {}
+
+  // Returns what the owner's budget would be after one more write at the cluster time `now_ms`, or nullopt if
+  // that write would exceed the limit. Changes nothing: pass the result to put() once the write has
+  // succeeded. `limit.per_minute` must not be 0.
+  [[nodiscard]] std::optional<SendBudget> after_one_write(BudgetOwner owner, const RateLimit& limit,
+                                                          std::int64_t now_ms);
+  void put(const SendBudget& budget);
+  void erase(BudgetOwner owner);
+
+ private:
+  Statements sql_;
+};
+
+}  // namespace parley::chat
