@@ -19,6 +19,8 @@ parley_library(parley_cli
     commands/file_commands.cc commands/help_groups.cc commands/message_commands.cc commands/open_command.cc
     commands/people_commands.cc commands/preference_commands.cc commands/program.cc commands/room_commands.cc
     commands/tls_commands.cc commands/watch_command.cc
+    commands/bot_commands.cc commands/hook_commands.cc commands/push_commands.cc commands/rate_limits_command.cc
+    context/bot_lookup.cc terminal/integration_format.cc
     commands/invite_command.cc commands/setup_command.cc commands/setup_options.cc
     cluster/stored_backups.cc commands/scheduled_backup_commands.cc
     context/node_settings.cc context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/conversation_lookup.cc
@@ -36,5 +38,5 @@ parley_library(parley_cli
     setup/invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
     setup/node_service.cc setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc
     setup/undo_log.cc
-  DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_health_probe parley_launcher parley_load_engine absl::time fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
+  DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_health_probe parley_launcher parley_load_engine parley_time_zone fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

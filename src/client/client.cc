@@ -228,7 +228,8 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
     if (auto unreachable = unreachable_error(failover); unreachable && !tracker.is_unknown()) {
       return Refused{*std::move(unreachable)};
     }
-    if (next == RetryDecision::stop || !wait_for_retry(failover, call, tracker.error())) {
+    if (next == RetryDecision::stop || (tracker.is_unknown() && !call.retries_unknown_outcome) ||
+        !wait_for_retry(failover, call, tracker.error())) {
       break;
     }
     if (id_field != nullptr && next == RetryDecision::retry_with_new_id) {

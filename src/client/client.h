@@ -59,6 +59,9 @@ struct CallOptions {
   // (see client/foreign_servers.h). A write whose outcome is unknown keeps retrying regardless.
   std::optional<std::chrono::milliseconds> unreachable_timeout;
   bool previously_unknown = false;  // Set this if an earlier call with the same request id ended as Unknown.
+  // If false, a write ends as Unknown as soon as an attempt may have taken effect. Use this for a method
+  // without a request id whose repetition would do harm.
+  bool retries_unknown_outcome = true;
 };
 
 class Client {

@@ -37,6 +37,13 @@ TEST(ChatTranscript, ShowsEachMessageOnlyOnce) {
   EXPECT_THAT(transcript.line_for_message(message(8, 1, 2, "yes?")), Optional(HasSubstr("you: yes?")));
 }
 
+TEST(ChatTranscript, MarksMessagesFromBots) {
+  ChatTranscript transcript = transcript_of_ann_and_bob();
+  v1::Message from_bot = message(7, 2, 1, "hi");
+  from_bot.mutable_details()->set_from_bot(true);
+  EXPECT_THAT(transcript.line_for_message(from_bot), Optional(HasSubstr("bob (bot): hi")));
+}
+
 TEST(ChatTranscript, CollectsIdsOfShownUnreadMessages) {
   ChatTranscript transcript = transcript_of_ann_and_bob();
   v1::Message old = message(5, 2, 1, "old");

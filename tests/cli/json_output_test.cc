@@ -77,6 +77,7 @@ std::map<std::string, CommandCase> all_commands() {
       {"favorites", {{}, "", true, false}},
       {"notifications", {{}, "", true, false}},
       {"quiet-hours", {{}, "", true, false}},
+      {"devices", {{}, "", true, false}},  // push_suite.py checks the successful results.
       {"watch", {{"--count", "1"}, ""}},
       {"chat", {{"bob"}, "", true, false, false}},
       {"export", {{""}, "", false, false, false}},

@@ -1,4 +1,4 @@
-// Tests the value parsers for message ids, periods and lists of addresses.
+// Tests the value parsers for message ids, periods, lists of addresses, URLs, slash commands and rate limits.
 #include "cli/args/value_parsers.h"
 
 #include <gmock/gmock.h>
@@ -44,6 +44,41 @@ TEST(ValueParsers, ServerListMayContainSpaces) {
   EXPECT_THAT(servers, ElementsAre("a:1", "b:2", "[::1]:3"));
   EXPECT_THAT(error_from(parse("a b:1")), HasSubstr("an address must not contain spaces: \"a b:1\""));
   EXPECT_THAT(error_from(parse(" ")), HasSubstr("an address is missing"));
+}
+
+TEST(ValueParsers, RateLimitIsANumberWithAnOptionalBurstOrOff) {
+  std::optional<SendRate> rate;
+  const ValueParser parse = send_rate_into(rate);
+  for (const auto& [word, expected] :
+       {std::pair("600", SendRate{.per_minute = 600, .burst = 600}),
+        std::pair(" 60 / 1000000\r\n", SendRate{.per_minute = 60, .burst = 1'000'000}),
+        std::pair("Off", SendRate())}) {
+    EXPECT_EQ(error_from(parse(word)), "");
+    EXPECT_EQ(rate, expected) << word;
+  }
+  for (const char* const word : {"", "0", "-1", "1.5", "5/", "/5", "5/0", "1/2/3", "1000001", "60/min"}) {
+    EXPECT_THAT(error_from(parse(word)), HasSubstr("use N, N/BURST or off")) << word;
+  }
+}
+
+TEST(ValueParsers, SlashCommandNameMayHaveItsSlashAndCapitals) {
+  std::string name;
+  const ValueParser parse = slash_command_name_into(name);
+  EXPECT_EQ(error_from(parse(" /Deploy-2 ")), "");
+  EXPECT_EQ(name, "deploy-2");
+  for (const std::string& word :
+       std::vector<std::string>{"", "/", "//a", "2fa", "a b", "é", std::string(33, 'a')}) {
+    EXPECT_THAT(error_from(parse(word)), HasSubstr("must begin with a letter")) << word;
+  }
+}
+
+TEST(ValueParsers, HookUrlNeedsHttpsAndIsNotQuotedInErrors) {
+  std::optional<std::string> url;
+  const ValueParser parse = https_url_into(url);
+  EXPECT_EQ(error_from(parse(" https://example.org/Path\n")), "");
+  EXPECT_EQ(url, "https://example.org/Path");
+  EXPECT_EQ(error_from(parse("http://example.org/secret")), "the URL must begin with https://");
+  EXPECT_EQ(error_from(parse("https://example.org/\xff")), "the URL is not UTF-8");
 }
 
 }  // namespace

@@ -99,6 +99,21 @@ TEST(Client, RetriesWithTheSameRequestId) {
   EXPECT_EQ(retries[0].error.outcome, base::Outcome::unknown);
 }
 
+TEST(Client, WriteThatMustNotBeRepeatedIsRetriedOnlyAfterARefusal) {
+  const CallOptions call{.retries_unknown_outcome = false};
+  FakeSendHandler refusing(1, refused_status(grpc::StatusCode::UNAVAILABLE, "no leader"));
+  const ScriptedServer refusing_server(refusing.script());
+  Client refused_client(options_for({refusing_server.address()}));
+  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(
+      refused_client.send_message(hello_request(), call)));
+
+  FakeSendHandler losing(1, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
+  const ScriptedServer losing_server(losing.script());
+  Client unsure_client(options_for({losing_server.address()}));
+  EXPECT_TRUE(std::holds_alternative<Unknown>(unsure_client.send_message(hello_request(), call)));
+  EXPECT_THAT(losing.ids(), SizeIs(1));
+}
+
 TEST(Client, FailsOverToLiveServer) {
   FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer live_server(sends.script());

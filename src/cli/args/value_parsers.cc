@@ -1,6 +1,9 @@
 #include "cli/args/value_parsers.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cctype>
 #include <string_view>
 
 #include "base/net/address.h"
@@ -23,6 +26,13 @@ ValueParser list_into(std::vector<std::string>& into, const Parse& parse) {
     into.push_back(item);
     return {};
   });
+}
+
+std::string trimmed_in_lower_case(std::string_view value) {
+  std::string text(base::trimmed(value));
+  std::ranges::transform(text, text.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
 }
 
 }  // namespace
@@ -128,6 +138,56 @@ ValueParser request_id_into(std::string& into) {
       return std::unexpected(id.error());
     }
     into = value;
+    return {};
+  };
+}
+
+ValueParser https_url_into(std::optional<std::string>& into) {
+  return [&into](const std::string& value) -> ParseStatus {
+    // The errors do not quote the URL, because it may contain a secret.
+    if (!base::is_utf8(value)) {
+      return std::unexpected("the URL is not UTF-8");
+    }
+    if (!trimmed_in_lower_case(value).starts_with("https://")) {
+      return std::unexpected("the URL must begin with https://");
+    }
+    into = std::string(base::trimmed(value));
+    return {};
+  };
+}
+
+ValueParser slash_command_name_into(std::string& into) {
+  return [&into](const std::string& value) -> ParseStatus {
+    constexpr std::size_t kMaxChars = 32;
+    into = trimmed_in_lower_case(value);
+    into.erase(0, into.starts_with('/') ? 1 : 0);
+    const bool begins_with_letter = !into.empty() && into.front() >= 'a' && into.front() <= 'z';
+    if (!begins_with_letter || into.size() > kMaxChars ||
+        into.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") != std::string::npos) {
+      return std::unexpected(fmt::format(
+          "a command's name must begin with a letter, and have up to {} characters from a-z 0-9 _ -",
+          kMaxChars));
+    }
+    return {};
+  };
+}
+
+ValueParser send_rate_into(std::optional<SendRate>& into) {
+  return [&into](const std::string& value) -> ParseStatus {
+    constexpr std::uint32_t kMaxRate = 1'000'000;
+    SendRate rate;
+    if (trimmed_in_lower_case(value) != "off") {
+      const std::size_t slash = value.find('/');
+      const std::string per_minute = value.substr(0, slash);
+      const std::string burst = slash == std::string::npos ? per_minute : value.substr(slash + 1);
+      if (!integer_into(rate.per_minute, 1, kMaxRate)(per_minute) ||
+          !integer_into(rate.burst, 1, kMaxRate)(burst)) {
+        return std::unexpected(
+            fmt::format("\"{}\" is not a rate limit; use N, N/BURST or off, with whole numbers from 1 to {}",
+                        value, kMaxRate));
+      }
+    }
+    into = rate;
     return {};
   };
 }

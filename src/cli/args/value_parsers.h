@@ -12,6 +12,7 @@
 
 namespace parley::cli {
 
+using args::choice_into;
 using args::count_into;
 using args::flag_into;
 using args::integer_into;
@@ -43,5 +44,18 @@ enum class LinkKind : bool { invitation, reset };
 // Like addresses_into(), but also accepts URLs.
 [[nodiscard]] ValueParser web_addresses_into(std::vector<std::string>& into);
 [[nodiscard]] ValueParser request_id_into(std::string& into);
+// Accepts a URL that begins with https://. The nodes check the rest of it.
+[[nodiscard]] ValueParser https_url_into(std::optional<std::string>& into);
+// Accepts the name of a slash command, with or without the slash, and stores it in lower case without the
+// slash.
+[[nodiscard]] ValueParser slash_command_name_into(std::string& into);
+
+struct SendRate {
+  std::uint32_t per_minute = 0;  // Zero means that there is no limit.
+  std::uint32_t burst = 0;       // The messages that may be sent at once.
+  bool operator==(const SendRate&) const = default;
+};
+// Accepts a rate limit as "N", "N/BURST" or "off". Without a burst, the burst equals N.
+[[nodiscard]] ValueParser send_rate_into(std::optional<SendRate>& into);
 
 }  // namespace parley::cli

@@ -42,7 +42,7 @@ std::optional<std::string> ChatTranscript::line_for_message(const v1::Message& m
     unread_ids_.push_back(message.id());
   }
   return fmt::format("{} {}{}: {}", local_hour_minute(message.sent_at()),
-                     is_own ? "you" : base::escape_line(message.sender()), format_annotations(message),
+                     is_own ? "you" : base::escape_line(sender_label(message)), format_annotations(message),
                      base::escape_multiline(message.body(), kIndent));
 }
 

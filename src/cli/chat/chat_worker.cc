@@ -1,6 +1,7 @@
 #include "cli/chat/chat_worker.h"
 
 #include <algorithm>
+#include <cctype>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -14,6 +15,12 @@ namespace {
 constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace
+
+bool is_slash_command_named(std::string_view word, std::string_view name) {
+  return word.starts_with('/') &&
+         std::ranges::equal(word.substr(1), name,
+                            [](unsigned char typed, char letter) { return std::tolower(typed) == letter; });
+}
 
 ChatWorker::ChatWorker(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks)
     : client_(client),
@@ -83,6 +90,62 @@ void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) 
   };
   auto outcome = std::make_shared<SendOutcome>(client_.send_message(request, call));
   mailbox_.post([this, body, outcome] { callbacks_.on_sent(body, *outcome); });
+}
+
+base::Result<std::vector<v1::SlashCommand>> ChatWorker::list_slash_commands(const std::stop_token& stop) {
+  const client::CallOptions call{.timeout = kSendTimeout, .stop = stop};
+  v1::ListSlashCommandsRequest request;
+  request.set_conversation_id(parties_.room_id);
+  if (parties_.room_id == 0) {
+    // The id of a direct conversation is available only from its messages.
+    v1::ListMessagesRequest any_message;
+    any_message.set_peer(parties_.peer);
+    any_message.set_page_size(1);
+    const auto page = client_.list_messages(any_message, call);
+    if (!page) {
+      return std::unexpected(page.error());
+    }
+    if (page->messages().empty()) {
+      return {};
+    }
+    request.set_conversation_id(page->messages(0).conversation_id());
+  }
+  const auto response = client_.read<v1::ListSlashCommandsResponse>(request, call);
+  if (response) {
+    return std::vector<v1::SlashCommand>(response->commands().begin(), response->commands().end());
+  }
+  if (response.error().code == base::Code::unimplemented) {
+    return {};  // The node runs a release that has no slash commands.
+  }
+  return std::unexpected(response.error());
+}
+
+void ChatWorker::send_slash_command(std::string body) {
+  enqueue([this, body = std::move(body)](const std::stop_token& stop) {
+    // The list is not cached, because an admin may add a command while the chat is open.
+    const auto commands = list_slash_commands(stop);
+    const std::string_view word = std::string_view(body).substr(0, body.find(' '));
+    const auto is_typed = [word](const auto& command) {
+      return is_slash_command_named(word, command.name());
+    };
+    if (!commands) {
+      const client::Refused refused{commands.error()};
+      mailbox_.post([this, body, refused] { callbacks_.on_sent(body, refused); });
+    } else if (std::ranges::any_of(*commands, is_typed)) {
+      send_now(body, stop);
+    } else {
+      mailbox_.post([this, body] { callbacks_.on_unknown_command(body); });
+    }
+  });
+}
+
+void ChatWorker::fetch_slash_commands() {
+  enqueue([this](const std::stop_token& stop) {
+    const auto commands = list_slash_commands(stop);
+    if (!stop.stop_requested()) {
+      mailbox_.post([this, commands] { callbacks_.on_slash_commands(commands); });
+    }
+  });
 }
 
 void ChatWorker::mark_read(std::vector<std::uint64_t> ids) {

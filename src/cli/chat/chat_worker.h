@@ -1,5 +1,6 @@
 // ChatWorker makes the blocking calls of `parley chat` on its own thread, so that the user can keep typing.
-// It sends messages, marks messages as read and fetches the history, in the order of the requests.
+// It sends messages, marks messages as read, and fetches the history and the bots' slash commands, in the
+// order of the requests.
 //
 // Call its methods on the main thread. The callbacks are posted to the mailbox, so they also run there.
 #pragma once
@@ -10,6 +11,7 @@
 #include <functional>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -21,6 +23,9 @@ namespace parley::cli {
 
 using SendOutcome = client::WriteOutcome<v1::SendMessageResponse>;
 
+// True if `word` is a slash followed by the lowercase `name`, ignoring case.
+[[nodiscard]] bool is_slash_command_named(std::string_view word, std::string_view name);
+
 struct ChatCallbacks {
   std::function<void(const std::string& body, const SendOutcome&)> on_sent;
   // Called when an attempt to send fails and will be retried: for the first failure, and again whenever the
@@ -28,6 +33,9 @@ struct ChatCallbacks {
   std::function<void(const std::string& body, const client::RetryInfo&)> on_retry;
   // Receives the messages oldest first.
   std::function<void(const base::Result<std::vector<v1::Message>>&)> on_history;
+  std::function<void(const base::Result<std::vector<v1::SlashCommand>>&)> on_slash_commands;
+  // Called instead of `on_sent` if send_slash_command() finds that no bot offers the command.
+  std::function<void(const std::string& body)> on_unknown_command;
 };
 
 class ChatWorker {
@@ -43,6 +51,9 @@ class ChatWorker {
   void stop();
 
   void send(std::string body);
+  // Sends `body`, which begins with a slash, only if a bot offers that command in this conversation.
+  void send_slash_command(std::string body);
+  void fetch_slash_commands();
   void mark_read(std::vector<std::uint64_t> ids);
   void fetch_history(std::int32_t count);
 
@@ -51,6 +62,7 @@ class ChatWorker {
   void enqueue(Job job);
   void run(const std::stop_token& stop);
   void send_now(const std::string& body, const std::stop_token& stop);
+  [[nodiscard]] base::Result<std::vector<v1::SlashCommand>> list_slash_commands(const std::stop_token& stop);
 
   client::Client& client_;
   const ChatParties parties_;

@@ -1,27 +1,15 @@
 #include "cli/chat/notification_rules.h"
 
-#include <absl/time/time.h>
-
 #include <algorithm>
-#include <optional>
+
+#include "base/time_zone.h"
 
 namespace parley::cli {
 namespace {
 
-std::optional<absl::TimeZone> load_time_zone(const std::string& name) {
-  // Reject a name that looks like a path, because Abseil would load that file as a time zone.
-  const bool is_path = name.starts_with('/') || name.find_first_of(".:") != std::string::npos;
-  absl::TimeZone zone;
-  return !name.empty() && !is_path && absl::LoadTimeZone(name, &zone) ? std::optional(zone) : std::nullopt;
-}
-
-std::uint32_t minute_of_day(const std::string& time_zone, std::time_t now) {
+std::uint32_t local_minute_of_day(std::time_t now) {
   std::tm parts{};
-  if (const auto zone = load_time_zone(time_zone)) {
-    parts = absl::ToTM(absl::FromTimeT(now), *zone);
-  } else {
-    ::localtime_r(&now, &parts);
-  }
+  ::localtime_r(&now, &parts);
   return static_cast<std::uint32_t>(parts.tm_hour * 60 + parts.tm_min);
 }
 
@@ -47,10 +35,10 @@ bool should_notify(const v1::Message& message, std::uint64_t account_id,
   return !settings.is_muted && (details.mentions_all() || (wants_all && !details.thread_only()));
 }
 
-bool is_known_time_zone(const std::string& name) { return load_time_zone(name).has_value(); }
+bool is_known_time_zone(const std::string& name) { return base::minute_of_day(name, 0).has_value(); }
 
 bool is_quiet_time(const v1::QuietHours& hours, std::time_t now) {
-  const std::uint32_t minute = minute_of_day(hours.time_zone(), now);
+  const std::uint32_t minute = base::minute_of_day(hours.time_zone(), now).value_or(local_minute_of_day(now));
   const bool has_started = minute >= hours.start_minute();
   const bool has_ended = minute >= hours.end_minute();
   const bool includes_midnight = hours.end_minute() < hours.start_minute();

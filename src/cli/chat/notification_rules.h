@@ -1,5 +1,6 @@
-// Decides whether a message notifies an account. The nodes only store notification levels and quiet hours, so
-// each client applies them. These functions make no calls, and any thread may use them.
+// Decides whether a message notifies an account. The nodes apply notification levels and quiet hours only to
+// Web Push, so a client that shows notifications from a watch must apply them itself. These functions make no
+// calls, and any thread may use them.
 #pragma once
 
 #include <cstdint>

@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kSettingReadTimeout{2};
 void show_notification(const v1::Message& message) {
   constexpr std::size_t kShownChars = 120;
   const std::string text = base::escape_line(
-      fmt::format("{}: {}", message.sender(), base::utf8_prefix(message.body(), kShownChars)));
+      fmt::format("{}: {}", sender_label(message), base::utf8_prefix(message.body(), kShownChars)));
   const bool supports_osc_9 =
       std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
   std::fputs(fmt::format("\x1b]{}{}\a\a", supports_osc_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),

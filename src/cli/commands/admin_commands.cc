@@ -1,4 +1,4 @@
-// The `sessions` command and all subcommands of `admin`: registration, links, the chat's name, default
+// The `sessions` command, and `admin` with its subcommands for registration, links, the chat's name, default
 // rooms, accounts, the audit log and file limits.
 #include <fmt/format.h>
 
@@ -143,9 +143,9 @@ ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
   v1::ListPeopleRequest request;
   request.set_pattern(args.pattern);
   return rpc.list(request, &v1::ListPeopleResponse::people, [](const v1::Person& person) {
-    return fmt::format("{:<16}  {:<8}  since {}", base::escape_line(person.account().name()),
+    return fmt::format("{:<16}  {:<8}  since {}{}", base::escape_line(person.account().name()),
                        enumerator_to_words(v1::Standing_Name(person.standing())),
-                       local_time(person.account().created_at()));
+                       local_time(person.account().created_at()), person.bot() ? " (bot)" : "");
   });
 }
 
@@ -170,6 +170,19 @@ ExitCode list_or_end_sessions(RpcHelper& rpc, const AdminArgs& args) {
   });
 }
 
+// Returns the text that stands for the actor of an audit entry that no account has caused.
+const char* actor_without_account(v1::Action action) {
+  if (action == v1::ACTION_WRONG_PASSWORD) {
+    return "(somebody)";
+  }
+  return action == v1::ACTION_HOOK_GONE ? "(cluster)" : "(operator)";
+}
+
+bool is_token_action(v1::Action action) {
+  return action == v1::ACTION_CREATED_TOKEN || action == v1::ACTION_ROTATED_TOKEN ||
+         action == v1::ACTION_REVOKED_TOKEN;
+}
+
 std::string audit_line(const v1::AuditEntry& entry) {
   const bool is_failed_login = entry.action() == v1::ACTION_WRONG_PASSWORD;
   std::string action = enumerator_to_words(v1::Action_Name(entry.action()));
@@ -182,8 +195,11 @@ std::string audit_line(const v1::AuditEntry& entry) {
   if (entry.link_id() != 0) {
     action += fmt::format(" (link {})", entry.link_id());
   }
+  if (entry.object_id() != 0) {
+    action += fmt::format(" ({} {})", is_token_action(entry.action()) ? "token" : "hook", entry.object_id());
+  }
   return fmt::format("{}  {:<12}  {:<36}  {:<15}  {}", local_time(entry.at()),
-                     escaped_or(entry.actor(), is_failed_login ? "(somebody)" : "(operator)"), action,
+                     escaped_or(entry.actor(), actor_without_account(entry.action())), action,
                      escaped_or(entry.address(), "-"), escaped_or(entry.device(), "-"));
 }
 
@@ -533,9 +549,9 @@ void add_admin_commands(Command& program) {
   const auto args = std::make_shared<AdminArgs>();
   configure_sessions_command(
       add_command(program, "sessions", "List or end your sessions", "parley sessions --end all"), args);
-  Command& admin = add_command(program, "admin",
-                               "Manage accounts, invitations, default rooms, file limits and the audit log",
-                               "parley admin invite");
+  Command& admin = add_command(
+      program, "admin", "Manage accounts, invitations, default rooms, bots, hooks, limits and the audit log",
+      "parley admin invite");
   admin.options = {{.name = "--data",
                     .value_name = "DIR",
                     .help = "Act as the operator of the local node with this data folder; no login is needed",
@@ -545,6 +561,10 @@ void add_admin_commands(Command& program) {
   add_account_admin_commands(admin, args);
   add_limits_command(admin, args);
   add_account_file_commands(admin, args);
+  add_bot_commands(admin, args->data);
+  add_hook_commands(admin, args->data);
+  add_admin_push_command(admin, args->data);
+  add_rate_limits_command(admin, args->data);
 }
 
 }  // namespace parley::cli

@@ -67,13 +67,6 @@ std::optional<std::string_view> parse_slash_command(std::string_view line) {
   return is_command ? std::optional(trimmed) : std::nullopt;
 }
 
-// Compares `command` with the lowercase `name`, ignoring case.
-bool is_command_named(std::optional<std::string_view> command, std::string_view name) {
-  return command && std::ranges::equal(*command, name, [](char typed, char letter) {
-           return typed == letter || (is_ascii_letter(typed) && (typed | ' ') == letter);
-         });
-}
-
 class InteractiveChat final : public client::WatchHandler {
  public:
   InteractiveChat(CliContext& context, ChatParties parties)
@@ -170,7 +163,13 @@ class InteractiveChat final : public client::WatchHandler {
                                                                              : "not sent yet",
                                quoted_excerpt(body)));
             },
-        .on_history = [this](const auto& history) { show_history(history); }};
+        .on_history = [this](const auto& history) { show_history(history); },
+        .on_slash_commands = [this](const auto& commands) { show_slash_commands(commands); },
+        .on_unknown_command =
+            [this](const std::string& body) {
+              show(fmt::format("-- unknown command {0}; type /help for a list, or /{0} to send it as text",
+                               base::escape_line(body)));
+            }};
   }
 
   void show(std::string_view line) { editor_.print_above(line); }
@@ -197,6 +196,17 @@ class InteractiveChat final : public client::WatchHandler {
       show_event(event);
     }
     mark_shown_as_read();
+  }
+
+  void show_slash_commands(const base::Result<std::vector<v1::SlashCommand>>& commands) {
+    if (!commands) {
+      show("-- cannot load the bots' commands: " + describe(commands.error()));
+      return;
+    }
+    for (const v1::SlashCommand& command : *commands) {
+      show(base::escape_line(fmt::format("-- /{:<5}  {}{}({})", command.name(), command.description(),
+                                         command.description().empty() ? "" : " ", command.bot())));
+    }
   }
 
   void mark_shown_as_read() {
@@ -232,30 +242,39 @@ class InteractiveChat final : public client::WatchHandler {
       line->erase(line->find_last_not_of("\r\n") + 1);  // Pasted text may end with line breaks.
     }
     const auto command = line ? parse_slash_command(*line) : std::nullopt;
-    if (!line || is_command_named(command, "/quit")) {
+    if (!line || is_slash_command_named(command.value_or(""), "quit")) {
       is_quitting_ = true;
-    } else if (is_command_named(command, "/help") || command == "/?") {
+    } else if (is_slash_command_named(command.value_or(""), "help") || command == "/?") {
       show(
           "-- Enter sends. Arrow keys move the cursor and recall earlier lines.\n"
           "-- /help   show this help\n"
           "-- /quit   leave (or press Ctrl-D)\n"
           "-- //text  send \"/text\"");
+      worker_->fetch_slash_commands();
     } else if (line->starts_with("//") && parse_slash_command(std::string_view(*line).substr(1))) {
       send(line->substr(1));
     } else if (command) {
-      show(fmt::format("-- unknown command {}; type /help for a list, or /{} to send it as text",
-                       base::escape_line(*command), base::escape_line(*command)));
+      if (const std::string body(*command); can_send(body)) {
+        worker_->send_slash_command(body);
+      }
     } else if (!base::is_blank(*line)) {
       send(*std::move(line));
     }
   }
 
-  void send(std::string body) {
-    if (const auto valid = check_body(body); !valid) {
+  // Shows an error and returns false if the body is not a valid message.
+  bool can_send(const std::string& body) {
+    const auto valid = check_body(body);
+    if (!valid) {
       show(fmt::format("!! NOT SENT: {}: {}", quoted_excerpt(body), describe(valid.error())));
-      return;
     }
-    worker_->send(std::move(body));
+    return valid.has_value();
+  }
+
+  void send(std::string body) {
+    if (can_send(body)) {
+      worker_->send(std::move(body));
+    }
   }
 
   CliContext& context_;

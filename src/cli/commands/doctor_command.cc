@@ -67,7 +67,7 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
 }
 
 // Returns whether any account is an admin; the last admin may have deleted its account. Returns nullopt if
-// there are no accounts or the call fails.
+// there are no accounts other than bots, or if the call fails.
 std::optional<bool> has_admin(client::AdminClient& node, std::chrono::milliseconds timeout) {
   std::optional<bool> found;
   v1::ListPeopleRequest request;
@@ -78,7 +78,9 @@ std::optional<bool> has_admin(client::AdminClient& node, std::chrono::millisecon
       return std::nullopt;
     }
     for (const v1::Person& person : page->people()) {
-      found = found == true || person.standing() == v1::STANDING_ADMIN;
+      if (!person.bot()) {
+        found = found == true || person.standing() == v1::STANDING_ADMIN;
+      }
     }
     request.set_page_token(page->next_page_token());
   } while (found != true && !request.page_token().empty());

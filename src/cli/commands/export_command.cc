@@ -62,8 +62,8 @@ std::string message_html(const v1::Message& message, const std::string& files_ht
       details.thread_id() != 0 ? fmt::format(R"( <a href="#m{0}">in thread {0}</a>)", details.thread_id())
                                : "";
   return fmt::format("<article{}><b>{}</b> <time>{}</time>{}{}<p dir=\"auto\">{}</p></article>\n", anchor,
-                     escape_html(message.sender()), local_time(message.sent_at()), thread_link, files_html,
-                     escape_html(message.body()));
+                     escape_html(sender_label(message)), local_time(message.sent_at()), thread_link,
+                     files_html, escape_html(message.body()));
 }
 
 class Exporter {

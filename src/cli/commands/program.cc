@@ -199,6 +199,7 @@ ExitCode run(int argc, char** argv) {
   add_edit_and_search_commands(program);
   add_activity_commands(program);
   add_preference_commands(program);
+  add_devices_command(program);
   add_file_commands(program);
   add_room_commands(program);
   add_people_commands(program);

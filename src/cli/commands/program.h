@@ -17,6 +17,7 @@ void add_message_commands(Command& program);
 void add_edit_and_search_commands(Command& program);
 void add_activity_commands(Command& program);
 void add_preference_commands(Command& program);
+void add_devices_command(Command& program);
 void add_file_commands(Command& program);
 void add_room_commands(Command& program);
 void add_people_commands(Command& program);
@@ -29,6 +30,12 @@ void add_export_command(Command& program);
 void add_open_command(Command& program);
 void add_bench_command(Command& program);
 void add_demo_command(Command& program);
+// Each of these functions adds a subcommand to `parley admin`. `data` is the variable that receives the value
+// of `admin --data`, and must stay alive as long as `admin`.
+void add_bot_commands(Command& admin, const std::string& data);
+void add_hook_commands(Command& admin, const std::string& data);
+void add_admin_push_command(Command& admin, const std::string& data);
+void add_rate_limits_command(Command& admin, const std::string& data);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
 void add_may_restart_command(Command& cluster);

@@ -267,15 +267,17 @@ ExitCode CliContext::fail(const base::Error& failure) const {
 
 ExitCode CliContext::fail_usage(const std::string& message) const { return fail(usage_error(message)); }
 
-ExitCode CliContext::report_unknown_outcome(const client::Unknown& unknown) const {
+ExitCode CliContext::report_unknown_outcome(const client::Unknown& unknown, std::string_view advice) const {
   const base::Error error = with_interrupt_message(unknown.error);
   if (json()) {
-    print_stderr(to_json(error, unknown.request_id));
+    print_stderr(to_json(error, advice.empty() ? unknown.request_id : ""));
     return ExitCode::unknown;
   }
   print_diagnostic("outcome unknown: the write may have been applied, or may still be applied: " +
                    describe(error));
-  if (!unknown.request_id.empty()) {
+  if (!advice.empty()) {
+    print_diagnostic(advice);
+  } else if (!unknown.request_id.empty()) {
     print_diagnostic("to retry safely, run the same command with --request-id " + unknown.request_id +
                      " (the write is never applied twice)");
   } else {

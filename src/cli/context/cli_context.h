@@ -91,17 +91,19 @@ class CliContext {
   // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.
   ExitCode fail(const base::Error& failure) const;
   ExitCode fail_usage(const std::string& message) const;
-  ExitCode report_unknown_outcome(const client::Unknown& unknown) const;
+  // If `advice` is not empty, it replaces the usual advice on how to retry the write.
+  ExitCode report_unknown_outcome(const client::Unknown& unknown, std::string_view advice = {}) const;
 
   // Reports the outcome of a write and returns the exit code. On success, `on_done(response)` prints the
-  // result. With --json, the response is printed instead.
+  // result. With --json, the response is printed instead. `advice` is passed to report_unknown_outcome().
   template <class Response, class OnDone>
-  ExitCode finish_write(const client::WriteOutcome<Response>& outcome, const OnDone& on_done) {
+  ExitCode finish_write(const client::WriteOutcome<Response>& outcome, const OnDone& on_done,
+                        std::string_view advice = {}) {
     if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
       return fail(refused->error);
     }
     if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-      return report_unknown_outcome(*unknown);
+      return report_unknown_outcome(*unknown, advice);
     }
     const Response& response = std::get<client::Done<Response>>(outcome).response;
     has_written_ = true;

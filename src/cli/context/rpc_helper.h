@@ -11,6 +11,8 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <variant>
 
 #include "base/limits.h"
 #include "cli/context/cli_context.h"
@@ -48,11 +50,13 @@ class RpcHelper {
     return *std::move(response);
   }
 
-  // Makes a write call. The caller must report the outcome.
+  // Makes a write call. The caller must report the outcome. client::CallOptions explains
+  // `retries_unknown_outcome`.
   template <class Response>
-  client::WriteOutcome<Response> write_silently(const auto& request) {
+  client::WriteOutcome<Response> write_silently(const auto& request, bool retries_unknown_outcome = true) {
     Progress progress("waiting for a response");
     auto call = context_.call_options(progress);
+    call.retries_unknown_outcome = retries_unknown_outcome;
     if constexpr (requires { request.request_id(); }) {
       call.previously_unknown = !request.request_id().empty();
     }
@@ -68,6 +72,30 @@ class RpcHelper {
   template <class Response>
   ExitCode write(const auto& request, const std::string& success_text) {
     return write<Response>(request, [&success_text](const Response&) { print_line(success_text); });
+  }
+  // Like write(), but does not retry after an attempt that may have taken effect. This is for the methods
+  // that return a new secret. They have no request id, so a retry could create a second hook or token whose
+  // secret nobody knows. `advice` tells the user what to do if the outcome is unknown.
+  template <class Response>
+  ExitCode write_once(const auto& request, std::string_view advice,
+                      const std::function<void(const Response&)>& on_done) {
+    return context_.finish_write(write_silently<Response>(request, false), on_done, advice);
+  }
+  // Makes one of the writes that precede a command's last write, and returns the response without printing
+  // it. On failure, prints the error and returns the exit code. `advice` is as for write_once().
+  template <class Response>
+  std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
+    const client::WriteOutcome<Response> outcome = write_silently<Response>(request);
+    if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
+      return std::unexpected(context_.fail(refused->error));
+    }
+    if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
+      return std::unexpected(context_.report_unknown_outcome(*unknown, advice));
+    }
+    if (context_.interrupt_signal() != 0) {
+      return std::unexpected(ExitCode::unavailable);
+    }
+    return std::get<client::Done<Response>>(outcome).response;
   }
 
   // Fetches all pages of a list, up to `limit` items, and prints each item as `format_item(item)` or as JSON.

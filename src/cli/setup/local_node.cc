@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
 #include "base/net/unix_socket.h"
 #include "base/os/file_descriptor.h"
 #include "cli/terminal/output.h"
@@ -62,8 +63,12 @@ base::Result<NodeState> LocalNode::status() const {
 }
 
 base::Result<bool> LocalNode::has_accounts() const {
-  return call_local_node<v1::ListPeopleResponse>(data_folder_, stop_, v1::ListPeopleRequest(),
-                                                 [](const auto& page) { return !page.people().empty(); });
+  // One page of this size has space for all bots and at least one person.
+  v1::ListPeopleRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  return call_local_node<v1::ListPeopleResponse>(data_folder_, stop_, request, [](const auto& page) {
+    return !std::ranges::all_of(page.people(), &v1::Person::bot);
+  });
 }
 
 base::Result<bool> LocalNode::is_registration_open() const {

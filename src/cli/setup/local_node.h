@@ -46,6 +46,7 @@ class LocalNode {
       : data_folder_(std::move(data_folder)), stop_(std::move(stop)) {}
 
   [[nodiscard]] base::Result<NodeState> status() const;
+  // True if the chat has an account that is not a bot.
   [[nodiscard]] base::Result<bool> has_accounts() const;
   [[nodiscard]] base::Result<bool> is_registration_open() const;
   [[nodiscard]] base::Result<void> require_invitations() const;

@@ -14,7 +14,7 @@ namespace parley::cli::setup {
 
 inline constexpr std::array kSharedKeys = {"advertise-http", "proxies",        "acme",      "acme-email",
                                            "outgoing-proxy", "outgoing-allow", "backup-to", "backup-every",
-                                           "backup-keep",    "s3-endpoint",    "s3-region"};
+                                           "backup-keep",    "s3-endpoint",    "s3-region", "push-contact"};
 
 // A shared setting whose value is the path of a file. The file's contents are shared instead of the path.
 struct SharedFile {
@@ -22,6 +22,7 @@ struct SharedFile {
   const char* name;  // The name of the copy that `parley setup` stores beside the settings file.
 };
 inline constexpr std::array kSharedFiles = {SharedFile{"acme-ca", "acme-ca.pem"},
+                                            SharedFile{"outgoing-ca", "outgoing-ca.pem"},
                                             SharedFile{"backup-key-file", "backup.key"},
                                             SharedFile{"s3-credentials-file", "s3-credentials"},
                                             SharedFile{"s3-ca", "s3-ca.pem"},

@@ -81,7 +81,13 @@ std::string format_reply_annotations(const v1::MessageDetails& details) {
   return annotations;
 }
 
+std::string with_bot_mark(const std::string& name, bool is_bot) { return is_bot ? name + " (bot)" : name; }
+
 }  // namespace
+
+std::string sender_label(const v1::Message& message) {
+  return with_bot_mark(message.sender(), message.details().from_bot());
+}
 
 std::string format_annotations(const v1::Message& message) {
   const v1::MessageDetails& details = message.details();
@@ -109,8 +115,8 @@ std::string format_message(const v1::Message& message) {
   const std::string to = message.room_id() != 0 ? "#" + message.details().room()
                                                 : message.recipient() + (message.read() ? "" : " (unread)");
   return fmt::format("[{}] {} {} -> {}{}: {}", message.id(), local_time(message.sent_at()),
-                     base::escape_line(message.sender()), base::escape_line(to), format_annotations(message),
-                     base::escape_multiline(message.body(), kBodyIndent));
+                     base::escape_line(sender_label(message)), base::escape_line(to),
+                     format_annotations(message), base::escape_multiline(message.body(), kBodyIndent));
 }
 
 std::string format_thread_start(const v1::Message& message) {
@@ -159,9 +165,9 @@ std::string format_event(const v1::WatchResponse& event) {
 
 std::string format_profile(const v1::Profile& profile) {
   const bool has_both = !profile.display_name().empty() && !profile.about().empty();
-  const std::string line =
-      fmt::format("{:<16}  {:<6}  {}{}{}", profile.name(), profile.online() ? "online" : "",
-                  profile.display_name(), has_both ? ": " : "", profile.about());
+  const std::string line = fmt::format("{:<16}  {:<6}  {}{}{}", with_bot_mark(profile.name(), profile.bot()),
+                                       profile.online() ? "online" : "", profile.display_name(),
+                                       has_both ? ": " : "", profile.about());
   return base::escape_line(line.substr(0, line.find_last_not_of(' ') + 1));
 }
 

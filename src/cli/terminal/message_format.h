@@ -9,6 +9,9 @@
 
 namespace parley::cli {
 
+// Returns the name of the message's author, followed by " (bot)" for a bot. Unlike the other results in this
+// file, the text is not escaped.
+[[nodiscard]] std::string sender_label(const v1::Message& message);
 // Formats a message for a list: id, time, sender, recipient, annotations and body.
 [[nodiscard]] std::string format_message(const v1::Message& message);
 // Returns a message's annotations, such as " (edited) (👍 2)". Print them before the body, so that a sender
