@@ -54,6 +54,7 @@ nav:
   - Programming:
       - cli.md
       - api.md
+      - bots.md
       - protocol.md
   - Reference:
       - reference/cli.md
