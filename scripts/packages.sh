@@ -20,6 +20,7 @@ packages_test=(
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
   libnss3-tools=certutil zbar-tools=zbarimg zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
+  apprise=apprise python3-protobuf
   "${packages_package[@]}"
 )
 packages_lint=(
@@ -36,7 +37,9 @@ packages_containers=(
 )
 
 # Installing these packages would start a service. They are only unpacked into build/unpacked, where the tests find them.
-unpacked_test=(nginx=nginx caddy=caddy prometheus=prometheus pebble=pebble)
+unpacked_test=(
+  nginx=nginx caddy=caddy prometheus=prometheus pebble=pebble prometheus-alertmanager=prometheus-alertmanager
+)
 
 # apt_get ARGUMENT…: runs apt-get without prompts, as root or through sudo.
 apt_get() {

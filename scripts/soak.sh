@@ -16,6 +16,7 @@ Randomized tests
   raft [FACTOR]             run FACTOR times the usual number of randomized tests of the Raft core (default 50)
   wal [N]                   run N randomized tests of the log on a faulty disk (default 100,000)
   blobs [N]                 run N randomized tests of blob replication (default 10,000)
+  delivery [N]              run N seeds of the simulator for the delivery of pushes and webhooks (default 100,000)
   fuzz [SECONDS [NAME…]]    run libFuzzer on each parser of untrusted input (default 60 seconds each)
 
 The lab
@@ -42,6 +43,13 @@ Operations
   acme [TEST…]              issue and renew certificates from pebble on three nodes, while the leader or pebble fails
   manual                    run the commands of the operator's manual on bare Debian 12 machines (needs root)
   containers [IMAGE]        run the compose file with podman, with IMAGE or a newly built image (needs root)
+
+Push and webhooks
+  push [PART]               failover: 10,000 messages to 1,000 subscriptions while the leader is killed 20 times;
+                            latency: the time from a send to its push; cost: a send's CPU time beside idle and hanging
+                            subscriptions (default: all three parts)
+  push cost COMMIT          compare the cost of a send with that in an older release, which is built from COMMIT
+  alerts [N]                post Alertmanager's alerts while the leader is killed N times, and in storms (default 20)
 
 Hostile clients
   crowd                     measure sends beside 10,000 idle connections and 1,000 slow readers, over TLS
@@ -109,6 +117,11 @@ soak_blobs() {
   build_targets release blobs_test
   PARLEY_RUNS=${1:-10000} PARLEY_SEED=$((RANDOM * 1000000)) build/release/tests/blobs_test
 }
+soak_delivery() {
+  build_targets release delivery_test
+  PARLEY_RUNS=${1:-100000} PARLEY_SEED=$((RANDOM * 1000000)) build/release/tests/delivery_test \
+    --gtest_filter=DeliverySimulator.NothingDueIsSkipped
+}
 soak_fuzz() {
   build_targets fuzz parsers_fuzz
   python3 tests/fuzz/fuzz.py "${1:-60}" "${@:2}"
@@ -163,18 +176,22 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
-# Tests an upgrade from an older release, which is built from its commit on first use and kept in build/released.
-soak_upgrade() {
-  local commit folder
-  commit=$(release_commit "${1:-}")
-  folder=$REPO_ROOT/build/released/$commit
+# build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
+build_release() {
+  local folder=$REPO_ROOT/build/released/$1
   if [[ ! -x $folder/build/release/parleyd ]]; then
-    heading "building the release $commit"
+    heading "building the release $1"
     mkdir -p "$folder"
-    git archive "$commit" | tar -x -C "$folder"
+    git archive "$1" | tar -x -C "$folder"
     (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
   fi
-  PARLEY_RELEASED=$folder/build/release/parleyd run_cxx_soak upgrade 1
+}
+# Tests an upgrade from an older release.
+soak_upgrade() {
+  local commit
+  commit=$(release_commit "${1:-}")
+  build_release "$commit"
+  PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
 # Tests backups against SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program is taken
@@ -195,6 +212,20 @@ soak_ca_rotation() { run_python_soak ca_rotation "$@"; }
 soak_acme() { run_python_soak acme "$@"; }
 soak_manual() { require_packages manual && run_python_soak manual; }
 soak_containers() { require_packages containers && run_python_soak containers "$@"; }
+
+# ---- Push and webhooks
+
+soak_push() {
+  local commit
+  if [[ ${1:-} == cost && $# == 2 ]]; then
+    commit=$(release_commit "$2")
+    build_release "$commit"
+    PARLEY_BASELINE=$REPO_ROOT/build/released/$commit/build/release run_python_soak push cost
+  else
+    run_python_soak push "$@"
+  fi
+}
+soak_alerts() { run_python_soak alerts "$@"; }
 
 # ---- Hostile clients
 

@@ -1,0 +1,216 @@
+#!/usr/bin/env python3
+"""Tests and measures Web Push at full size, with 1,000 subscriptions on three nodes.
+
+    push_soak.py [failover | latency | cost]
+
+failover: sends 10,000 notifying messages while the leader is killed 20 times. Fails if a notification is missing.
+latency: measures the time from a send to its push without faults. Fails if p99 is a second or more.
+cost: measures a send's CPU time without subscriptions, beside idle ones, and beside hanging ones. Fails if a send costs
+5% more than the baseline. The baseline is the build in the folder PARLEY_BASELINE, or else this build without
+subscriptions.
+
+Without an argument, all three parts run.
+"""
+import json
+import math
+import os
+import random
+import statistics
+import sys
+import time
+import unittest
+from collections import defaultdict
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from contention import cpu_seconds
+from fixtures import PASSWORD, Cluster, wait_until
+from push_fixture import ACCEPTED, NO_RESPONSE, PushTest, message_id_of, notification_of
+from room_workload import User, create_room, start_with_users
+
+SUBSCRIBERS = 1_000
+SENDERS = 10
+MESSAGES = SUBSCRIBERS * SENDERS
+KILLS = 20
+ANNOUNCEMENTS = 5  # Additional messages that notify all subscribers at once.
+SENDS_PER_S = 100
+COST_ROUNDS = 9
+ALLOWED_COST_RATIO = 1.05
+
+# Identifies one conversation on one device, by the device's endpoint and the tag of the conversation's notifications.
+Stream = tuple[str, str]
+
+
+def percentile(values: list[float], fraction: float) -> float:
+    return sorted(values)[math.ceil(len(values) * fraction) - 1]
+
+
+def at_steady_rate(jobs: list[Callable[[], Any]]) -> None:
+    """Starts SENDS_PER_S jobs a second, on threads so that a slow job does not delay the next ones."""
+    started = time.monotonic()
+    with ThreadPoolExecutor(16) as pool:
+        futures = []
+        for number, job in enumerate(jobs):
+            time.sleep(max(0.0, started + number / SENDS_PER_S - time.monotonic()))
+            futures.append(pool.submit(job))
+    for future in futures:
+        future.result()
+
+
+class Push(PushTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.endpoints: dict[User, str] = {}
+        self.due: list[tuple[Stream, int, float]] = []  # Each due notification's stream, message id and time of sending.
+        self.arrived: dict[Stream, list[tuple[int, float]]] = defaultdict(list)  # Each push's message id and time of arrival.
+        self.push_count = 0
+
+    def start_with_accounts(self, cluster: Cluster) -> None:
+        self.nodes = cluster
+        users = start_with_users(cluster, SENDERS + SUBSCRIBERS)
+        self.senders, self.subscribers = users[:SENDERS], users[SENDERS:]
+
+    def subscribe_everyone(self, **service_options: int) -> None:
+        self.wait_for_newest_format(self.call("AccountService/LogIn", name="ann", password=PASSWORD)["token"])
+        self.endpoints = {user: self.subscribe(user.token, **service_options).endpoint for user in self.subscribers}
+
+    def notify(self, sender: User, notified: list[User], body: str, **destination: object) -> None:
+        """Sends a message, and records that it is due to the devices of `notified`."""
+        sent_at_s = time.time()
+        message = self.write("MessageService/SendMessage", sender.token, body=body, **destination)["message"]
+        self.due += [((self.endpoints[user], f"c{message['conversationId']}"), int(message["id"]), sent_at_s) for user in notified]
+
+    def direct_messages(self) -> list[Callable[[], Any]]:
+        """Returns a send from each sender to each subscriber, in random order.
+
+        Every message is alone in its conversation. It therefore needs a push of its own, and no later push can hide
+        that one was skipped.
+        """
+        pairs = [(sender, subscriber) for sender in self.senders for subscriber in self.subscribers]
+        random.shuffle(pairs)
+        return [lambda sender=sender, to=to: self.notify(sender, [to], f"hello {to.name}", recipient=to.name) for sender, to in pairs]
+
+    def announcement(self) -> Callable[[], Any]:
+        """Returns a send that notifies all subscribers, in a room that is created for it."""
+        owner = self.senders[0]
+        room = create_room(self.nodes, f"news {random.getrandbits(64):x}", [owner, *self.subscribers])
+        return lambda: self.notify(owner, self.subscribers, "@all news", roomId=room)
+
+    def missing(self) -> list[tuple[Stream, int]]:
+        """Fetches the new pushes, and returns the due notifications for which none has arrived."""
+        for push in self.service.pushes(self.push_count):
+            self.push_count += 1
+            if push["status"] == ACCEPTED:
+                self.arrived[push["endpoint"], notification_of(push)["tag"]].append((message_id_of(push), push["receivedUnixMs"] / 1_000))
+        return [(stream, message) for stream, message, _ in self.due if all(pushed != message for pushed, _ in self.arrived[stream])]
+
+    def wait_for_all_pushes(self) -> None:
+        def is_queue_empty() -> bool:
+            return not any(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids)
+        try:
+            # Ask the nodes first, because comparing all pushes takes enough CPU time to delay the remaining ones.
+            wait_until(lambda: is_queue_empty() and not self.missing(), "a push for every due notification", 300)
+        except AssertionError as failure:
+            missing = self.missing()
+            failure.add_note(f"{len(missing)} are missing, among them {missing[:5]}")
+            raise
+
+    def delays_s(self) -> list[float]:
+        """Returns the time from the start of each send to the arrival of its first push."""
+        return [self.arrived[stream][0][1] - sent_at_s for stream, _, sent_at_s in self.due]
+
+    def test_no_notification_is_missing_after_failovers(self) -> None:
+        self.start_with_accounts(self.sending_cluster(3, tls=False))
+        self.subscribe_everyone()
+        sends = self.direct_messages()
+        announcements = [self.announcement() for _ in range(ANNOUNCEMENTS)]
+        with ThreadPoolExecutor(1) as pool:
+            sending = pool.submit(at_steady_rate, sends)
+            for kill in range(KILLS):
+                # Spread the kills evenly over the direct messages.
+                due_before_kill = (kill + 0.5) * MESSAGES / KILLS + SUBSCRIBERS * (ANNOUNCEMENTS - len(announcements))
+                wait_until(lambda: len(self.due) >= due_before_kill or sending.done(), "more messages are sent")
+                if kill % (KILLS // ANNOUNCEMENTS) == 0:
+                    # Kill the leader while it sends the pushes for a large room.
+                    announcements.pop()()
+                    time.sleep(random.uniform(0.2, 0.8))
+                self.nodes.start_node(self.kill_leader())
+            sending.result()
+        self.wait_for_all_pushes()
+        pushes = sum(map(len, self.arrived.values()))
+        self.assertEqual(set(self.arrived), {stream for stream, _, _ in self.due}, "no push was sent that was not due")
+        print(f"\n{SUBSCRIBERS:,} subscriptions, {MESSAGES + ANNOUNCEMENTS:,} messages, {KILLS} killed leaders: none of {len(self.due):,} due "
+              f"notifications is missing, and {pushes - len(self.due):,} pushes were repeats; the longest delay was {max(self.delays_s()):.1f} s")
+
+    def test_pushes_leave_within_a_second(self) -> None:
+        """The subscribers are offline and each conversation gets one message, so no push waits on purpose."""
+        self.start_with_accounts(self.sending_cluster(3, tls=False))
+        self.subscribe_everyone()
+        at_steady_rate(self.direct_messages()[:30 * SENDS_PER_S])
+        self.wait_for_all_pushes()
+        delays_s = self.delays_s()
+        print(f"\nfrom the start of a send to its push, at {SENDS_PER_S} sends/s: p50 {1_000 * percentile(delays_s, 0.5):.0f} ms, "
+              f"p99 {1_000 * percentile(delays_s, 0.99):.0f} ms")
+
+        announce = self.announcement()
+        self.due.clear()
+        cpu_before_s = self.cpu_s()
+        announce()
+        self.wait_for_all_pushes()
+        print(f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
+              f"service's own work; at most {1e6 * (self.cpu_s() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
+        self.assertLess(percentile(delays_s, 0.99), 1)
+
+    def cpu_s(self) -> float:
+        return sum(cpu_seconds(process.pid) for process in self.nodes.running.values())
+
+    def start_clusters_to_compare(self) -> dict[str, Cluster]:
+        """Starts one cluster for each condition, all with the same accounts. The first one is the baseline."""
+        clusters = {}
+        if baseline := os.environ.get("PARLEY_BASELINE"):
+            clusters["the baseline build"] = self.cluster(3, "baseline")
+            clusters["the baseline build"].build = Path(baseline)
+            self.start_with_accounts(clusters["the baseline build"])
+        for name, status in (("no subscriptions", None), ("idle subscriptions", ACCEPTED), ("hanging subscriptions", NO_RESPONSE)):
+            clusters[name] = self.sending_cluster(3, name=name.split()[0], tls=False)
+            self.start_with_accounts(clusters[name])
+            if status is not None:
+                self.subscribe_everyone(status=status)
+        self.announcement()()  # Gives every subscription of the last cluster a push that never gets a response.
+        return clusters
+
+    def bench(self, cluster: Cluster) -> Any:
+        """The benchmark sends between accounts of its own, which have no subscriptions."""
+        report = self.cli("--json", "--servers", cluster.client_addresses(), "bench", "send", "--seconds", 4, "--warmup", 1)
+        return json.loads(report.splitlines()[-1])
+
+    def test_a_send_costs_no_more_than_without_push(self) -> None:
+        clusters = self.start_clusters_to_compare()
+        reports: dict[str, list[Any]] = {name: [] for name in clusters}
+        for _ in range(COST_ROUNDS):
+            for name in random.sample(list(clusters), len(clusters)):
+                reports[name].append(self.bench(clusters[name]))
+        wait_until(lambda: max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids) == SUBSCRIBERS,
+                   "the pushes to the hanging subscriptions are still queued")
+
+        baseline, *others = reports
+        print(f"\nrelative to the cluster with {baseline}, as the median and range of {COST_ROUNDS} rounds:")
+        costs = {}
+        for name in others:
+            cpu, throughput = ([own[key] / base[key] for own, base in zip(reports[name], reports[baseline])]
+                               for key in ("cpu_us_per_ack", "acknowledged_per_s"))
+            costs[name] = statistics.median(cpu)
+            print(f"{name}: CPU per send {costs[name]:.3f} ({min(cpu):.2f} to {max(cpu):.2f}), "
+                  f"throughput {statistics.median(throughput):.3f} ({min(throughput):.2f} to {max(throughput):.2f})")
+        self.assertLessEqual(max(costs.values()), ALLOWED_COST_RATIO, costs)
+
+
+PARTS = {"failover": Push.test_no_notification_is_missing_after_failovers, "latency": Push.test_pushes_leave_within_a_second,
+         "cost": Push.test_a_send_costs_no_more_than_without_push}
+
+if __name__ == "__main__":
+    if not set(sys.argv[1:]) <= set(PARTS):
+        sys.exit(__doc__)
+    unittest.main(argv=[sys.argv[0], *(PARTS[name].__qualname__ for name in sys.argv[1:])])
