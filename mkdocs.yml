@@ -38,6 +38,7 @@ nav:
       - operate/certificates.md
       - operate/one-address.md
       - operate/reverse-proxy.md
+      - operate/push.md
       - operate/monitor.md
       - operate/backup.md
       - operate/upgrade.md
