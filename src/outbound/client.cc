@@ -1,39 +1,19 @@
 #include "outbound/client.h"
 
-#include <algorithm>
 #include <map>
 #include <mutex>
 #include <utility>
 
 #include "base/net/host_resolver.h"
-#include "outbound/address_rules.h"
 #include "outbound/curl_session.h"
 #include "outbound/destination.h"
 #include "outbound/name_lookup.h"
+#include "outbound/request_checks.h"
 
 namespace parley::outbound {
 namespace {
 
 constexpr std::size_t kMaxIdleSessions = 8;
-
-// Returns true for text that HTTP allows as a method or as the name of a header.
-bool is_http_token(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) {
-    return c > ' ' && c <= '~' && !std::string_view("\"(),/:;<=>?@[\\]{}").contains(c);
-  });
-}
-
-// libcurl sends methods and headers as they are, so a line break in them would start another header.
-bool is_well_formed(const Request& request) {
-  return is_http_token(request.method) && std::ranges::all_of(request.headers, [](const auto& header) {
-           return is_http_token(header.first) &&
-                  header.second.find_first_of(std::string_view("\r\n\0", 3)) == std::string::npos;
-         });
-}
-
-std::unexpected<Failure> refuse_address(std::string message) {
-  return std::unexpected(Failure{FailureKind::address_refused, std::move(message)});
-}
 
 }  // namespace
 
@@ -44,14 +24,11 @@ struct Client::State {
   [[nodiscard]] std::expected<Destination, Failure> find_destination(
       const Request& request, std::chrono::steady_clock::time_point deadline,
       const std::stop_token& stop) const {
-    auto destination = parse_destination(request.url);
+    auto destination = check_request(request);
     if (!destination) {
       return destination;
     }
     const bool is_restricted = request.source == UrlSource::api;
-    if (is_restricted && !destination->is_https) {
-      return refuse_address("the URL must begin with https://");
-    }
     // Resolve the host name on this node if the address rules must check its addresses, or if there is no
     // proxy. Otherwise leave the lookup to the proxy, because a machine behind a proxy often has no DNS.
     if (!destination->is_host_numeric && (is_restricted || options.proxy.empty())) {
@@ -62,13 +39,10 @@ struct Client::State {
       }
       destination->addresses = *std::move(addresses);
     }
-    const auto is_permitted = [this](const std::string& address) {
-      return is_address_permitted(address, options.allowed_networks);
-    };
-    if (is_restricted && !std::ranges::all_of(destination->addresses, is_permitted)) {
-      return refuse_address(destination->host +
-                            " has a private or special address; the operator can allow its network with the "
-                            "setting outgoing-allow");
+    if (is_restricted) {
+      if (const auto permitted = check_addresses(*destination, options.allowed_networks); !permitted) {
+        return std::unexpected(permitted.error());
+      }
     }
     return destination;
   }
@@ -110,11 +84,6 @@ Client::~Client() {
 
 Result Client::send(const Request& request, const std::stop_token& stop) {
   const auto deadline = std::chrono::steady_clock::now() + request.timeout;
-  if (!is_well_formed(request)) {
-    return std::unexpected(
-        Failure{FailureKind::invalid_request,
-                "the request's method or one of its headers contains a forbidden character"});
-  }
   const auto destination = state_->find_destination(request, deadline, stop);
   if (!destination) {
     return std::unexpected(destination.error());

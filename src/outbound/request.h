@@ -44,6 +44,8 @@ struct Request {
   std::size_t max_response_bytes = std::size_t{1} << 20;
   std::string trusted_cas_pem;  // If empty, the system's CAs are trusted.
   std::optional<AwsSigning> aws_signing;
+  // If true, a body above `max_response_bytes` is not a failure. The response then has an empty body.
+  bool discards_large_response = false;
 };
 
 // A response with any status. Redirects are returned, and never followed.

@@ -1,0 +1,47 @@
+// AddressCache resolves host names in the background and remembers their addresses, so that the thread which
+// runs all concurrent requests never waits for DNS. Users choose the names, so the number of entries and of
+// lookup threads is bounded. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "outbound/name_lookup.h"
+
+namespace parley::outbound {
+
+class AddressCache {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+  using Addresses = std::vector<std::string>;
+
+  static constexpr std::size_t kMaxHosts = 1'024;
+  static constexpr std::size_t kMaxRunningLookups = 256;
+
+  // `on_lookup_finished` runs on the lookup's thread, but never after this object is destroyed. It must not
+  // block or call find(). A lookup cannot be cancelled, so `lookup` may still be running by then.
+  AddressCache(
+      Lookup lookup, std::function<void()> on_lookup_finished,
+      std::function<Time()> clock = [] { return std::chrono::steady_clock::now(); });
+  ~AddressCache();
+  AddressCache(const AddressCache&) = delete;
+  AddressCache& operator=(const AddressCache&) = delete;
+
+  // Returns the host's addresses, which are empty if DNS does not know the name. Returns nullopt if the
+  // caller must wait for a lookup, and call again after `on_lookup_finished`.
+  //
+  // Addresses that are older than a minute are still returned, while a lookup refreshes them. If that lookup
+  // fails, the old addresses stay in use, so that deliveries continue during an outage of DNS.
+  [[nodiscard]] std::optional<Addresses> find(const std::string& host);
+
+ private:
+  struct Shared;
+  const std::shared_ptr<Shared> shared_;  // The lookup threads share the ownership.
+};
+
+}  // namespace parley::outbound
