@@ -21,25 +21,6 @@ std::unexpected<SettingError> invalid_setting(std::string key, std::string messa
   return std::unexpected(SettingError{std::move(key), std::move(message)});
 }
 
-SettingResult<std::string> load_secret(const std::string& path) {
-  constexpr std::size_t kMaxKeyFileBytes = std::size_t{1} << 20U;
-  if (path.empty()) {
-    return "";
-  }
-  const auto bytes = base::read_regular_file(path, kMaxKeyFileBytes);
-  if (!bytes) {
-    // The key is not read with read_text_file(), which would alter a binary key. That function is called here
-    // only to obtain a message that says why the file cannot be read.
-    const auto text = base::read_text_file(path);
-    return invalid_setting("backup-key-file", text ? "cannot read " + path : text.error());
-  }
-  auto secret = secret_from_key_file(*bytes);
-  if (!secret) {
-    return invalid_setting("backup-key-file", path + ": " + secret.error().message);
-  }
-  return *std::move(secret);
-}
-
 SettingResult<S3Credentials> load_s3_credentials(const std::string& path) {
   if (path.empty()) {
     const auto variable = [](const char* name) {
@@ -117,7 +98,7 @@ SettingResult<LoadedSettings> load_settings(const RepositorySettings& settings) 
              std::filesystem::exists(status) && !std::filesystem::is_directory(status)) {
     return invalid_setting("backup-to", settings.location + " is not a folder");
   }
-  auto secret = load_secret(settings.key_file);
+  auto secret = read_backup_key(settings.key_file);
   if (!secret) {
     return std::unexpected(secret.error());
   }
@@ -126,6 +107,25 @@ SettingResult<LoadedSettings> load_settings(const RepositorySettings& settings) 
 }
 
 }  // namespace
+
+std::expected<std::string, SettingError> read_backup_key(const std::string& path) {
+  constexpr std::size_t kMaxKeyFileBytes = std::size_t{1} << 20U;
+  if (path.empty()) {
+    return "";
+  }
+  const auto bytes = base::read_regular_file(path, kMaxKeyFileBytes);
+  if (!bytes) {
+    // The key is not read with read_text_file(), which would alter a binary key. That function is called here
+    // only to obtain a message that says why the file cannot be read.
+    const auto text = base::read_text_file(path);
+    return invalid_setting("backup-key-file", text ? "cannot read " + path : text.error());
+  }
+  auto secret = secret_from_key_file(*bytes);
+  if (!secret) {
+    return invalid_setting("backup-key-file", path + ": " + secret.error().message);
+  }
+  return *std::move(secret);
+}
 
 RepositorySettings read_repository_settings(const SettingLookup& lookup) {
   return {.location = std::string(base::trimmed(lookup("backup-to"))),

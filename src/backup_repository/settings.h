@@ -31,6 +31,9 @@ struct SettingError {
 // Returns the text of the setting with the given name, or an empty string if it is not set.
 using SettingLookup = std::function<std::string(std::string_view key)>;
 
+// Returns the secret in the file that `backup-key-file` names, or empty text if `path` is empty.
+[[nodiscard]] std::expected<std::string, SettingError> read_backup_key(const std::string& path);
+
 // Collects the settings without checking them.
 [[nodiscard]] RepositorySettings read_repository_settings(const SettingLookup& lookup);
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -44,5 +45,18 @@ class CallWorkers {
   std::atomic<bool> is_stopping_ = false;
   std::vector<std::jthread> threads_;
 };
+
+// Runs `work`, which returns a response or an error, on one of `workers`, and passes its result to `reply`.
+template <class Response, class Work>
+void serve_call(CallWorkers& workers, node::Deadline deadline,
+                std::move_only_function<void(base::Result<Response>)> reply, Work work) {
+  workers.submit(deadline, [reply = std::move(reply), work](std::optional<base::Error> refusal) mutable {
+    if (refusal) {
+      reply(std::unexpected(*std::move(refusal)));
+    } else {
+      reply(work());
+    }
+  });
+}
 
 }  // namespace parley::operations

@@ -1,9 +1,13 @@
 #include "operations/operations.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <mutex>
 #include <utility>
 #include <vector>
 
+#include "backup_repository/settings.h"
 #include "node/replica.h"
 #include "operations/backups/backup_task.h"
 #include "operations/ca_rotation/ca_rotation.h"
@@ -14,24 +18,39 @@
 #include "operations/cluster/task_thread.h"
 #include "operations/health/api_messages.h"
 #include "operations/health/health_checks.h"
+#include "operations/integrations.h"
+#include "operations/integrations/node_chat_access.h"
 #include "operations/public_certificate/public_certificate_task.h"
 #include "operations/secrets/secret_records.h"
+#include "outbound/concurrent_client.h"
 #include "service/operations_api.h"
 
 namespace parley::operations {
 namespace {
 
-// Runs `work`, which returns a response or an error, on one of `workers`.
-template <class Response, class Work>
-void serve_call(CallWorkers& workers, node::Deadline deadline, service::OperationsApi::Reply<Response> reply,
-                Work work) {
-  workers.submit(deadline, [reply = std::move(reply), work](std::optional<base::Error> refusal) mutable {
-    if (refusal) {
-      reply(std::unexpected(*std::move(refusal)));
-    } else {
-      reply(work());
-    }
-  });
+// Returns how many pushes and calls may be in flight. Each may need a socket, and most of the process's file
+// descriptors must remain for clients.
+std::size_t max_deliveries_in_flight() {
+  const std::size_t wanted = delivery::Limits().max_in_flight;
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) {
+    return wanted;
+  }
+  return std::clamp<std::size_t>(files.rlim_cur / 16, 2, wanted);
+}
+
+IntegrationsSettings integrations_settings(const OperationsSettings& settings,
+                                           const std::shared_ptr<tls::Keyring>& keyring) {
+  // The file is read for each use, as it is for each backup, so that both use the same key after a change.
+  auto read_backup_key = [path = settings.backup_key_file] {
+    return backup_repository::read_backup_key(path).value_or("");
+  };
+  return {.keys = {.keyring = keyring,
+                   .accepts_plaintext = settings.accepts_plaintext,
+                   .read_backup_key = std::move(read_backup_key)},
+          .push_contact = settings.push_contact,
+          .allowed_networks = settings.outgoing.allowed_networks,
+          .limits = {.max_in_flight = max_deliveries_in_flight()}};
 }
 
 // Returns the error of `result`, or else the response that `fill` builds from its value.
@@ -51,6 +70,9 @@ class Operations::Parts final : public service::OperationsApi {
  public:
   Parts(node::Replica& replica, const std::shared_ptr<tls::Keyring>& keyring, OperationsSettings settings)
       : cluster_(replica),
+        chat_(replica, cluster_),
+        concurrent_sender_(settings.outgoing, max_deliveries_in_flight() + TestPushSender::kMaxRunningTests),
+        integrations_(cluster_, chat_, concurrent_sender_, integrations_settings(settings, keyring)),
         sender_(std::move(settings.outgoing)),
         secrets_(cluster_, keyring),
         makes_backups_(settings.backups.has_value()),
@@ -65,7 +87,8 @@ class Operations::Parts final : public service::OperationsApi {
                  .data_folder = std::move(settings.data_folder),
                  .keyring = keyring,
                  .accepts_plaintext = settings.accepts_plaintext,
-                 .uses_acme = settings.acme.has_value()}) {
+                 .uses_acme = settings.acme.has_value()},
+                [this] { return integrations_.findings(); }) {
     if (settings.acme && keyring) {
       certificate_.emplace(*std::move(settings.acme), cluster_, secrets_, restore_guard_, *keyring, sender_);
     }
@@ -76,6 +99,7 @@ class Operations::Parts final : public service::OperationsApi {
 
   void start() {
     cluster_.start();
+    integrations_.start();
     const std::scoped_lock lock(threads_mutex_);
     if (certificate_) {
       threads_.push_back(std::make_unique<TaskThread>("certificate", *certificate_));
@@ -96,12 +120,18 @@ class Operations::Parts final : public service::OperationsApi {
     for (const auto& thread : threads) {
       thread->request_stop();
     }
+    integrations_.request_stop();
     // Ends the calls in which tasks and workers are blocked, so that the joins below are brief.
     cluster_.stop();
     health_workers_.stop();
     operator_workers_.stop();
+    integrations_.stop();
+    // The callback of a test push responds to an API call, so it must run before the Service is destroyed.
+    concurrent_sender_.shut_down();
     threads.clear();
   }
+
+  [[nodiscard]] service::IntegrationsApi& integrations() { return integrations_; }
 
   void get_health(node::Deadline deadline, Reply<v1::GetHealthResponse> reply) override {
     serve_call(health_workers_, deadline, std::move(reply), [this] { return checks_.get_health(); });
@@ -159,7 +189,7 @@ class Operations::Parts final : public service::OperationsApi {
 
   void confirm_restore(node::Deadline deadline, Reply<v1::ConfirmRestoreResponse> reply) override {
     serve_call(operator_workers_, deadline, std::move(reply), [this] {
-      return to_response<v1::ConfirmRestoreResponse>(restore_guard_.confirm(),
+      return to_response<v1::ConfirmRestoreResponse>(end_rehearsal(),
                                                      [this](auto& out, bool was_unconfirmed) {
                                                        wake_tasks();
                                                        out.set_was_unconfirmed(was_unconfirmed);
@@ -167,9 +197,22 @@ class Operations::Parts final : public service::OperationsApi {
     });
   }
 
-  [[nodiscard]] service::OperationsMetrics metrics() const override { return monitor_.metrics(); }
+  [[nodiscard]] service::OperationsMetrics metrics() const override {
+    service::OperationsMetrics metrics = monitor_.metrics();
+    metrics.delivery = integrations_.metrics();
+    return metrics;
+  }
 
  private:
+  // Returns whether the cluster was a rehearsal. Lost keys are replaced first, so that delivery can start as
+  // soon as the rehearsal has ended.
+  base::Result<bool> end_rehearsal() {
+    if (const auto replaced = integrations_.replace_unreadable_keys(); !replaced) {
+      return std::unexpected(replaced.error());
+    }
+    return restore_guard_.confirm();
+  }
+
   TaskSources task_sources() {
     return {.public_certificate =
                 [this] { return certificate_ ? std::optional(certificate_->status()) : std::nullopt; },
@@ -180,6 +223,7 @@ class Operations::Parts final : public service::OperationsApi {
   // Lets the tasks notice at once what an operator's call has changed. A task with nothing to do just waits
   // again.
   void wake_tasks() {
+    integrations_.wake();
     const std::scoped_lock lock(threads_mutex_);
     for (const auto& thread : threads_) {
       thread->wake();
@@ -187,6 +231,9 @@ class Operations::Parts final : public service::OperationsApi {
   }
 
   NodeClusterAccess cluster_;
+  NodeChatAccess chat_;
+  outbound::ConcurrentClient concurrent_sender_;
+  Integrations integrations_;
   outbound::Client sender_;
   SecretRecords secrets_;
   RestoreGuard restore_guard_{cluster_};
@@ -215,5 +262,7 @@ void Operations::start() { parts_->start(); }
 void Operations::stop() { parts_->stop(); }
 
 service::OperationsApi& Operations::api() { return *parts_; }
+
+service::IntegrationsApi& Operations::integrations() { return parts_->integrations(); }
 
 }  // namespace parley::operations

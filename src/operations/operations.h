@@ -1,4 +1,5 @@
-// Operations owns a node's background tasks, and serves the methods of OperationsService from them.
+// Operations owns a node's background tasks, and serves the methods of OperationsService and the
+// outgoing side of push and webhooks from them.
 //
 // Create it after the replica and before the Service, and destroy it after the Service. Only the thread that
 // created it may call start() and stop().
@@ -12,13 +13,15 @@
 #include "operations/backups/backup_settings.h"
 #include "operations/public_certificate/settings.h"
 #include "outbound/client.h"
+#include "web_push/contact.h"
 
 namespace parley::node {
 class Replica;
 }
 namespace parley::service {
+class IntegrationsApi;
 class OperationsApi;
-}
+}  // namespace parley::service
 namespace parley::tls {
 class Keyring;
 }
@@ -33,6 +36,10 @@ struct OperationsSettings {
   // Empty if ACME is off. Ignored if the node runs without TLS.
   std::optional<PublicCertificateSettings> acme;
   std::optional<BackupSettings> backups;  // Empty if this node makes no backups.
+  // The setting `backup-key-file`, or empty. It is set even if this node makes no backups, because the key
+  // also recovers the keys for push and webhooks after a restore.
+  std::string backup_key_file;
+  std::optional<web_push::Contact> push_contact;  // Empty if no setting gives a usable address.
   // Calls gateway::PeerTransport::renew_connections(). A CA rotation uses it to replace the peer connections
   // that still use outdated certificates. Returns true once none is left to replace.
   std::function<bool()> renew_peer_connections;
@@ -53,6 +60,7 @@ class Operations {
   void stop();
 
   [[nodiscard]] service::OperationsApi& api();
+  [[nodiscard]] service::IntegrationsApi& integrations();
 
  private:
   class Parts;

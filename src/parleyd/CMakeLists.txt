@@ -5,7 +5,7 @@ parley_library(parley_parleyd
     set_aside.cc setting_values.cc signals_and_restart.cc stderr_log_writer.cc systemd.cc
   DEPENDS
     parley_backup_repository parley_operations_backups parley_operations_public_certificate parley_outbound
-    parley_args parley_base parley_version parley_chat parley_http_client parley_node parley_tls parley_wal
+    parley_args parley_base parley_version parley_chat parley_http_client parley_node parley_tls parley_wal parley_web_push
     PkgConfig::systemd tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
 parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway parley_operations)
 # parleyd uses tcmalloc for speed. jemalloc and mimalloc are as fast, but they hang under libfaketime.

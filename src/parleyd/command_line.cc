@@ -79,6 +79,10 @@ constexpr Flag kFlags[] = {
      "Send requests to other services, such as ACME and S3, through this HTTP proxy (default: none)"},
     {kOutgoingGroup, "--outgoing-allow", "ADDRESS[/BITS],...",
      "Let URLs that are set through the API reach these private networks (default: none)"},
+    {kOutgoingGroup, "--outgoing-ca", "FILE",
+     "Trust the CAs in this PEM file, besides the system's, for pushes and webhooks (default: none)"},
+    {kOutgoingGroup, "--push-contact", "ADDRESS",
+     "Your e-mail address or https:// URL for push services (default: --acme-email or --advertise-http)"},
 
     {kBackupGroup, "--backup-to", "DIR|s3://BUCKET/PREFIX",
      "Write scheduled backups to this location (default: off)"},

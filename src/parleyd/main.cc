@@ -78,6 +78,7 @@ node::ReplicaOptions replica_options(const Options& options, const MembershipRec
 service::ServiceOptions service_options(gateway::Metrics& metrics, operations::Operations& tasks) {
   service::ServiceOptions options;
   options.operations = &tasks.api();
+  options.integrations = &tasks.integrations();
   options.version = base::version();
   // Use at most half of the cores, so that password hashing cannot starve message traffic.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);
@@ -212,6 +213,8 @@ operations::OperationsSettings operations_settings(const Options& options, const
       .outgoing = options.outgoing,
       .acme = options.acme,
       .backups = options.backups,
+      .backup_key_file = options.restore_repository.key_file,
+      .push_contact = options.push_contact,
       .renew_peer_connections = [&transport = network.transport] { return transport.renew_connections(); }};
   if (settings.acme) {
     settings.acme->answers_http = network.gateway.redirect_port().has_value();

@@ -56,17 +56,43 @@ Parsed<void> fill_outgoing(const Settings& settings, Options& options) {
   return {};
 }
 
-Parsed<std::string> read_acme_ca(const Settings& settings, Options& options) {
-  const auto path = path_of(settings, "acme-ca");
+// Returns the CAs in the PEM file that the setting `key` names, or empty text if it is not set.
+Parsed<std::string> read_ca_file(const Settings& settings, std::string_view key, Options& options) {
+  const auto path = path_of(settings, key);
   if (!path || path->empty()) {
     return path;
   }
   const auto trust = tls::load_trust(*path);
   if (!trust) {
-    return setting_error(find_setting(settings, "acme-ca"), trust.error());
+    return setting_error(find_setting(settings, key), trust.error());
   }
   options.operations_files.push_back(*path);
   return trust->authorities_pem;
+}
+
+Parsed<void> fill_delivery(const Settings& settings, Options& options) {
+  auto extra_cas = read_ca_file(settings, "outgoing-ca", options);
+  if (!extra_cas) {
+    return std::unexpected(std::move(extra_cas).error());
+  }
+  options.outgoing.extra_cas_pem = *std::move(extra_cas);
+  if (const Setting setting = find_setting(settings, "push-contact"); !setting.text.empty()) {
+    auto contact = web_push::Contact::parse(setting.text);
+    if (!contact) {
+      return setting_error(setting, contact.error());
+    }
+    options.push_contact = *std::move(contact);
+    return {};
+  }
+  // These settings have other purposes, so it is not a mistake if neither is a usable contact.
+  for (const std::string& text :
+       {find_setting(settings, "acme-email").text, base::url_of(options.advertise_http)}) {
+    if (auto contact = web_push::Contact::parse(text)) {
+      options.push_contact = *std::move(contact);
+      break;
+    }
+  }
+  return {};
 }
 
 // Checks that the other settings are compatible with obtaining a certificate from an ACME server.
@@ -121,7 +147,7 @@ Parsed<void> fill_acme(const Settings& settings, Options& options) {
   if (!email) {
     return setting_error(contact, email.error());
   }
-  const auto trusted = read_acme_ca(settings, options);
+  const auto trusted = read_ca_file(settings, "acme-ca", options);
   if (!trusted) {
     return std::unexpected(trusted.error());
   }
@@ -209,7 +235,7 @@ Parsed<void> fill_operations_options(const Settings& settings, Options& options)
       (!options.restore_file.empty() || options.recover_alone || options.set_aside)) {
     return {};
   }
-  for (const auto fill : {fill_acme, fill_redirect, fill_backups}) {
+  for (const auto fill : {fill_acme, fill_redirect, fill_backups, fill_delivery}) {
     if (auto filled = fill(settings, options); !filled) {
       return filled;
     }

@@ -1,5 +1,5 @@
 // Validates the settings of a node's background work: automatic certificates, the redirect port, outgoing
-// requests and scheduled backups.
+// requests, push and scheduled backups.
 #pragma once
 
 #include "parleyd/options.h"

@@ -18,6 +18,7 @@
 #include "operations/public_certificate/settings.h"
 #include "outbound/client.h"
 #include "parleyd/command_line.h"
+#include "web_push/contact.h"
 
 namespace parley::parleyd {
 
@@ -55,8 +56,10 @@ struct Options {
   // True if `redirect-http` is not set. The node then starts even if it cannot bind the `redirect` port.
   bool is_redirect_default = false;
   outbound::ClientOptions outgoing;
+  // The first usable address among `push-contact`, `acme-email` and `advertise-http`, if there is one.
+  std::optional<web_push::Contact> push_contact;
   std::optional<operations::BackupSettings> backups;
-  // The paths of the files that the ACME and backup settings refer to, such as `acme-ca`. `parleyd
+  // The paths of the files that the ACME, outgoing and backup settings refer to, such as `acme-ca`. `parleyd
   // check-config` verifies that the user as whom the service runs can read them.
   std::vector<std::string> operations_files;
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.

@@ -65,6 +65,8 @@ TEST(OperationsOptions, AMistakeIsReportedWithItsSettingAndItsCause) {
       {{"--outgoing-allow", "10.0.0.1", "--outgoing-allow", "10.0.0.2"}, "commas between the networks"},
       {{"--outgoing-proxy", "proxy.invalid:3128"}, "--outgoing-proxy: .*must begin with https:// or http://"},
       {{"--outgoing-proxy", "http://ann:pa/ss@proxy.invalid:3128"}, "--outgoing-proxy: .*percent-encode"},
+      {{"--outgoing-ca", "/absent/ca.pem"}, "--outgoing-ca: .*/absent/ca.pem"},
+      {{"--push-contact", "ann@localhost"}, "--push-contact: .*public domain"},
       {{"--backup-to", "/backups", "--backup-every", "often"}, "--backup-every: "},
       {{"--backup-to", "s3://bucket/chat"}, "s3-endpoint"},
       {{"--restore-name", "a"}, "--restore-name: requires --restore"},
@@ -83,6 +85,18 @@ TEST(OperationsOptions, AProxyMayHaveAPasswordWhichNoMessageShows) {
   EXPECT_FALSE(refused.error().text.contains("hunter2"));
 }
 
+TEST(OperationsOptions, ThePushContactIsTheFirstUsableAddress) {
+  const auto contact_of = [](const Arguments& arguments) {
+    const auto contact = accepted_options(arguments).push_contact;
+    return contact ? contact->uri() : "none";
+  };
+  EXPECT_EQ(contact_of(with_acme({"--acme-email", "ann@example.org", "--push-contact", " bob@example.org "})),
+            "mailto:bob@example.org");
+  EXPECT_EQ(contact_of(with_acme({"--acme-email", "ann@example.org"})), "mailto:ann@example.org");
+  EXPECT_THAT(contact_of(with_acme()), ::testing::StartsWith("https://chat.example.org"));
+  EXPECT_EQ(contact_of({}), "none");
+}
+
 TEST(OperationsOptions, TheSettingsFileConfiguresBackups) {
   const test::TestFolder folder;
   const std::string path = folder.path() + "/parleyd.toml";
@@ -93,8 +107,8 @@ TEST(OperationsOptions, TheSettingsFileConfiguresBackups) {
 }
 
 TEST(OperationsOptions, AMissingFileDoesNotPreventARecovery) {
-  const Arguments broken =
-      with_acme({"--acme-ca", "/absent", "--backup-to", "/b", "--backup-key-file", "/absent"});
+  const Arguments broken = with_acme({"--acme-ca", "/absent", "--outgoing-ca", "/absent", "--backup-to", "/b",
+                                      "--backup-key-file", "/absent"});
   for (Arguments mode :
        {Arguments{"--recover-alone"}, {"--set-aside"}, {"--restore", "a.backup", "--force"}}) {
     mode.insert(mode.end(), broken.begin(), broken.end());

@@ -87,13 +87,12 @@ node::NodeStatus NodeClusterAccess::status() const { return node_.status(); }
 // not renew certificates or prune backups at the wrong time.
 std::int64_t NodeClusterAccess::now_unix_s() const { return node_.server_time_unix_ms() / 1000; }
 
-template <class T>
-base::Result<T> NodeClusterAccess::query_state(node::ReadMode mode,
-                                               std::function<base::Result<T>(chat::Reader&)> query) {
-  return waiter_->call<T>(base::Outcome::refused, [&](const auto& done) {
+base::Result<void> NodeClusterAccess::visit_state(node::ReadMode mode,
+                                                  std::function<void(chat::Reader&)> visit) {
+  return waiter_->call<void>(base::Outcome::refused, [&](const auto& done) {
     node_.read(
         mode, record_call_deadline(),
-        [done, query = std::move(query)](base::Result<chat::Reader*> reader, const node::AsOf&) {
+        [done, visit = std::move(visit)](base::Result<chat::Reader*> reader, const node::AsOf&) {
           if (!reader) {
             done(std::unexpected(reader.error()));
           } else if ((*reader)->cluster_id().is_none()) {
@@ -102,7 +101,8 @@ base::Result<T> NodeClusterAccess::query_state(node::ReadMode mode,
             done(std::unexpected(base::refused(base::Code::unavailable, "NOT_FOUNDED",
                                                "This node has not received the cluster's state yet.")));
           } else {
-            done(query(**reader));
+            visit(**reader);
+            done(base::Result<void>());
           }
         });
   });

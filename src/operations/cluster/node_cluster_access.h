@@ -1,7 +1,10 @@
 // NodeClusterAccess implements ClusterAccess with a running node. Thread-safe.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "node/requests/direct_requests.h"
 #include "operations/cluster/cluster_access.h"
@@ -32,13 +35,25 @@ class NodeClusterAccess final : public ClusterAccess {
                                               std::chrono::milliseconds timeout) override;
   void set_handler(std::string topic, PeerRequestHandler handler) override;
 
+  // Runs `query` on one of the node's reader threads, and waits for its result. If stop() ends the wait, the
+  // query may still run later, so it must capture by value.
+  template <class T>
+  [[nodiscard]] base::Result<T> query_state(node::ReadMode mode,
+                                            std::function<base::Result<T>(chat::Reader&)> query) {
+    const auto result = std::make_shared<std::optional<base::Result<T>>>();
+    auto visited = visit_state(
+        mode, [result, query = std::move(query)](chat::Reader& reader) { result->emplace(query(reader)); });
+    if (!visited) {
+      return std::unexpected(std::move(visited).error());
+    }
+    return std::move(**result);
+  }
+
  private:
   class Waiter;
 
-  // Runs `query` on one of the node's reader threads, and waits for its result.
-  template <class T>
-  [[nodiscard]] base::Result<T> query_state(node::ReadMode mode,
-                                            std::function<base::Result<T>(chat::Reader&)> query);
+  // Runs `visit` on one of the node's reader threads, and waits until it has returned.
+  [[nodiscard]] base::Result<void> visit_state(node::ReadMode mode, std::function<void(chat::Reader&)> visit);
   [[nodiscard]] base::Result<void> check_records_supported();
   [[nodiscard]] base::Result<chat::CommandResult> propose(const Record& record, std::int64_t request_unix_ms);
 

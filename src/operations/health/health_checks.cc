@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <future>
 
 #include "health/diagnosis.h"
 #include "health/restart_check.h"
@@ -59,16 +60,21 @@ health::TaskStates to_task_states(const TaskSample& sample) {
 
 }  // namespace
 
-HealthChecks::HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local)
+HealthChecks::HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local,
+                           std::function<v1::GetHealthResponse()> ask_for_delivery_findings)
     : cluster_(cluster),
       tasks_(tasks),
       data_option_(data_option_for(local.data_folder)),
-      reports_(cluster, std::move(local)) {}
+      reports_(cluster, std::move(local)),
+      ask_for_delivery_findings_(std::move(ask_for_delivery_findings)) {}
 
-std::vector<health::NodeObservation> HealthChecks::recent_reports(const node::NodeStatus& status) {
+HealthChecks::PeerReports HealthChecks::recent_reports(const node::NodeStatus& status) {
   const std::scoped_lock lock(cache_mutex_);
   if (std::chrono::steady_clock::now() >= cache_expires_at_) {
-    cached_reports_ = reports_.collect(status);
+    auto delivery = std::async(std::launch::async, [this] {
+      return ask_for_delivery_findings_ ? ask_for_delivery_findings_() : v1::GetHealthResponse();
+    });
+    cached_reports_ = {.nodes = reports_.collect(status), .delivery = delivery.get()};
     cache_expires_at_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   }
   return cached_reports_;
@@ -82,20 +88,23 @@ v1::GetHealthResponse HealthChecks::get_health() {
     response.mutable_checked_at()->set_seconds(cluster_.now_unix_s());
     return response;
   }
-  const std::vector<health::NodeObservation> nodes = recent_reports(status);
+  const PeerReports reports = recent_reports(status);
   const TaskSample sample = tasks_.sample();
   const std::int64_t now_unix_s = cluster_.now_unix_s();
   const std::string self = fmt::format("node {}", status.self.value());
   std::vector<health::Finding> findings =
-      health::diagnose(nodes, status.writable, {.node = self, .machine = self});
+      health::diagnose(reports.nodes, status.writable, {.node = self, .machine = self});
   std::ranges::move(health::diagnose_tasks(to_task_states(sample), now_unix_s), std::back_inserter(findings));
-  for (health::Finding& finding : findings) {
-    if (finding.command.starts_with("parley ")) {
-      finding.command += data_option_;
-    }
+  for (const health::Finding& finding : findings) {
     *response.add_findings() = to_message(finding);
   }
-  for (const health::NodeObservation& node : nodes) {
+  response.mutable_findings()->MergeFrom(reports.delivery.findings());
+  for (v1::Finding& finding : *response.mutable_findings()) {
+    if (finding.command().starts_with("parley ")) {
+      finding.mutable_command()->append(to_valid_utf8(data_option_));
+    }
+  }
+  for (const health::NodeObservation& node : reports.nodes) {
     *response.add_nodes() = to_message(node, now_unix_s);
   }
   if (sample.backups) {

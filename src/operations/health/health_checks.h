@@ -3,12 +3,14 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
 
 #include "operations/health/node_reports.h"
 #include "operations/health/task_monitor.h"
+#include "parley/v1/api.pb.h"
 
 namespace parley::operations {
 
@@ -16,15 +18,23 @@ class HealthChecks {
  public:
   // Registers the handler that answers other nodes' requests for this node's health report. ClusterAccess
   // requires all handlers to be set before the background tasks start, so construct this object before then.
-  HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local);
+  // `ask_for_delivery_findings` returns a response that holds only the findings about push and webhooks.
+  HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local,
+               std::function<v1::GetHealthResponse()> ask_for_delivery_findings = {});
 
   [[nodiscard]] v1::GetHealthResponse get_health();
   [[nodiscard]] v1::CheckRestartResponse check_restart();
 
  private:
+  // The parts of a response that come from other nodes.
+  struct PeerReports {
+    std::vector<health::NodeObservation> nodes;
+    v1::GetHealthResponse delivery;
+  };
+
   // Returns reports that are at most a second old. However many admins ask, the peers therefore get at most
-  // one request a second from this node.
-  [[nodiscard]] std::vector<health::NodeObservation> recent_reports(const node::NodeStatus& status);
+  // one request of each kind a second from this node.
+  [[nodiscard]] PeerReports recent_reports(const node::NodeStatus& status);
 
   ClusterAccess& cluster_;
   TaskMonitor& tasks_;
@@ -32,8 +42,9 @@ class HealthChecks {
   // node's data folder by itself.
   const std::string data_option_;
   NodeReports reports_;
+  const std::function<v1::GetHealthResponse()> ask_for_delivery_findings_;
   std::mutex cache_mutex_;
-  std::vector<health::NodeObservation> cached_reports_;
+  PeerReports cached_reports_;
   std::chrono::steady_clock::time_point cache_expires_at_;
 };
 

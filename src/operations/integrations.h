@@ -1,0 +1,86 @@
+// Integrations owns a node's parts for Web Push and outgoing webhooks (integrations/README.md), and serves
+// the service layer's IntegrationsApi from them.
+//
+// Thread-safe, except that only the thread that created it may call start(), request_stop() and stop().
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "base/net/ip_network.h"
+#include "operations/call_workers.h"
+#include "operations/cluster/task_thread.h"
+#include "operations/integrations/delivery_task.h"
+#include "operations/integrations/test_push_sender.h"
+#include "service/integrations_api.h"
+
+namespace parley::operations {
+
+struct IntegrationsSettings {
+  KeyStoreSettings keys;
+  std::optional<web_push::Contact> push_contact;  // If empty, pushes carry a placeholder.
+  std::vector<base::IpNetwork> allowed_networks;  // The setting `outgoing-allow`.
+  delivery::Limits limits;
+};
+
+class Integrations final : public service::IntegrationsApi {
+ public:
+  // Sets handlers for direct requests, so construct this object before the tasks start. The first three
+  // arguments must outlive it, and `sender` must have finished all requests before it is destroyed.
+  Integrations(ClusterAccess& cluster, ChatAccess& chat, outbound::ConcurrentSender& sender,
+               IntegrationsSettings settings);
+  ~Integrations() override { stop(); }
+  Integrations(const Integrations&) = delete;
+  Integrations& operator=(const Integrations&) = delete;
+
+  // Starts the threads of the delivery task and the key store.
+  void start();
+  // Asks those threads to stop, without waiting for them.
+  void request_stop();
+  // Refuses further calls, and waits for all threads.
+  void stop();
+  // Makes the delivery task run now.
+  void wake();
+
+  void get_push_key(node::Deadline deadline, Reply<std::string> reply) override;
+  void get_signing_secret(const chat::LinkHash& salt, node::Deadline deadline,
+                          Reply<std::string> reply) override;
+  void send_test_push(chat::PushSubscription subscription, node::Deadline deadline,
+                      Reply<service::DeliveryAttempt> reply) override;
+  void list_deliveries(chat::HookId hook, node::Deadline deadline,
+                       Reply<v1::ListDeliveriesResponse> reply) override;
+  void record_post(chat::HookId hook, service::DeliveryAttempt attempt) override;
+  [[nodiscard]] std::expected<void, std::string> check_url(const std::string& url) const override;
+
+  [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
+  // Asks the leader, which alone has the figures, for the doctor's findings about delivery. Blocks for up to
+  // a second. The result has only findings, and is empty if the leader does not respond.
+  [[nodiscard]] v1::GetHealthResponse findings();
+  // See KeyStore::replace_if_unreadable(). Blocks.
+  [[nodiscard]] base::Result<bool> replace_unreadable_keys() { return keys_.replace_if_unreadable(); }
+
+ private:
+  [[nodiscard]] DeliveryContext context(ChatAccess& chat, outbound::ConcurrentSender& sender);
+  // Returns the response to another node's findings(), as a serialized GetHealthResponse.
+  [[nodiscard]] base::Result<std::string> encode_own_findings();
+
+  ClusterAccess& cluster_;
+  const IntegrationsSettings settings_;
+  // Declared before the task, whose callbacks use these two members until the task is destroyed.
+  std::mutex thread_mutex_;
+  std::unique_ptr<TaskThread> delivery_thread_;  // Guarded by thread_mutex_.
+  KeyStore keys_;
+  DeliveryHistory history_;
+  DeliveryMonitor monitor_{history_};
+  DeliveryTask delivery_;
+  TestPushSender test_pushes_;
+  std::unique_ptr<TaskThread> keys_thread_;
+  CallWorkers key_workers_{"push-calls", 2, 1'024};
+  // Collecting deliveries takes 2 seconds while a node hangs, which must not delay the calls above.
+  CallWorkers history_workers_{"history-calls", 2, 64};
+};
+
+}  // namespace parley::operations

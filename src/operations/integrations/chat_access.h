@@ -1,0 +1,43 @@
+// ChatAccess is what delivery needs from the chat's state, beyond the cluster records of ClusterAccess. It is
+// an interface so that tests can script the state and the time.
+//
+// Thread-safe. The reads use this node's state without a read barrier, and block. The writes return at once.
+#pragma once
+
+#include <variant>
+#include <vector>
+
+#include "base/error.h"
+#include "chat/commands/command.h"
+#include "chat/model/delivery_types.h"
+#include "delivery/types.h"
+#include "node/api/chat_node.h"
+
+namespace parley::operations {
+
+// What an attempt must send. std::monostate means that nothing is due any more, for example because the
+// message has been read.
+using Due = std::variant<std::monostate, chat::DuePush, chat::DueCall>;
+
+class ChatAccess {
+ public:
+  virtual ~ChatAccess() = default;
+
+  [[nodiscard]] virtual delivery::Now now() const = 0;
+  [[nodiscard]] virtual bool is_online(chat::AccountId account) const = 0;
+
+  [[nodiscard]] virtual base::Result<chat::ScanResult> scan(const chat::ScanRequest& request) = 0;
+  // Returns one result for each attempt, in the same order.
+  [[nodiscard]] virtual std::vector<base::Result<Due>> find_due(
+      const std::vector<delivery::Attempt>& attempts) = 0;
+  // Returns the members whom @here mentions in a message from `author`, or none if the read fails.
+  [[nodiscard]] virtual std::vector<chat::AccountId> online_members(chat::AccountId author,
+                                                                    chat::ConversationId conversation) = 0;
+
+  // These two methods fill in the command's request key. `done` runs on any thread, and must not block.
+  virtual void post_reply(const chat::PostHookMessage& command, node::WriteCallback done) = 0;
+  // The result is not reported. If the write is lost, the receiver's next 404 or 410 causes another one.
+  virtual void end_receiver(const chat::EndReceiver& command) = 0;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,50 @@
+// DeliveryMonitor holds the figures about pushes and calls, so that the metrics and the doctor can read them
+// without waiting for the delivery task. It also logs failures, at a rate that does not grow with the number
+// of failing requests. Thread-safe, and no method blocks.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "delivery/types.h"
+#include "health/delivery_diagnosis.h"
+#include "operations/integrations/delivery_history.h"
+#include "service/operations_api.h"
+
+namespace parley::operations {
+
+class DeliveryMonitor {
+ public:
+  // `history` supplies the causes of failures, and must outlive this object.
+  explicit DeliveryMonitor(const DeliveryHistory& history) : history_(history) {}
+
+  // Counts one finished attempt.
+  void count(chat::ReceiverKind kind, delivery::Outcome outcome);
+  // Takes the dispatcher's newest figures, and logs what has changed since the previous call.
+  void update(delivery::Stats stats, std::int64_t steady_ms);
+  // Forgets the figures of a dispatcher that has been discarded. The counters keep their values.
+  void forget_dispatcher();
+
+  [[nodiscard]] service::DeliveryMetrics metrics() const;
+  // Returns the doctor's input. The caller fills in the members about keys, restores and the contact.
+  [[nodiscard]] health::DeliveryState state() const;
+
+ private:
+  [[nodiscard]] std::string last_problem(chat::HookId hook) const;
+  // The caller of the next two methods holds the mutex.
+  void log_changed_hooks(const delivery::Stats& newer) const;
+  void log_summary(std::int64_t steady_ms);
+
+  const DeliveryHistory& history_;
+  mutable std::mutex mutex_;  // Guards the members below.
+  delivery::Stats stats_;
+  service::DeliveryMetrics totals_;  // Only its counters are set.
+  // The failed pushes and the dropped messages that no log line has reported yet.
+  std::uint64_t unlogged_failed_pushes_ = 0;
+  std::uint64_t unlogged_expired_ = 0;
+  std::optional<std::int64_t> last_summary_ms_;
+};
+
+}  // namespace parley::operations

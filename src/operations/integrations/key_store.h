@@ -1,0 +1,90 @@
+// KeyStore keeps the IntegrationKeys in a cluster record. It creates them when they are first needed, so a
+// cluster that uses neither push nor outgoing hooks has no such record.
+//
+// The record is sealed with the cluster key. A cluster without TLS has no cluster key, and stores the record
+// unsealed. If the operator has set a backup key, a second record holds the restore copy (restore_copy.h).
+// Replacing the keys ends all subscriptions and invalidates all signing secrets, so keys that cannot be
+// decrypted are kept until the operator confirms that they are lost.
+//
+// As a task, the store repairs these records in the background. run_once() runs on the task's thread. The
+// other methods are thread-safe, and block like those of ClusterAccess.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "health/delivery_diagnosis.h"
+#include "operations/cluster/cluster_access.h"
+#include "operations/cluster/task.h"
+#include "operations/integrations/keys.h"
+#include "operations/secrets/secret_records.h"
+
+namespace parley::operations {
+
+struct KeyStoreSettings {
+  std::shared_ptr<const tls::Keyring> keyring;  // Null if the node runs without TLS.
+  // True if the node accepts peers without TLS. It then seals nothing, because those peers could not read it.
+  bool accepts_plaintext = false;
+  // Returns the secret in `backup-key-file`, or empty text if there is none.
+  std::function<std::string()> read_backup_key = [] { return std::string(); };
+};
+
+class KeyStore final : public Task {
+ public:
+  using State = health::DeliveryState::Keys;
+
+  KeyStore(ClusterAccess& cluster, KeyStoreSettings settings, web_push::Contact contact);
+
+  // Returns the keys, and creates them if the cluster has none. Fails with KEYS_UNREADABLE if this node can
+  // decrypt neither the record nor the restore copy.
+  [[nodiscard]] base::Result<KeysPtr> get(node::ReadMode mode);
+  // Reads only this node's state, and writes nothing.
+  [[nodiscard]] base::Result<State> state();
+  // Replaces keys that get() cannot decrypt with new ones, and returns whether it did. Does nothing during a
+  // CA rotation, in which the nodes do not all have the same cluster keys.
+  [[nodiscard]] base::Result<bool> replace_if_unreadable();
+
+  [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
+
+ private:
+  struct Stored {
+    State state = State::absent;
+    KeysPtr keys;  // Null if the state is `absent` or `unreadable`.
+    base::Position version;
+    bool is_from_copy = false;  // The record cannot be decrypted, and `keys` came from the restore copy.
+  };
+  // The result of the last attempt to decrypt the restore copy, which is too slow to repeat for each call.
+  struct OpenedCopy {
+    std::string sealed;
+    std::string backup_key;
+    std::optional<std::string> plaintext;
+  };
+
+  [[nodiscard]] bool may_seal() const { return settings_.keyring && !settings_.accepts_plaintext; }
+  [[nodiscard]] base::Result<Stored> read(node::ReadMode mode);
+  [[nodiscard]] base::Result<Stored> decrypt(const Record& record, node::ReadMode mode);
+  // Stores `keys` if the record still has `version`.
+  [[nodiscard]] base::Result<void> write(const IntegrationKeys& keys, base::Position version);
+  [[nodiscard]] base::Result<KeysPtr> create(base::Position version);
+  [[nodiscard]] base::Result<std::optional<std::string>> open_copy(const Record& copy,
+                                                                   const std::string& backup_key);
+  // Rewrites the restore copy, unless this node has no backup key or that key already opens it to `keys`.
+  [[nodiscard]] base::Result<void> update_copy(const IntegrationKeys& keys);
+  [[nodiscard]] base::Result<void> repair();
+
+  ClusterAccess& cluster_;
+  const KeyStoreSettings settings_;
+  const web_push::Contact contact_;
+  const SecretRecords secrets_;
+  std::mutex cache_mutex_;
+  Stored cached_;  // Guarded by cache_mutex_. It lets all requests share the keys and their VAPID tokens.
+  std::mutex copy_mutex_;
+  OpenedCopy opened_copy_;  // Guarded by copy_mutex_.
+  std::string last_warning_;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,46 @@
+// IntegrationKeys are the cluster's two secrets for outgoing requests. The *VAPID key* identifies the cluster
+// to push services. The *root key* is the source of every outgoing hook's signing secret, so the state stores
+// only a salt for each hook. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "chat/model/access_types.h"
+#include "web_push/contact.h"
+#include "web_push/vapid.h"
+#include "webhooks/signing_secret.h"
+
+namespace parley::operations {
+
+class IntegrationKeys {
+ public:
+  static constexpr std::size_t kRootKeyBytes = 32;
+
+  // `contact` is the address that this node names in its requests to push services. It is not stored.
+  [[nodiscard]] static std::shared_ptr<const IntegrationKeys> generate(const web_push::Contact& contact);
+  // Returns null if `bytes` is not a result of encoded().
+  [[nodiscard]] static std::shared_ptr<const IntegrationKeys> decode(std::string_view bytes,
+                                                                     const web_push::Contact& contact);
+  IntegrationKeys(std::string_view root_key, const web_push::VapidKey& vapid_key,
+                  const web_push::Contact& contact);
+
+  // Returns both secrets, unencrypted: the root key, followed by the VAPID key in PEM format.
+  [[nodiscard]] const std::string& encoded() const { return encoded_; }
+  // Returns the public half of the VAPID key, in base64url.
+  [[nodiscard]] const std::string& push_key() const { return push_key_; }
+  [[nodiscard]] web_push::VapidSigner& push_signer() const { return push_signer_; }
+  // `salt` is the hook's `secret` column.
+  [[nodiscard]] webhooks::SigningSecret signing_secret(const chat::LinkHash& salt) const;
+
+ private:
+  const std::string encoded_;
+  const std::string push_key_;
+  mutable web_push::VapidSigner push_signer_;
+};
+
+using KeysPtr = std::shared_ptr<const IntegrationKeys>;
+
+}  // namespace parley::operations

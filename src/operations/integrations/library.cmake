@@ -1,0 +1,10 @@
+parley_library(parley_operations_integrations
+  SOURCES
+    integrations/attempt_runner.cc integrations/call_content.cc integrations/delivery_history.cc
+    integrations/delivery_monitor.cc integrations/delivery_task.cc integrations/key_store.cc integrations/keys.cc
+    integrations/node_chat_access.cc integrations/push_content.cc integrations/restore_copy.cc
+    integrations/test_push_sender.cc
+  DEPENDS
+    parley_delivery parley_health parley_operations_cluster parley_operations_secrets parley_outbound parley_proto
+    parley_service parley_time_zone parley_tls parley_web_push parley_webhooks
+    PkgConfig::sodium nlohmann_json::nlohmann_json spdlog::spdlog fmt::fmt)

@@ -1,0 +1,41 @@
+// TestPushSender sends the test notifications that users request. A test push leaves from the node that got
+// the call, and is not retried, so the user sees the push service's response at once. Users choose the URL,
+// so the tests are limited in rate and number. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "operations/integrations/attempt_runner.h"
+#include "service/integrations_api.h"
+
+namespace parley::operations {
+
+class TestPushSender {
+ public:
+  using Reply = service::IntegrationsApi::Reply<service::DeliveryAttempt>;
+
+  static constexpr std::size_t kMaxRunningTests = 16;
+  static constexpr std::int64_t kMinTestInterval_ms = 2'000;  // For one subscription.
+
+  // This object must outlive the requests that it has started through `context.sender`.
+  explicit TestPushSender(DeliveryContext context) : context_(std::move(context)) {}
+
+  // Blocks while it reads the state, and calls `reply` when the push service has responded.
+  void send(const chat::PushSubscription& subscription, node::Deadline deadline, Reply reply);
+
+ private:
+  // Counts a test as running, unless a limit forbids it.
+  [[nodiscard]] base::Result<void> admit(chat::SubscriptionId subscription, std::int64_t steady_ms);
+  void finish(const service::DeliveryAttempt& attempt, Reply reply);
+
+  const DeliveryContext context_;
+  std::mutex mutex_;                                              // Guards the members below.
+  std::map<chat::SubscriptionId, std::int64_t> recent_tests_ms_;  // The steady times of the recent tests.
+  std::size_t running_tests_ = 0;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,3 @@
+list(APPEND operations_test_sources
+  delivery_content_test.cc delivery_history_test.cc delivery_task_test.cc key_store_test.cc)
+list(APPEND operations_test_depends parley_operations parley_operations_integrations)
