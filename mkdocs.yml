@@ -69,6 +69,7 @@ nav:
       - log-format.md
       - backup-repository.md
       - state-machine.md
+      - delivery.md
       - web.md
       - design-decisions.md
       - testing.md

@@ -249,7 +249,7 @@ std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
     Slot& slot = receivers_.at(std::get<2>(*ready_.begin()));
     ReceiverQueue& queue = slot.queue;
     const bool follows_failure = queue.failures() > 0;
-    in_flight_.emplace(++last_attempt_id_, InFlight{queue.receiver().id, follows_failure});
+    in_flight_.emplace(++last_attempt_id_, RunningAttempt{queue.receiver().id, follows_failure});
     in_flight_after_failure_ += follows_failure ? 1U : 0U;
     attempts.push_back({last_attempt_id_, queue.receiver(), queue.begin_attempt(now_.steady_ms)});
     schedule(slot);

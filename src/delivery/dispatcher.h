@@ -70,7 +70,7 @@ class Dispatcher {
     std::optional<ReadyKey> ready;
     std::optional<TimeKey> expiring;
   };
-  struct InFlight {
+  struct RunningAttempt {
     chat::ReceiverId receiver;
     bool follows_failure = false;
   };
@@ -109,7 +109,7 @@ class Dispatcher {
   std::set<TimeKey> waiting_;   // The receivers with a later attempt, by its steady time.
   std::set<ReadyKey> ready_;    // The receivers whose attempt is due, in the order in which they get it.
   std::set<TimeKey> expiring_;  // The receivers by the send time of their next notice to expire.
-  std::map<std::uint64_t, InFlight> in_flight_;  // By attempt id.
+  std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
   std::size_t in_flight_after_failure_ = 0;
   std::uint64_t last_attempt_id_ = 0;
 

@@ -111,6 +111,7 @@ struct DueCall {
   Hook hook;
   Message message;                  // For a slash command, command_arguments() accepts the body.
   std::string sender_display_name;  // May be empty.
+  std::string bot_name;
 };
 
 }  // namespace parley::chat

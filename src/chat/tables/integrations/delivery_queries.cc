@@ -1,6 +1,6 @@
 #include "chat/tables/integrations/delivery_queries.h"
 
-#include "chat/tables/message_table.h"
+#include <limits>
 
 namespace parley::chat {
 
@@ -9,16 +9,12 @@ std::vector<DeliveryQueries::Subscriber> DeliveryQueries::subscribers(std::size_
       "SELECT id, version, account FROM subscription WHERE id > 0 ORDER BY id LIMIT ?", limit);
 }
 
-std::optional<PushSubscription> DeliveryQueries::subscription(SubscriptionId id) {
-  return sql_.first<PushSubscription>("SELECT * FROM subscription WHERE id = ?", id);
-}
-
 bool DeliveryQueries::has_subscription(AccountId account) {
   return sql_.first<int>("SELECT 1 FROM subscription WHERE account = ?", account).has_value();
 }
 
-std::vector<Hook> DeliveryQueries::calling_hooks(HookId after, std::size_t limit) {
-  return sql_.all<Hook>("SELECT * FROM hook WHERE id > ? AND kind != ? ORDER BY id LIMIT ?", after,
+std::vector<Hook> DeliveryQueries::calling_hooks(std::size_t limit) {
+  return sql_.all<Hook>("SELECT * FROM hook WHERE id > 0 AND kind != ? ORDER BY id LIMIT ?",
                         HookKind::incoming, limit);
 }
 
@@ -67,10 +63,11 @@ std::vector<DeliveryQueries::Member> DeliveryQueries::subscribed_members_with_le
       room);
 }
 
-std::vector<FollowerRow> DeliveryQueries::subscribed_followers(MessageId thread) {
-  return sql_.all<FollowerRow>(
-      "SELECT * FROM follower WHERE thread = ? AND +following = 1 AND EXISTS (SELECT 1 FROM subscription "
-      "WHERE account = follower.account) ORDER BY account",
+std::vector<AccountId> DeliveryQueries::subscribed_followers(MessageId thread) {
+  // The "+" keeps SQLite from choosing the index follower_by_unread, whose rows it would have to sort.
+  return sql_.all<AccountId>(
+      "SELECT account FROM follower WHERE thread = ? AND +following = 1 AND EXISTS (SELECT 1 FROM "
+      "subscription WHERE account = follower.account) ORDER BY account",
       thread);
 }
 
@@ -90,9 +87,9 @@ std::size_t DeliveryQueries::count_unread_direct_messages(AccountId account, std
             from | kLaneHiddenFromSender | kLaneThreadOnly, at_most)
         .size();
   };
+  const AccountId highest_id(std::numeric_limits<std::int64_t>::max());
   const std::size_t from_lower = count_between(AccountId(), account, 0, limit);
-  return from_lower +
-         count_between(account, AccountId(kMaxMessageId.value()), kLaneFromHigh, limit - from_lower);
+  return from_lower + count_between(account, highest_id, kLaneFromHigh, limit - from_lower);
 }
 
 }  // namespace parley::chat

@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "chat/model/activity_types.h"
@@ -17,7 +16,6 @@
 #include "chat/model/room_types.h"
 #include "chat/sqlite/statements.h"
 #include "chat/tables/attention/deferred_change_table.h"
-#include "chat/tables/attention/thread_table.h"
 
 namespace parley::chat {
 
@@ -52,11 +50,9 @@ class DeliveryQueries {
 
   // Returns the first `limit` subscriptions, in order of id.
   [[nodiscard]] std::vector<Subscriber> subscribers(std::size_t limit);
-  [[nodiscard]] std::optional<PushSubscription> subscription(SubscriptionId id);
   [[nodiscard]] bool has_subscription(AccountId account);
-  // Returns the outgoing hooks and slash commands with an id above `after`, in order of id. Includes those
-  // that are disabled.
-  [[nodiscard]] std::vector<Hook> calling_hooks(HookId after, std::size_t limit);
+  // Returns the first `limit` outgoing hooks and slash commands, in order of id. Includes disabled hooks.
+  [[nodiscard]] std::vector<Hook> calling_hooks(std::size_t limit);
 
   // The next four functions return the rows with a position in (after, until], oldest first.
   [[nodiscard]] std::vector<Send> sends(Position after, Position until, std::size_t limit);
@@ -69,7 +65,7 @@ class DeliveryQueries {
   // Returns the members who have chosen the level `all`. The cost does not depend on the room's size.
   [[nodiscard]] std::vector<Member> subscribed_members_with_level_all(RoomId room);
   // Includes followers who have left the room since they began to follow.
-  [[nodiscard]] std::vector<FollowerRow> subscribed_followers(MessageId thread);
+  [[nodiscard]] std::vector<AccountId> subscribed_followers(MessageId thread);
 
   [[nodiscard]] std::vector<DeferredChange> deferred_changes_of(MessageId message);
   // Counts the account's unread messages in all direct conversations, and stops at `limit`.

@@ -1,0 +1,13 @@
+// Derives the notices for pushes and hooks from the sends and edits in a range of positions
+// (docs/delivery.md, The scan). Private to chat, and used only on the thread that uses the Reader.
+#pragma once
+
+#include "chat/model/delivery_types.h"
+#include "chat/tables/store.h"
+
+namespace parley::chat {
+
+// Must be called within a read snapshot.
+[[nodiscard]] ScanResult scan_for_delivery(Store& store, const ScanRequest& request);
+
+}  // namespace parley::chat

@@ -1,0 +1,170 @@
+// Reader's queries for the delivery of pushes and of calls to hooks (docs/delivery.md).
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/limits.h"
+#include "chat/query/delivery_rules.h"
+#include "chat/query/delivery_scan.h"
+#include "chat/query/reader_state.h"
+
+namespace parley::chat {
+namespace {
+
+// Finds out which messages of an attempt's notices are still worth a push to one account.
+class PushCheck {
+ public:
+  PushCheck(Store& store, AccountId account) : store_(store), rules_(store), account_(account) {}
+
+  void add(const Notice& notice) {
+    std::uint32_t listed = 0;
+    std::uint32_t unread = 0;
+    bool has_read_any = false;
+    for (const MessageId id : notice.newest) {
+      if (!id.is_none()) {
+        const Status status = examine(notice, id);
+        ++listed;
+        unread += status == Status::unread ? 1U : 0U;
+        has_read_any = has_read_any || status == Status::read;
+      }
+    }
+    if (notice.count <= listed) {
+      return;
+    }
+    // The notice does not list its older messages. If all the listed messages are unread, assume that the
+    // older ones are too. If the listed messages have all been deleted, fall back on the oldest message.
+    if (unread == listed) {
+      unlisted_count_ += notice.count - listed;
+    } else if (unread == 0 && !has_read_any) {
+      examine(notice, MessageId(notice.first.value()));
+    }
+  }
+
+  // Returns the unread message that was sent or edited last, or none.
+  [[nodiscard]] MessageId latest() const { return latest_; }
+  [[nodiscard]] std::uint32_t count() const {
+    return static_cast<std::uint32_t>(unread_.size()) + unlisted_count_;
+  }
+
+ private:
+  enum class Status : std::uint8_t { not_due, read, unread };
+
+  // Returns the message's status, and records the message if it is unread.
+  Status examine(const Notice& notice, MessageId id) {
+    const auto message = find_facts(store_, id);
+    if (!message || message->location.conversation != notice.conversation) {
+      return Status::not_due;
+    }
+    const Status status = status_of(notice, *message);
+    if (status == Status::unread) {
+      unread_.insert(id);
+      if (const Position cause = notice.is_edit ? notice.last : message->position(); cause > latest_cause_) {
+        latest_cause_ = cause;
+        latest_ = id;
+      }
+    }
+    return status;
+  }
+
+  Status status_of(const Notice& notice, const MessageFacts& message) {
+    const auto read_if = [](bool is_read) { return is_read ? Status::read : Status::unread; };
+    if (!message.is_in_room()) {
+      return rules_.direct_message_notifies(message, account_)
+                 ? read_if((message.location.lane & kLaneRead) != 0)
+                 : Status::not_due;
+    }
+    const std::optional<DeliveryRules::Member>& member = rules_.find_member(notice.conversation, account_);
+    if (!member) {
+      return Status::not_due;
+    }
+    if (notice.is_edit) {
+      return rules_.edit_notifies(message, *member, notice.first, notice.last)
+                 ? read_if(rules_.has_read_edit(message, *member, notice.first))
+                 : Status::not_due;
+    }
+    return rules_.room_message_notifies(message, *member) ? read_if(rules_.has_read(message, *member))
+                                                          : Status::not_due;
+  }
+
+  Store& store_;
+  DeliveryRules rules_;
+  AccountId account_;
+  // This is a set, because a message can be in two notices: one for its send, and one for an edit.
+  std::set<MessageId> unread_;
+  std::uint32_t unlisted_count_ = 0;
+  MessageId latest_;
+  Position latest_cause_;
+};
+
+std::uint32_t app_badge_of(Store& store, AccountId account) {
+  const auto direct_messages = static_cast<std::uint32_t>(
+      store.delivery.count_unread_direct_messages(account, base::kMaxUnreadCounted));
+  return std::max(store.activity.count_unread(account) + direct_messages, 1U);
+}
+
+}  // namespace
+
+base::Result<ScanResult> Reader::scan(const ScanRequest& request) {
+  return state_->query(
+      [&]() -> base::Result<ScanResult> { return scan_for_delivery(state_->store, request); });
+}
+
+base::Result<std::optional<DuePush>> Reader::due_push(SubscriptionId id, const std::vector<Notice>& notices) {
+  using Answer = base::Result<std::optional<DuePush>>;
+  return state_->query([&]() -> Answer {
+    Store& store = state_->store;
+    auto subscription =
+        store.integration_settings.get().is_push_enabled ? store.subscriptions.find(id) : std::nullopt;
+    const auto its_session = subscription ? store.sessions.find(subscription->session) : std::nullopt;
+    // An expired session keeps its subscription until a Sweep erases both.
+    if (!its_session || its_session->expires_ms <= state_->now_ms()) {
+      return std::nullopt;
+    }
+    const AccountId owner = subscription->account;
+    PushCheck check(store, owner);
+    for (const Notice& notice : notices) {
+      check.add(notice);
+    }
+    auto row = store.messages.find(check.latest());
+    if (!row) {
+      return std::nullopt;
+    }
+    const auto its_room = store.rooms.find(row->location.conversation);
+    ProfileRow sender = store.profiles.find(row->sender);
+    return DuePush{.subscription = *std::move(subscription),
+                   .message = to_message(store, *std::move(row), owner),
+                   .sender_display_name = std::move(sender.display_name),
+                   .is_group = its_room && its_room->is_group(),
+                   .count = check.count(),
+                   .badge = app_badge_of(store, owner),
+                   .quiet_hours = store.preferences.quiet_hours(owner)};
+  });
+}
+
+base::Result<std::optional<DueCall>> Reader::due_call(HookId id, MessageId message) {
+  using Answer = base::Result<std::optional<DueCall>>;
+  return state_->query([&]() -> Answer {
+    Store& store = state_->store;
+    DeliveryRules rules(store);
+    auto hook = store.hooks.find(id);
+    const auto facts = find_facts(store, message);
+    if (!hook || hook->kind == HookKind::incoming || !facts || !rules.is_working(*hook) ||
+        !rules.triggers(*facts, *hook)) {
+      return std::nullopt;
+    }
+    auto row = store.messages.find(message);
+    // The author may have edited the message since the scan, so that it is no longer this command.
+    if (!row || (hook->kind == HookKind::command && !command_arguments(row->body, hook->command))) {
+      return std::nullopt;
+    }
+    const AccountId bot = hook->bot;
+    return DueCall{.hook = *std::move(hook),
+                   .message = to_message(store, *std::move(row), bot),
+                   .sender_display_name = store.profiles.find(facts->sender).display_name,
+                   .bot_name = store.name_of(bot)};
+  });
+}
+
+}  // namespace parley::chat
