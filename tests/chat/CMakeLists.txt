@@ -10,6 +10,7 @@ parley_test(chat_test
     search_index_test.cc session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
     activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
+    delivery/scan_model_test.cc delivery/scan_test.cc
   DEPENDS chat_test_harness rapidcheck)
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
