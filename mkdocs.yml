@@ -25,6 +25,7 @@ nav:
       - lab/add-a-protocol.md
   - Using Parley:
       - user-guide.md
+      - notifications.md
       - markdown.md
       - rooms.md
       - files.md
