@@ -19,6 +19,7 @@ const folderOrder = [
   'model/rooms',
   'model/activity',
   'model/messages',
+  'model/integrations',
   'model',
   'ui/loading',
   'ui/text',

@@ -83,7 +83,7 @@ function spellOutDescriptor(): Plugin {
     name: 'spell-out-descriptor',
     apply: 'build',
     transform: (code, id) =>
-      id.endsWith('/api_pb.ts')
+      /\/src\/gen\/.*_pb\.ts$/u.test(id)
         ? code.replace(
             /fileDesc\("([^"]+)"/u,
             (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`,
@@ -154,7 +154,7 @@ export default defineConfig({
   ],
   json: { stringify: true }, // Browsers parse JSON faster than the same data as code.
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
-  server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
+  server: { proxy: { '^/(parley\\.v1\\.|files/|hooks/)': { target: node, changeOrigin: true } } },
   build: {
     outDir: '../build/web/dist',
     emptyOutDir: true,

@@ -30,13 +30,13 @@ import {
   FileService,
   MemberChange,
   MessageService,
-  OperationsService,
   Outcome,
   Registration,
   Role,
   RoomService,
   type ErrorInfo,
 } from '../src/gen/parley/v1/api_pb';
+import { OperationsService } from '../src/gen/parley/v1/on_demand_pb';
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;

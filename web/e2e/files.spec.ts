@@ -5,7 +5,8 @@ import { join } from 'node:path';
 
 import type { Locator, Page } from '@playwright/test';
 
-import { AdminService, FileService, type File as Sent } from '../src/gen/parley/v1/api_pb';
+import { FileService, type File as Sent } from '../src/gen/parley/v1/api_pb';
+import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { kLatitude, withExif } from '../test/exif';
 import type { Api } from './support/api';
 import { audit } from './support/axe';

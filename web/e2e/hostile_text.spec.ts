@@ -1,7 +1,8 @@
 // Sends hostile Markdown, links and names through every place that shows them.
 import type { Locator } from '@playwright/test';
 
-import { AdminService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { MessageService } from '../src/gen/parley/v1/api_pb';
+import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { expect, test } from './support/test';
 
 // This test has its own cluster, because it changes the chat's name, which other tests would see.

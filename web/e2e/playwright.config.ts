@@ -10,7 +10,8 @@ const kTest_ms = 120_000;
 // install an app or lose the focus, so the tests of those features use the full browser.
 const kHeadlessShell = process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell';
 const kFullBrowser = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-const kFullBrowserSpecs = /\/(?:direct_messages|hostile_text|one_address|plain_http)\.spec\.ts$/u;
+const kFullBrowserSpecs =
+  /\/(?:direct_messages|hostile_text|integrations|one_address|plain_http)\.spec\.ts$/u;
 
 const browserAt = (executablePath: string) => ({
   launchOptions: {

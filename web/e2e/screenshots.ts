@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 
 import { test as testWithoutCluster, type Page } from '@playwright/test';
 
-import { ActivityService, AdminService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { ActivityService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { Api } from './support/api';
 import type { ChatPage } from './support/chat_page';
 import { chart } from './support/drawing';

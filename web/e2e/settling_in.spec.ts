@@ -8,7 +8,8 @@ import { expect, test, type Locator, type Page } from '@playwright/test';
 
 import { freePort } from '../e2e-node/free_port';
 import { NodeProcess } from '../e2e-node/node_process';
-import { AccountService, AdminService, RoomService } from '../src/gen/parley/v1/api_pb';
+import { AccountService, RoomService } from '../src/gen/parley/v1/api_pb';
+import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { Api, kPassword } from './support/api';
 import { audit } from './support/axe';
 import { ChatPage } from './support/chat_page';

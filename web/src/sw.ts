@@ -1,8 +1,9 @@
 // The service worker. It caches the web app's own files, so that a reload works while the node is down or the
 // machine is offline. It tries the network first and falls back to the cache. It never intercepts API calls.
-// It also handles clicks on notifications.
+// It also shows pushes as notifications, and handles clicks on notifications.
 /// <reference lib="webworker" />
-export {};
+import { showPush } from './push_notification';
+
 declare const self: ServiceWorkerGlobalScope;
 // The relative paths of the files to cache, which the build fills in: '' for the document, all files under assets/, the
 // icons and the manifest.
@@ -97,6 +98,10 @@ self.addEventListener('fetch', (event) => {
   if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(serveDocument(request));
   else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname))
     event.respondWith(serveAsset(request));
+});
+
+self.addEventListener('push', (event) => {
+  event.waitUntil(showPush(self, event.data));
 });
 
 // Opens the address in the most recently focused tab, or in a new tab if there is none.

@@ -7,7 +7,8 @@ import { expect, test } from 'vitest';
 import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
-import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
+import { AccountService, Standing } from '../src/gen/parley/v1/api_pb';
+import { Action, ActionSchema, AuditEntrySchema } from '../src/gen/parley/v1/on_demand_pb';
 import { createAccess } from '../src/model/accounts/access';
 import { describeAuditEntry } from '../src/model/accounts/audit_log_text';
 import type { Session } from '../src/model/contract/accounts';
@@ -68,6 +69,16 @@ test('every audit log action has a distinct description', () => {
   );
   expect(new Set(sentences).size).toBe(sentences.length);
   expect(sentences).toContain('The operator made ben an admin.');
+});
+
+test("the audit log distinguishes deleting a bot from deleting one's own account", () => {
+  const deletion = (actor: string, subject: string): string =>
+    describeAuditEntry(create(AuditEntrySchema, { action: Action.DELETED_ACCOUNT, actor, subject }));
+  expect([deletion('ann', 'ann'), deletion('ann', 'ci-bot'), deletion('', 'ci-bot')]).toEqual([
+    'ann deleted their account.',
+    'ann deleted the bot ci-bot.',
+    'The operator deleted the bot ci-bot.',
+  ]);
 });
 
 test("a link's code is parsed without the trailing characters that an email program adds", () => {

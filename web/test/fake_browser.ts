@@ -7,9 +7,10 @@ import { signal } from '@preact/signals';
 import { createApp, type RunningApp } from '../src/model/app';
 import type { MessageNotification } from '../src/model/browser/browser_notifications';
 import type { Channel, KeyValueStore, Platform } from '../src/model/browser/platform';
-import type { ConversationRow } from '../src/model/contract/app';
+import type { ConversationRow, Permission } from '../src/model/contract/app';
 import type { ShownMessage, Timeline } from '../src/model/contract/messages';
 import type { FakeCluster } from './fake_cluster';
+import { FakePushManager } from './fake_push_manager';
 
 export async function until(
   condition: () => boolean,
@@ -39,6 +40,9 @@ export class FakeBrowser {
   // The Markdown texts that were converted to plain text for a notification.
   readonly convertedTexts: string[] = [];
   soundCount = 0;
+  readonly pushManager = new FakePushManager();
+  // Settles when every action that has requested a lock so far has finished. All lock names share this one queue.
+  lockQueue: Promise<unknown> = Promise.resolve();
 
   constructor(
     readonly transport: (origin: string) => Transport,
@@ -87,7 +91,7 @@ export class FakeBrowser {
       keyValue,
       indexedDB: this.hasDatabase ? this.indexedDB : undefined,
       notifications: {
-        permission: signal('granted' as const),
+        permission: tab.permission,
         requestPermission: () => Promise.resolve(),
         playSound: () => ++this.soundCount > 0,
         isInForeground: () => this.foregroundTab === tab,
@@ -119,6 +123,8 @@ export class FakeBrowser {
         return () => this.onlineChanges.delete(changed);
       },
       transport: this.transport,
+      pushManager: () => Promise.resolve(this.pushManager),
+      withLock: (_name, act) => (this.lockQueue = this.lockQueue.then(act)),
     };
   }
 }
@@ -147,6 +153,7 @@ class FakeChannel implements Channel {
 
 export class Tab {
   readonly app: RunningApp;
+  readonly permission = signal<Permission>('granted'); // The notification permission, as far as this tab knows.
   // Call these to simulate the browser suspending and resuming a hidden tab.
   suspend: () => void = () => undefined;
   wake: () => void = () => undefined;

@@ -1,7 +1,8 @@
 // Checks that the API code has been generated.
 import { expect, test } from 'vitest';
 
-import { AccountService, ClusterService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { AccountService, AsOfSchema, ClusterService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { PushService } from '../src/gen/parley/v1/on_demand_pb';
 
 test('the generated API names all three services', () => {
   expect([AccountService, MessageService, ClusterService].map((service) => service.typeName)).toEqual([
@@ -10,4 +11,12 @@ test('the generated API names all three services', () => {
     'parley.v1.ClusterService',
   ]);
   expect(MessageService.method.watch.methodKind).toBe('server_streaming');
+});
+
+test("the services that load on demand keep their names, and share the other module's types", () => {
+  expect(PushService.typeName).toBe('parley.v1.PushService');
+  expect(PushService.method.listPushDevices.output.fields.map(({ message }) => message)).toContain(
+    AsOfSchema,
+  );
+  expect(AccountService.file.services.map(({ name }) => name)).not.toContain('PushService');
 });

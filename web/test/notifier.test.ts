@@ -58,6 +58,12 @@ test('old messages replayed by a new stream do not notify', async () => {
   expect(await shownAfterCarol()).toEqual(['last']);
 });
 
+test('a hidden text is not revealed by the notification', async () => {
+  follower.app.settings.hideText.value = true;
+  expect(await shownAfterCarol()).toEqual(['New message']);
+  expect(browser.notifications[0]?.title).toBe('Parley');
+});
+
 test('sound and notifications can be switched off separately', async () => {
   follower.app.settings.sound.value = false;
   await shownAfterCarol();

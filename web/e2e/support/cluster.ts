@@ -17,6 +17,7 @@ export interface ClusterOptions {
   readonly proxied: boolean;
   readonly host?: string; // The host of all nodes: 127.0.0.1, or [::1] if they are not proxied.
   readonly name?: string; // A host name that the nodes advertise to browsers instead of `host`.
+  readonly flags?: readonly string[]; // Further command-line flags for every node.
 }
 
 interface Node {
@@ -57,7 +58,7 @@ export class Cluster {
         client: address(await freePort()),
         http: address(http),
         peers,
-        extraFlags,
+        extraFlags: [...extraFlags, ...(options.flags ?? [])],
       };
       nodes.push({ id, http, proxy, process: new NodeProcess(settings) });
     }

@@ -80,6 +80,11 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       const { node = 1, host, as, in: own = browser, ...contextOptions } = options;
       const context = await own.newContext(contextOptions);
       consoles.watch(context);
+      // No test may contact a browser vendor's push service. push_service.ts replaces this function with a working one.
+      await context.addInitScript(() => {
+        if ('PushManager' in window)
+          PushManager.prototype.subscribe = () => Promise.reject(new DOMException('', 'AbortError'));
+      });
       const chat = new ChatPage(await context.newPage(), cluster.origin(node, host));
       opened.push(chat);
       await chat.visit();

@@ -15,10 +15,11 @@ import { ClusterReader } from './common/cluster_reader';
 import type { PeopleSearch } from './contract/accounts';
 import type { App, Connection, Peer, Theme } from './contract/app';
 import type { Outcome } from './contract/common';
+import type { Integrations } from './contract/integrations';
 import type { OpenOptions, ThreadTimeline, Timeline } from './contract/messages';
 import { forgetDrafts } from './messages/drafts';
 import type { PlainText } from './notifier';
-import { adminOnDemand, clusterOnDemand, searchOnDemand, type RarelyUsed } from './on_demand';
+import { adminOnDemand, clusterOnDemand, kNotLoaded, searchOnDemand, type RarelyUsed } from './on_demand';
 import { ignoreDatabaseError } from './storage/database';
 import { openStore, type Store } from './storage/store';
 
@@ -50,6 +51,7 @@ class ParleyApp implements RunningApp {
   private readonly lifetime = new AbortController();
   private readonly stops: (() => void)[] = [];
   private readonly store: Promise<Store>;
+  private loadedIntegrations: Integrations | undefined;
   readonly settings;
   readonly notifications;
   readonly session;
@@ -76,6 +78,8 @@ class ParleyApp implements RunningApp {
       markRead: setting(platform.keyValue, 'parley.markRead', true, this.stops),
       theme: setting<Theme>(platform.keyValue, 'parley.theme', 'system', this.stops),
       notify: setting(platform.keyValue, 'parley.notify', true, this.stops),
+      pushAccount: setting(platform.keyValue, 'parley.pushAccount', '', this.stops),
+      hideText: setting(platform.keyValue, 'parley.hideText', false, this.stops),
       sound: setting(platform.keyValue, 'parley.sound', true, this.stops),
       collapsedSections: setting<readonly string[]>(
         platform.keyValue,
@@ -170,6 +174,19 @@ class ParleyApp implements RunningApp {
     });
   }
 
+  async integrations(): Promise<Outcome<Integrations>> {
+    const parts = await this.helpers.loadRarelyUsed();
+    const { platform, caller, lifetime } = this;
+    if (!parts || lifetime.signal.aborted) return kNotLoaded;
+    this.loadedIntegrations ??= parts.createIntegrations({
+      app: this,
+      platform,
+      caller,
+      lifetime: lifetime.signal,
+    });
+    return { ok: true, value: this.loadedIntegrations };
+  }
+
   #start(store: Store): void {
     this.stops.push(
       effect(() => {
@@ -178,6 +195,10 @@ class ParleyApp implements RunningApp {
           this.account.peek()?.close();
           this.account.value = session.kind === 'signed_in' ? this.#signIn(store, session.id) : undefined;
         });
+      }),
+      // Loading the integrations starts the part of the model that maintains the push subscription.
+      effect(() => {
+        if (this.settings.pushAccount.value !== '') untracked(() => void this.integrations());
       }),
     );
     this.sessionManager.loadStoredSession();

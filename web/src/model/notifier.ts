@@ -94,13 +94,13 @@ export class Notifier {
   }
 
   #onEdited(message: Message, position: bigint): void {
-    const { account, tabs, notifications, plainText } = this.context;
+    const { account, tabs, notifications, plainText, settings } = this.context;
     const awaiting = this.awaitingItem.get(message.id);
     if (awaiting) awaiting.message = message;
     const candidate = this.waiting.get(message.id);
     if (candidate) candidate.message = message;
     else if (mentions(message, account)) this.#add({ message, editedAt: position });
-    if (tabs.isLeader.peek())
+    if (tabs.isLeader.peek() && !settings.hideText.peek())
       notifications.updateBody(message.id, async () => lastLine(await plainText(message.body)));
   }
 
@@ -229,7 +229,8 @@ export class Notifier {
     const directTitle = thread === '' ? sender : `${sender} in a thread`;
     const title = message.roomId === 0n ? directTitle : `${sender} in ${thread}${place}`;
     const { conversationId, id: messageId } = message;
+    const text = settings.hideText.peek() ? { title: 'Parley', body: 'New message' } : { title, body };
     if (settings.notify.peek())
-      notifications.show({ conversationId, messageId, isActivity, peer, title, body, silent });
+      notifications.show({ conversationId, messageId, isActivity, peer, silent, ...text });
   }
 }

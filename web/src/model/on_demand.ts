@@ -12,7 +12,7 @@ type Load<T> = () => Promise<T | undefined>;
 
 export type RarelyUsed = typeof import('./rarely_used');
 
-const kNotLoaded: Outcome<never> = {
+export const kNotLoaded: Outcome<never> = {
   ok: false,
   unknown: false,
   reason: 'UNAVAILABLE',
@@ -32,6 +32,7 @@ export function adminOnDemand(load: Load<Admin>): Admin {
     setRegistration: forward('setRegistration'),
     setChatName: forward('setChatName'),
     setDefaultRoom: forward('setDefaultRoom'),
+    setFileLimits: forward('setFileLimits'),
     invite: forward('invite'),
     resetLink: forward('resetLink'),
     links: forward('links'),

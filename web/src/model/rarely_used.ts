@@ -2,3 +2,4 @@
 export { createAdmin } from './accounts/admin';
 export { UserSearch } from './accounts/user_search';
 export { ClusterStatusPoller } from './connection/cluster_status_poller';
+export { createIntegrations } from './integrations/integrations';

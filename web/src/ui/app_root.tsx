@@ -4,6 +4,7 @@ import { useComputed, useSignalEffect } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { App } from '../model/contract/app';
 import './styles/index.css';
+import { watchInstallPrompt } from './account/installation';
 import { LoginScreen } from './account/login_screen';
 import { ActivityScreen } from './activity/activity_screen';
 import { Banner } from './connection_banner';
@@ -197,6 +198,7 @@ export function AppRoot({ app }: { readonly app: App }) {
   const view = useMemo(() => createView(app), [app]);
   useEffect(startClock, []);
   useEffect(fitKeyboard, []);
+  useLayoutEffect(watchInstallPrompt, []);
   useLayoutEffect(() => {
     const moved = (): void => {
       view.syncFromUrl();

@@ -8,6 +8,7 @@ import { useView } from './state/view_state';
 const Settings = lazyComponent(async () => (await import('./account/settings_dialog')).SettingsDialog);
 const ProfileDialog = lazyComponent(async () => (await import('./account/profile_form')).ProfileDialog);
 const ProfileCard = lazyComponent(async () => (await import('./account/profile_card')).ProfileCard);
+const InstallGuide = lazyComponent(async () => (await import('./account/install_guide')).InstallGuide);
 const Help = lazyComponent(async () => (await import('./help_dialog')).HelpDialog);
 const AdminDialog = lazyComponent(async () => (await import('./admin/admin_dialog')).AdminDialog);
 const RoomBrowser = lazyComponent(async () => (await import('./rooms/room_browser')).RoomBrowser);
@@ -23,9 +24,13 @@ function NamedDialog() {
       return <Settings />;
     case 'help':
       return <Help />;
+    case 'install':
+      return <InstallGuide />;
     case 'chat':
     case 'invitations':
     case 'people':
+    case 'bots':
+    case 'hooks':
     case 'log':
     case 'health':
       return <AdminDialog tab={name} />;

@@ -6,6 +6,7 @@ import type { Access, PeopleSearch, Session } from '../../src/model/contract/acc
 import type { App, Connection, ConversationRow, Peer, Theme } from '../../src/model/contract/app';
 import type { ClusterNode, ClusterView } from '../../src/model/contract/cluster';
 import type { Outcome, Person } from '../../src/model/contract/common';
+import type { IntegrationAdmin, Integrations, Push } from '../../src/model/contract/integrations';
 import type {
   DeliveryStatus,
   EditInProgress,
@@ -266,7 +267,6 @@ const team: Team = {
     listUploads: refuse,
     remove: refuse,
     storageUsage: refuse,
-    setLimits: refuse,
     setPicture: refuse,
   },
   people: {
@@ -344,6 +344,8 @@ export class ScriptedApp implements App {
     markRead: signal(true),
     theme: signal<Theme>('system'),
     notify: signal(true),
+    pushAccount: signal(''),
+    hideText: signal(false),
     sound: signal(true),
     collapsedSections: signal<readonly string[]>([]),
     recentEmojis: signal<readonly string[]>([]),
@@ -468,6 +470,25 @@ export class ScriptedApp implements App {
   }
   openThread(peer: Peer, threadId: bigint): ScriptedThread {
     return new ScriptedThread(peer, threadId);
+  }
+  integrations(): Promise<Outcome<Integrations>> {
+    const device = {
+      id: 1n,
+      sessionId: '2',
+      device: 'Safari on iPhone',
+      pushService: 'https://push.example.org',
+      hideText: true,
+      current: false,
+    };
+    const push: Push = {
+      state: signal({ kind: 'off' }),
+      retry: () => undefined,
+      devices: () => Promise.resolve({ ok: true, value: { items: [device] } }),
+      sendTest: refuse,
+    };
+    // The scripted user is no admin, so no view calls `admin`.
+    const admin = {} as IntegrationAdmin;
+    return Promise.resolve({ ok: true, value: { push, admin, slashCommands: refuse } });
   }
   cluster(): { readonly view: Signal<ClusterView | null>; stop(): void } {
     return {

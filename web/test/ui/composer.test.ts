@@ -14,9 +14,23 @@ test('the word at the cursor is completed, except in addresses, times and code',
     const word = typedWord(text);
     return word && word.sign + word.typed;
   };
-  const texts = ['hi @', '(@jö', '@ann/@b', 'in #gen', 'so :ta', ':+1'];
-  expect(texts.map(completed)).toEqual(['@', '@jö', '@b', '#gen', ':ta', ':+1']);
-  for (const text of ['a@b', '@ann ', 'a/@b', 'C#', '10:30', 'a::bc', ':D', '`@b', '```\n#inc'])
+  const texts = ['hi @', '(@jö', '@ann/@b', 'in #gen', 'so :ta', ':+1', '/', '/dep'];
+  expect(texts.map(completed)).toEqual(['@', '@jö', '@b', '#gen', ':ta', ':+1', '/', '/dep']);
+  for (const text of [
+    'a@b',
+    '@ann ',
+    'a/@b',
+    'C#',
+    '10:30',
+    'a::bc',
+    ':D',
+    '`@b',
+    '```\n#inc',
+    'a /b',
+    'a\n/b',
+    '/usr/bin',
+    '/deploy ',
+  ])
     expect(completed(text), text).toBeUndefined();
 });
 

@@ -3,6 +3,12 @@ import type { Signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
+import {
+  AdminService,
+  OperationsService,
+  type CreateInvitationResponse,
+  type CreateResetLinkResponse,
+} from '../../gen/parley/v1/on_demand_pb';
 import { dateOf } from '../common/cluster_reader';
 import { inLatinLetters, isGlob } from '../common/names';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
@@ -19,9 +25,9 @@ const kAccountStatuses = {
   disabled: api.Standing.DISABLED,
 };
 const accounts = api.AccountService.method;
-const admins = api.AdminService.method;
+const admins = AdminService.method;
 
-const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({
+const newLinkOf = ({ link, code }: CreateInvitationResponse | CreateResetLinkResponse): NewLink => ({
   ...linkOf(link),
   code,
 });
@@ -40,7 +46,8 @@ function readRegistration(caller: FailoverCaller) {
   );
 }
 
-export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
+// The methods that read and change the settings of the whole chat.
+function settingsMethods(caller: FailoverCaller, chatName: Signal<string>) {
   return {
     setChatName: (name) =>
       toEmptyOutcome(
@@ -60,6 +67,14 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
           requestId,
         })),
       ),
+    setFileLimits: (limits) =>
+      toEmptyOutcome(caller.write(admins.setFileLimits, (requestId) => ({ ...limits, requestId }))),
+  } satisfies Partial<Admin>;
+}
+
+export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
+  return {
+    ...settingsMethods(caller, chatName),
     // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
     // behind, which is harmless because its code was never shown.
     invite: (uses, days, roomIds = []) =>
@@ -73,9 +88,14 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
       toOutcome(
         caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }),
         (response) => ({
-          items: response.people.flatMap(({ account, standing }) =>
+          items: response.people.flatMap(({ account, standing, bot }) =>
             account
-              ? { name: account.name, id: account.id, status: keyOf(kAccountStatuses, standing) ?? 'member' }
+              ? {
+                  name: account.name,
+                  id: account.id,
+                  bot,
+                  status: keyOf(kAccountStatuses, standing) ?? 'member',
+                }
               : [],
           ),
           next: response.nextPageToken,
@@ -91,10 +111,7 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
       ),
     // The node waits up to 2 seconds for a silent peer, so the first attempt gets more time than usual.
     health: () =>
-      toOutcome(
-        caller.read(api.OperationsService.method.getHealth, {}, { attempt_ms: 5_000 }),
-        clusterHealthOf,
-      ),
+      toOutcome(caller.read(OperationsService.method.getHealth, {}, { attempt_ms: 5_000 }), clusterHealthOf),
     auditLog: (adminsOnly, pageToken) =>
       toOutcome(
         caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }),

@@ -1,7 +1,52 @@
 // Describes an audit log entry in a sentence.
-import { Action, type AuditEntry } from '../../gen/parley/v1/api_pb';
+import { Action, type AuditEntry } from '../../gen/parley/v1/on_demand_pb';
 
-export function describeAuditEntry({ action, actor, subject, linkId, room }: AuditEntry): string {
+// Describes the actions on bots, hooks, push and rate limits. Returns undefined for any other action.
+function describeIntegrationEntry(
+  { action, subject, objectId, room }: AuditEntry,
+  who: string,
+): string | undefined {
+  const token = `token ${objectId.toString()} of ${subject}`;
+  const hook = `hook ${objectId.toString()} of ${subject}`;
+  const roomName = room === '' ? 'a private room' : `#${room}`;
+  switch (action) {
+    case Action.CREATED_BOT:
+      return `${who} created the bot ${subject}.`;
+    case Action.UPDATED_BOT:
+      return `${who} changed the settings of ${subject}.`;
+    case Action.ADDED_BOT_TO_ROOM:
+      return `${who} added ${subject} to ${roomName}.`;
+    case Action.REMOVED_BOT_FROM_ROOM:
+      return `${who} removed ${subject} from ${roomName}.`;
+    case Action.CREATED_TOKEN:
+      return `${who} created ${token}.`;
+    case Action.ROTATED_TOKEN:
+      return `${who} rotated ${token}.`;
+    case Action.REVOKED_TOKEN:
+      return `${who} revoked ${token}.`;
+    case Action.CREATED_HOOK:
+      return `${who} created ${hook}.`;
+    case Action.UPDATED_HOOK:
+      return `${who} changed, enabled or disabled ${hook}.`;
+    case Action.ROTATED_HOOK_SECRET:
+      return `${who} rotated the secret for ${hook}.`;
+    case Action.DELETED_HOOK:
+      return `${who} deleted ${hook}.`;
+    case Action.HOOK_GONE:
+      return `Parley disabled ${hook}, because its receiver responded with HTTP 410.`;
+    case Action.ENABLED_PUSH:
+      return `${who} turned on push notifications.`;
+    case Action.DISABLED_PUSH:
+      return `${who} turned off push notifications.`;
+    case Action.SET_RATE_LIMITS:
+      return `${who} changed the rate limits.`;
+    default:
+      return undefined;
+  }
+}
+
+export function describeAuditEntry(entry: AuditEntry): string {
+  const { action, actor, subject, linkId, room } = entry;
   const who = actor || 'The operator';
   const owner = subject || actor;
   const link = `link ${linkId.toString()}`;
@@ -16,7 +61,7 @@ export function describeAuditEntry({ action, actor, subject, linkId, room }: Aud
     case Action.CHANGED_PASSWORD:
       return `${owner} changed their password.`;
     case Action.DELETED_ACCOUNT:
-      return `${owner} deleted their account.`;
+      return owner === actor ? `${owner} deleted their account.` : `${who} deleted the bot ${subject}.`;
     case Action.RESET_PASSWORD:
       return `The password of ${owner} was reset with ${link}.`;
     case Action.WRONG_PASSWORD:
@@ -52,6 +97,9 @@ export function describeAuditEntry({ action, actor, subject, linkId, room }: Aud
     case Action.REMOVED_DEFAULT_ROOM:
       return `${who} removed ${roomName} from the default rooms.`;
     default:
-      return `${who} performed an action that this version of the app doesn't recognize.`;
+      return (
+        describeIntegrationEntry(entry, who) ??
+        `${who} performed an action that this version of the app doesn't recognize.`
+      );
   }
 }

@@ -1,5 +1,5 @@
 // Converts the response of GetHealth into what the admin's "Health" tab shows.
-import * as api from '../../gen/parley/v1/api_pb';
+import * as api from '../../gen/parley/v1/on_demand_pb';
 import type { ClusterHealth, Severity } from '../contract/health';
 
 type Timestamp = { readonly seconds: bigint } | undefined;

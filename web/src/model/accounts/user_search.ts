@@ -2,7 +2,7 @@
 // typed letters in order, and filters the results locally.
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { ClusterReader } from '../common/cluster_reader';
-import { isGlob, lettersOf, spellingsOf } from '../common/names';
+import { isGlob, kBotSuffix, lettersOf, spellingsOf } from '../common/names';
 import { toFailure, isBeforeUpgrade } from '../common/outcomes';
 import type { PeopleSearch } from '../contract/accounts';
 import type { Outcome, Person } from '../contract/common';
@@ -126,16 +126,26 @@ export class UserSearch implements PeopleSearch {
     const [first, second] = await Promise.all([this.byAccount.loadMore(), this.#byDisplayName()]);
     if (!first.ok) return first;
     if (!second.ok) return second;
-    return {
-      ok: true,
-      value: [...first.value, ...second.value].filter(
-        ({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id),
-      ),
-    };
+    const found = [...first.value, ...second.value].filter(
+      ({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id),
+    );
+    return { ok: true, value: await this.#markBots(found) };
   }
 
   stop(): void {
     this.byAccount.stop();
+  }
+
+  // Every bot's name ends in "-bot", but so may a person's, so the profiles of those accounts decide. If the profiles
+  // cannot be loaded, nobody is marked.
+  async #markBots(people: readonly Person[]): Promise<readonly Person[]> {
+    const accountIds = people.flatMap(({ name, id }) => (name.endsWith(kBotSuffix) ? id : []));
+    if (accountIds.length === 0) return people;
+    const response = await this.reader
+      .read(AccountService.method.getProfiles, (stale) => ({ accountIds, stale }))
+      .catch(() => undefined);
+    const botIds = new Set(response?.profiles.flatMap(({ bot, accountId }) => (bot ? accountId : [])));
+    return people.map((person) => (botIds.has(person.id) ? { ...person, bot: true } : person));
   }
 
   async #byDisplayName(): Promise<Outcome<readonly Person[]>> {

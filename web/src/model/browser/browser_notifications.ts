@@ -26,6 +26,8 @@ export interface NotificationCenter extends Notifications {
   close(shouldClose: (shown: NotifiedMessage) => boolean): void;
 }
 
+const kPictures = { icon: 'icon-192.png', badge: 'badge-96.png' };
+
 function currentPermission(): Permission {
   if (!isSecureContext) return 'insecure';
   return 'Notification' in window && 'serviceWorker' in navigator ? Notification.permission : 'unsupported';
@@ -41,7 +43,7 @@ function workerQueue(): (act: (worker: ServiceWorkerRegistration) => Promise<voi
   };
 }
 
-// The `data` of a notification. Older releases stored only the conversation's id, as a string.
+// The `data` of a notification, which push_notification.ts also writes. Older releases stored only the conversation's id, as a string.
 interface NotificationData {
   readonly conversationId: string;
   readonly messageId: string;
@@ -49,7 +51,8 @@ interface NotificationData {
 }
 
 function messageOf(shown: Notification): NotifiedMessage {
-  const data = shown.data as NotificationData | string;
+  // Safari shows a push without the service worker, and so without `data`. The tag then names the conversation.
+  const data = (shown.data ?? /^c(\d+)$/u.exec(shown.tag)?.[1] ?? '0') as NotificationData | string;
   return typeof data === 'string'
     ? { conversationId: BigInt(data), messageId: 0n }
     : { conversationId: BigInt(data.conversationId), messageId: BigInt(data.messageId) };
@@ -90,13 +93,16 @@ export function browserNotifications(): NotificationCenter {
     requestPermission: () => Notification.requestPermission().then(refreshPermission),
     isInForeground: () => document.visibilityState === 'visible' && document.hasFocus(),
     show({ conversationId, messageId, isActivity, peer, title, body, silent }) {
-      withWorker((worker) => {
+      withWorker(async (worker) => {
         const ids = { conversationId: conversationId.toString(), messageId: messageId.toString() };
         const tag = `${worker.scope}#/${pathOf(peer)}/${ids.conversationId}`;
         const url = isActivity ? `${worker.scope}#/message/${ids.messageId}/activity` : tag;
         const data: NotificationData = { ...ids, url };
-        const options = { tag, data, body, silent, renotify: true, icon: 'icon.svg' };
-        return worker.showNotification(title, options);
+        // A push may have shown a notification for this conversation, which has another tag.
+        for (const shown of await worker.getNotifications())
+          if (shown.tag !== tag && messageOf(shown).conversationId === conversationId) shown.close();
+        const options = { tag, data, body, silent, renotify: true, ...kPictures };
+        await worker.showNotification(title, options);
       });
     },
     updateBody(messageId, body) {
@@ -105,9 +111,9 @@ export function browserNotifications(): NotificationCenter {
           (each) => messageOf(each).messageId === messageId,
         );
         if (!shown) return;
-        const { title, tag, icon } = shown;
+        const { title, tag } = shown;
         const data: unknown = shown.data;
-        await worker.showNotification(title, { tag, icon, data, body: await body(), silent: true });
+        await worker.showNotification(title, { tag, data, body: await body(), silent: true, ...kPictures });
       });
     },
     close(shouldClose) {

@@ -32,6 +32,10 @@ export interface Platform {
   isOnline(): boolean;
   onOnlineChange(changed: () => void): () => void;
   transport(origin: string): Transport;
+  // Waits for the service worker. Returns undefined if the browser does not support Web Push.
+  pushManager(): Promise<Pick<PushManager, 'getSubscription' | 'subscribe'> | undefined>;
+  // Runs `act` while no other tab of this origin holds the lock of that name. It needs HTTPS or localhost.
+  withLock(name: string, act: () => Promise<void>): Promise<unknown>;
 }
 
 export function browserPlatform(): Platform {
@@ -59,6 +63,8 @@ export function browserPlatform(): Platform {
       };
     },
     transport: transports(),
+    pushManager: async () => (await navigator.serviceWorker.ready).pushManager,
+    withLock: (name, act) => navigator.locks.request(name, act),
   };
 }
 

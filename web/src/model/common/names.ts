@@ -19,6 +19,14 @@ const kLatinSpellings: Readonly<Record<string, string>> = {
 // A leading # identifies a room, because an account name cannot start with one.
 export const isRoom = (peer: string): boolean => peer.startsWith('#');
 
+export const kBotSuffix = '-bot';
+
+// Returns the account name of the bot that a typed name, such as "@Alerts", stands for.
+export function botNameOf(typed: string): string {
+  const name = typed.trim().toLowerCase().replace(/^@/u, '');
+  return name.endsWith(kBotSuffix) ? name : name + kBotSuffix;
+}
+
 // Returns the conversation's path in the URL fragment.
 export const pathOf = (peer: string): string =>
   isRoom(peer) ? `room/${encodeURIComponent(peer.slice(1))}` : `with/${encodeURIComponent(peer)}`;

@@ -1,6 +1,7 @@
 // The interface through which the views use accounts, sessions, links and admin actions.
 import type { ReadonlySignal } from '@preact/signals';
 import type { Outcome, Person, ListPage } from './common';
+import type { FileLimits } from './files';
 import type { ClusterHealth } from './health';
 
 // A search for users by name, whose results are loaded page by page.
@@ -79,6 +80,7 @@ export interface Admin {
   setRegistration(registration: Registration): Promise<Outcome>;
   setChatName(name: string): Promise<Outcome>;
   setDefaultRoom(roomId: bigint, isDefault: boolean): Promise<Outcome>;
+  setFileLimits(limits: Partial<FileLimits>): Promise<Outcome>;
   invite(uses: number, days: number, roomIds?: readonly bigint[]): Promise<Outcome<NewLink>>;
   resetLink(person: Person): Promise<Outcome<NewLink>>;
   links(): Promise<Outcome<ListPage<Link>>>;

@@ -5,6 +5,7 @@ import type { PeopleSearch, Session, Access } from './accounts';
 import type { NotificationLevel } from './activity';
 import type { ClusterView } from './cluster';
 import type { Outcome } from './common';
+import type { Integrations } from './integrations';
 import type { OpenOptions, ThreadTimeline, Timeline } from './messages';
 import type { Room, Team } from './team';
 
@@ -89,6 +90,10 @@ export interface App {
     readonly markRead: Signal<boolean>;
     readonly theme: Signal<Theme>;
     readonly notify: Signal<boolean>;
+    // The id of the account that has asked for pushes in this browser, or empty. It outlasts a logout, so that the
+    // pushes resume at that account's next login, but do not start for another account.
+    readonly pushAccount: Signal<string>;
+    readonly hideText: Signal<boolean>; // Notifications show neither the text, nor the sender, nor the room.
     readonly sound: Signal<boolean>;
     readonly collapsedSections: Signal<readonly string[]>; // The sidebar's sections that are collapsed.
     readonly recentEmojis: Signal<readonly string[]>;
@@ -106,5 +111,6 @@ export interface App {
   searchPeople(typed: string): PeopleSearch;
   open(peer: Peer, options?: OpenOptions): Timeline;
   openThread(peer: Peer, threadId: bigint, options?: OpenOptions): ThreadTimeline;
+  integrations(): Promise<Outcome<Integrations>>; // Downloads the code for push, bots and hooks if necessary.
   cluster(): { readonly view: ReadonlySignal<ClusterView | null>; readonly stop: () => void };
 }

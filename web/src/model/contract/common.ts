@@ -17,6 +17,7 @@ export interface Person {
   readonly name: string;
   readonly id: bigint;
   readonly displayName?: string;
+  readonly bot?: boolean;
 }
 
 export interface ListPage<T> {

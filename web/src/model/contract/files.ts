@@ -78,7 +78,6 @@ export interface Files {
   listUploads(page: string): Promise<Outcome<ListPage<ShownFile>>>;
   remove(id: bigint): Promise<Outcome>;
   storageUsage(): Promise<Outcome<StorageUsage>>;
-  setLimits(limits: Partial<FileLimits>): Promise<Outcome>;
   // Without `roomId`, sets the user's own picture.
   setPicture(picture: Blob | null, roomId?: bigint): Promise<Outcome>;
 }

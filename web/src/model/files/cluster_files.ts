@@ -4,12 +4,12 @@ import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/p
 
 import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
-import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
+import { FileService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { isRaster, kChunk_bytes, kMaxInMemory_bytes, shownFile } from '../common/file_types';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Outcome } from '../contract/common';
-import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
+import type { Files, PictureSource, ShownFile } from '../contract/files';
 import type { Store } from '../storage/store';
 import { kChunkTimeouts } from './chunk_uploader';
 import { ConcurrencyLimiter } from './concurrency_limiter';
@@ -142,12 +142,6 @@ export class ClusterFiles implements Files {
     return toOutcome(
       this.reader.read(methods.getFileLimits, (stale) => ({ stale })),
       (response) => response,
-    );
-  }
-
-  setLimits(limits: Partial<FileLimits>): Promise<Outcome> {
-    return toEmptyOutcome(
-      this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })),
     );
   }
 

@@ -2,20 +2,30 @@
 import type { App } from '../../model/contract/app';
 import { SmallButton } from '../controls/form_controls';
 import { useView } from '../state/view_state';
+import { needsInstallation } from './installation';
 
-export async function setNotifications({ notifications, settings }: App, on: boolean): Promise<void> {
+// Turning notifications on also asks for pushes, which the model then subscribes to.
+export async function setNotifications(
+  { notifications, settings, session }: App,
+  on: boolean,
+): Promise<void> {
   settings.notify.value = on;
   if (!on) return;
   await notifications.requestPermission();
   // If the user dismisses the browser's prompt, do not ask again.
   if (notifications.permission.peek() === 'default') settings.notify.value = false;
+  const user = session.peek();
+  if (notifications.permission.peek() === 'granted' && user.kind === 'signed_in')
+    settings.pushAccount.value = String(user.id);
 }
 
 // The prompt appears only once the user has a conversation.
 export function NotificationPrompt() {
-  const { app } = useView();
+  const { app, dialog } = useView();
+  const permission = app.notifications.permission.value;
+  const mustInstall = permission === 'unsupported' && needsInstallation();
   if (
-    app.notifications.permission.value !== 'default' ||
+    (permission !== 'default' && !mustInstall) ||
     !app.settings.notify.value ||
     app.conversations.value.length === 0
   )
@@ -25,7 +35,8 @@ export function NotificationPrompt() {
       <p>Get notified about new messages?</p>
       <SmallButton
         click={() => {
-          void setNotifications(app, true);
+          if (mustInstall) dialog.value = 'install';
+          else void setNotifications(app, true);
         }}
       >
         Notify me

@@ -1,18 +1,23 @@
-// The notification settings: the browser's notifications, the sound, and quiet hours.
+// The notification settings: the browser's notifications, pushes, the sound, and quiet hours.
 import { useState } from 'preact/hooks';
 import type { QuietHours } from '../../model/contract/activity';
 import type { Permission } from '../../model/contract/app';
-import { ErrorNotice, Switch } from '../controls/form_controls';
+import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { isInstalled, needsInstallation } from './installation';
 import { setNotifications } from './notification_prompt';
+import { PushDevices, PushSwitch } from './push_settings';
+import type { SessionChanges } from './session_list';
 
 const kBlockedReasons: Partial<Record<Permission, string>> = {
   denied: 'Your browser is blocking notifications. Allow them in its settings for this site.',
   insecure: 'Notifications require HTTPS. Ask the person who runs this chat to set it up.',
   unsupported: "This browser doesn't support notifications.",
 };
+
+const kInstallFirst = 'On an iPhone or iPad, install Parley as an app first.';
 
 const localTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -100,19 +105,31 @@ function QuietHoursSetting() {
   );
 }
 
-export function NotificationSettings() {
-  const { app } = useView();
+export function NotificationSettings({ sessions }: { readonly sessions: SessionChanges }) {
+  const { app, dialog } = useView();
   const { activity } = useTeam();
-  const { notify, sound } = app.settings;
+  const { notify, hideText, sound } = app.settings;
   const permission = app.notifications.permission.value;
-  const blockedReason = kBlockedReasons[permission];
+  const blockedReason =
+    permission === 'unsupported' && needsInstallation() ? kInstallFirst : kBlockedReasons[permission];
   return (
     <section class="section">
       <h3>Notifications</h3>
       <p>
-        Get notified about new messages while Parley is open in the background. The bell above each
-        conversation sets which of its messages notify you.
+        Get notified about new messages on this device. The bell above each conversation sets which of its
+        messages notify you.
       </p>
+      {!isInstalled() && permission !== 'insecure' && (
+        <div class="buttons">
+          <SmallButton
+            click={() => {
+              dialog.value = 'install';
+            }}
+          >
+            Install as an app…
+          </SmallButton>
+        </div>
+      )}
       <Switch
         label="Show notifications"
         hint={blockedReason ?? ''}
@@ -120,6 +137,15 @@ export function NotificationSettings() {
         disabled={blockedReason !== undefined}
         change={(on) => {
           void setNotifications(app, on);
+        }}
+      />
+      <PushSwitch disabled={blockedReason !== undefined} />
+      <Switch
+        label="Hide message text"
+        hint={'Notifications on this device say only "New message".'}
+        on={hideText.value}
+        change={(on) => {
+          hideText.value = on;
         }}
       />
       <Switch
@@ -131,6 +157,7 @@ export function NotificationSettings() {
         }}
       />
       {activity.isAvailable.value && <QuietHoursSetting />}
+      <PushDevices sessions={sessions} />
     </section>
   );
 }

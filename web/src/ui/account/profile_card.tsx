@@ -22,7 +22,8 @@ export function ProfileCard({ person, near }: ShownProfile) {
     if (id === me) view.dialog.value = 'profile';
     else view.open({ name, ...(id !== undefined && { id }) });
   };
-  const presence = profile && (profile.gone ? 'Account deleted' : profile.online ? 'Online' : 'Offline');
+  const status = profile?.bot ? 'Bot' : profile?.online ? 'Online' : 'Offline';
+  const presence = profile && (profile.gone ? 'Account deleted' : status);
   return (
     <Dialog title={`Profile of ${name}`} class="menu popover-card" bare near={near} close={close}>
       <div class="dialog-body">

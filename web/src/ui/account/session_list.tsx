@@ -6,17 +6,24 @@ import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dayNumber, dateTimeLabel } from '../text/time_format';
 
-export function Sessions({ of }: { readonly of?: Person }) {
+// Keeps several lists that show sessions consistent. A list calls `changed` after it has ended a session, and all
+// lists reload when `count` changes.
+export interface SessionChanges {
+  readonly count: number;
+  readonly changed: () => void;
+}
+
+export function Sessions({ of, changes }: { readonly of?: Person; readonly changes?: SessionChanges }) {
   const { access } = useView().app;
   const { run, finishedCount, problem } = useAction();
   const end = (id?: string): void => {
-    run(() => access.endSessions(of, id));
+    run(() => access.endSessions(of, id), changes?.changed);
   };
   return (
     <>
       <PagedList
         loadPage={() => access.sessions(of)}
-        deps={[finishedCount]}
+        deps={[finishedCount, changes?.count]}
         emptyText="No active sessions."
         row={({ id, device, address, createdAt, usedAt, current }) => (
           <Entry

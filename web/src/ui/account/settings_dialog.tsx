@@ -227,8 +227,9 @@ export function SettingsDialog() {
   const session = view.app.session.value;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
-  // Counts password changes. Each ends the other sessions, so the session list is reloaded.
-  const [passwordChanges, setPasswordChanges] = useState(0);
+  // Changing the password ends the other sessions, so it also counts as a change of the sessions.
+  const [count, setCount] = useState(0);
+  const sessions = { count, changed: () => setCount((before) => before + 1) };
   useEffect(() => {
     void view.app.access.refreshAdminStatus();
   }, [view]);
@@ -272,13 +273,13 @@ export function SettingsDialog() {
           <ProfileForm />
         </section>
         <Appearance />
-        <NotificationSettings />
+        <NotificationSettings sessions={sessions} />
         <FileSettings />
         <section class="section">
           <h3>Active sessions</h3>
-          <Sessions key={passwordChanges} />
+          <Sessions changes={sessions} />
         </section>
-        <ChangePassword changed={() => setPasswordChanges(passwordChanges + 1)} />
+        <ChangePassword changed={sessions.changed} />
         <DeleteAccount />
       </div>
     </Dialog>

@@ -1,5 +1,5 @@
-// The admin dialog, with tabs for the chat's name and default rooms, invitations, users, the audit log and
-// the cluster's health.
+// The admin dialog, with tabs for general settings, invitations, users, bots, hooks, the audit log and the
+// cluster's health.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
 import { Dialog } from '../controls/dialog';
@@ -7,8 +7,10 @@ import { RadioGroup, Switch } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
+import { Bots } from './bots_tab';
 import { General } from './general_tab';
 import { Health } from './health_tab';
+import { Hooks } from './hooks_tab';
 import { Invitations } from './invitations_tab';
 import { People } from './people_tab';
 
@@ -16,6 +18,8 @@ const kTabs = {
   chat: 'General',
   invitations: 'Invitations',
   people: 'People',
+  bots: 'Bots',
+  hooks: 'Hooks',
   log: 'Audit log',
   health: 'Health',
 };
@@ -46,7 +50,15 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
     void access.refreshAdminStatus();
   }, [access, tab]);
   const admin = access.admin.value;
-  const Tab = { chat: General, invitations: Invitations, people: People, log: AuditLog, health: Health }[tab];
+  const Tab = {
+    chat: General,
+    invitations: Invitations,
+    people: People,
+    bots: Bots,
+    hooks: Hooks,
+    log: AuditLog,
+    health: Health,
+  }[tab];
   return (
     <Dialog
       title="Manage this chat"

@@ -1,4 +1,4 @@
-// The admin's "General" tab: the chat's name and its default rooms.
+// The admin's "General" tab: the chat's name, its default rooms, push notifications and rate limits.
 import { useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
 import type { Room } from '../../model/contract/team';
@@ -8,6 +8,7 @@ import { Field } from '../controls/text_field';
 import { useAction, useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { IntegrationSettings } from './integration_settings';
 import { RoomChecklist } from './room_checklist';
 
 function ChatName({ admin }: { readonly admin: Admin }) {
@@ -88,6 +89,7 @@ export function General({ admin }: { readonly admin: Admin }) {
     <>
       <ChatName admin={admin} />
       <DefaultRooms admin={admin} />
+      <IntegrationSettings />
     </>
   ) : (
     <p>You can name the chat and choose default rooms once all of its servers have been upgraded.</p>

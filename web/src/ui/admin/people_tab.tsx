@@ -110,6 +110,8 @@ function PersonRow({ admin, person }: PersonProps) {
           <p class="entry-actions">
             Manage your password and sessions in Settings. Only another admin can remove your admin role.
           </p>
+        ) : person.bot ? (
+          <p class="entry-actions">This account is a bot. Manage it in the Bots tab.</p>
         ) : (
           <AccountActions admin={admin} person={{ ...person, status }} changed={setStatus} />
         ))}

@@ -1,18 +1,34 @@
-// Completes @mentions, #rooms and :shortcodes: in the composer.
+// Completes @mentions, #rooms, :shortcodes: and /commands in the composer.
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Room } from '../../model/contract/team';
 import { typedWord } from '../text/typed_word';
 import { useSuggestions, type Suggestion } from './suggestions';
 import { replaceRange } from './text_editing';
 
-const kListLabels = { '@': 'People to mention', '#': 'Rooms to link to', ':': 'Emoji to insert' };
+const kListLabels = {
+  '@': 'People to mention',
+  '#': 'Rooms to link to',
+  ':': 'Emoji to insert',
+  '/': 'Commands',
+};
 
 function removeBefore(text: string, position: number, length: number): string {
   return text.slice(0, position - length) + text.slice(position);
 }
 
+// Returns a ref for the selected option, and scrolls that option into view whenever `index` changes.
+function useVisibleOption(index: number) {
+  const option = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    option.current?.scrollIntoView({ block: 'nearest' });
+  }, [index]);
+  return option;
+}
+
+// `conversationId` selects the slash commands to suggest. Without it, none are suggested.
 export function useAutocomplete(
   room: Room | undefined,
+  conversationId: bigint | undefined,
   text: string,
   input: { readonly current: HTMLTextAreaElement | null },
 ) {
@@ -21,12 +37,9 @@ export function useAutocomplete(
   // precedes that position.
   const [cursor, setCursor] = useState(0);
   const [at, setAt] = useState(0);
-  const chosen = useRef<HTMLDivElement>(null);
+  const chosen = useVisibleOption(at);
   const word = typedWord(text.slice(0, cursor));
-  const suggestions = useSuggestions(room, word);
-  useLayoutEffect(() => {
-    chosen.current?.scrollIntoView({ block: 'nearest' });
-  }, [at]);
+  const suggestions = useSuggestions(room, conversationId, word);
   const close = (): void => {
     setCursor(0);
   };

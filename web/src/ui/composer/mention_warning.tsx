@@ -76,7 +76,8 @@ function Outsiders({ people, room, isSent }: { readonly people: readonly Person[
         view.composerFocus.value += 1;
       },
     );
-  const mayAdd = room && !room.group && (room.owner || !room.byInvitation);
+  const hasBot = people.some(({ bot }) => bot);
+  const mayAdd = room && !room.group && !hasBot && (room.owner || !room.byInvitation);
   return (
     <>
       <p>
@@ -86,7 +87,7 @@ function Outsiders({ people, room, isSent }: { readonly people: readonly Person[
             Add them
           </button>
         ) : (
-          place === 'room' && 'An owner can add them.'
+          place === 'room' && (hasBot ? 'Only an admin can add a bot.' : 'An owner can add them.')
         )}
       </p>
       <ErrorNotice text={adding.problem} />

@@ -1,6 +1,8 @@
-// The suggestions for the word at the cursor: people after @, rooms after #, and emoji after a colon.
+// The suggestions for the word at the cursor: people after @, rooms after #, emoji after a colon, and commands
+// after a slash.
 import type { ComponentChild } from 'preact';
 import type { App } from '../../model/contract/app';
+import type { SlashCommand } from '../../model/contract/integrations';
 import type { Room, RoomMember } from '../../model/contract/team';
 import { Avatar, Name } from '../controls/avatar';
 import { emojiCatalog } from '../emoji/shortcodes';
@@ -14,7 +16,7 @@ import { mayMentionAll } from './unreached_mentions';
 const kMaxSuggestions = 6;
 
 export interface Suggestion {
-  readonly text: string; // Replaces the typed word, including its leading @, # or colon.
+  readonly text: string; // Replaces the typed word, including its leading @, #, colon or slash.
   readonly label: ComponentChild;
 }
 
@@ -86,12 +88,46 @@ function suggestEmojis(typed: string, tone: number): Suggestion[] {
     });
 }
 
-export function useSuggestions(room: Room | undefined, word: TypedWord | undefined): Suggestion[] {
+// Suggests nothing if the text is a command's complete name, so that Enter sends that command.
+function suggestCommands(typed: string, commands: readonly SlashCommand[]): Suggestion[] {
+  const lower = typed.toLowerCase();
+  if (commands.some(({ name }) => name === lower)) return [];
+  return commands
+    .filter(({ name }) => name.startsWith(lower))
+    .map(({ name, description, bot }) =>
+      option(
+        `/${name}`,
+        <Avatar name={bot} size={28} />,
+        <>
+          /{name} <bdi class="option-note">{description}</bdi>
+        </>,
+      ),
+    );
+}
+
+// Loads a conversation's slash commands. Returns none without a conversation, and if the call fails.
+function useSlashCommands(conversationId: bigint | undefined): readonly SlashCommand[] {
+  const { app } = useView();
+  const load = async (id: bigint) => {
+    const integrations = await app.integrations();
+    return integrations.ok ? integrations.value.slashCommands(id) : integrations;
+  };
+  const commands = useQuery(() => (conversationId ? load(conversationId) : undefined), [conversationId]);
+  return conversationId && commands?.ok ? commands.value : [];
+}
+
+export function useSuggestions(
+  room: Room | undefined,
+  conversationId: bigint | undefined,
+  word: TypedWord | undefined,
+): Suggestion[] {
   const { app } = useView();
   const { me, rooms } = useTeam();
   const members = useMembers(word?.sign === '@' ? room?.id : undefined);
   const openRooms = useQuery(() => (word?.sign === '#' ? rooms.browse() : undefined), [word?.sign === '#']);
+  const commands = useSlashCommands(word?.sign === '/' ? conversationId : undefined);
   if (!word) return [];
+  if (word.sign === '/') return suggestCommands(word.typed, commands);
   if (word.sign === ':') return suggestEmojis(word.typed, app.settings.skinTone.value);
   if (word.sign === '#') return suggestRooms(word.typed, app, openRooms?.ok ? openRooms.value : []);
   if (!room || !members?.ok) return [];

@@ -106,7 +106,13 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   const replyTarget = editing ? null : timeline.replyTarget.value;
   const text = editing?.text ?? timeline.draft.value;
   const input = useTextarea(text, editing?.messageId ?? replyTarget, inThread);
-  const autocomplete = useAutocomplete(room, text, input);
+  // An edit runs no slash command, so none are suggested for it.
+  const autocomplete = useAutocomplete(
+    room,
+    editing ? undefined : timeline.conversationId.value,
+    text,
+    input,
+  );
   const saving = useAction();
   const savedId = useRef<bigint>(); // The id of the edited message that `saving.problem` refers to.
   const [lastSent, setLastSent] = useState('');

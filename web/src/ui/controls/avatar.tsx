@@ -80,7 +80,7 @@ function GroupName({ room }: { readonly room: Room }) {
 // Shows the name of a user or a room. Display names are not unique, so a user's account name is shown too,
 // and is the last part to be truncated.
 export function Name({ name, id, room }: Named) {
-  const displayName = useProfile(id)?.displayName;
+  const { displayName, bot } = useProfile(id) ?? {};
   if (room?.group) return <GroupName room={room} />;
   if (isRoom(name))
     return (
@@ -88,6 +88,12 @@ export function Name({ name, id, room }: Named) {
         <span class="vh">#</span>
         <bdi>{name.slice(1)}</bdi>
       </>
+    );
+  if (bot)
+    return (
+      <span class="names">
+        <span>{name}</span> <span class="tag">Bot</span>
+      </span>
     );
   return displayName ? (
     <span class="names">

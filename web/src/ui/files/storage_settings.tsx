@@ -1,6 +1,7 @@
 // The "Files" section of the settings: the user's storage use and uploads, and for admins the limits.
 import { useState } from 'preact/hooks';
 import { sizeLabel } from '../../model/common/file_types';
+import type { Admin } from '../../model/contract/accounts';
 import type { FileLimits, ShownFile, StorageUsage } from '../../model/contract/files';
 import { ConfirmDialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
@@ -27,8 +28,13 @@ function Usage({ label, used, of }: { readonly label: string; readonly used: big
   );
 }
 
-function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly changed: () => void }) {
-  const { files } = useTeam();
+interface LimitsProps {
+  readonly admin: Admin;
+  readonly usage: StorageUsage;
+  readonly changed: () => void;
+}
+
+function Limits({ admin, usage, changed }: LimitsProps) {
   // The values that the admin has typed, keyed by the name of the limit. Only the limits that the admin has
   // edited are sent to the cluster.
   const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
@@ -43,7 +49,7 @@ function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly cha
         .map(([name, , unit]) => [name, BigInt(Math.round(Number(typed[name]) * unit))]),
     );
     run(
-      () => files.setLimits(limits),
+      () => admin.setFileLimits(limits),
       () => {
         setStored(typed);
         changed();
@@ -114,7 +120,7 @@ function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly chang
 
 export function FileSettings() {
   const { files } = useTeam();
-  const isAdmin = useView().app.access.admin.value !== undefined;
+  const admin = useView().app.access.admin.value;
   const [changes, setChanges] = useState(0);
   const [isListed, setListed] = useState(false);
   const usage = useQuery(() => files.storageUsage(), [changes]);
@@ -144,7 +150,7 @@ export function FileSettings() {
           />
         )}
       </details>
-      {isAdmin && usage?.ok && <Limits usage={usage.value} changed={changed} />}
+      {admin && usage?.ok && <Limits admin={admin} usage={usage.value} changed={changed} />}
     </section>
   );
 }

@@ -11,6 +11,9 @@ import { useView } from '../state/view_state';
 // more, and the rest are only counted.
 const kMaxExtraRows = 200;
 
+// Only an admin can add a bot to a room, in the admin dialog, and a group cannot have a bot.
+const withoutBots = (people: readonly Person[]): Person[] => people.filter(({ bot }) => !bot);
+
 function without(people: readonly Person[], removed: readonly Person[]): Person[] {
   const ids = new Set(removed.map(({ id }) => id));
   return people.filter(({ id }) => !ids.has(id));
@@ -28,7 +31,7 @@ export function usePeoplePicker(excluded: readonly Person[] | undefined) {
   useEffect(() => () => void (isClosed.current = true), []);
   const pattern = typed.trim().toLowerCase();
   const found = useUserSearch(pattern);
-  const candidates = excluded ? without(found.people, excluded) : [];
+  const candidates = excluded ? without(withoutBots(found.people), excluded) : [];
   const choose = (people: readonly Person[]): void => {
     setChosen((before) => [...before, ...without(people, before)]);
   };
@@ -43,7 +46,7 @@ export function usePeoplePicker(excluded: readonly Person[] | undefined) {
         setProblem(`Not everyone could be selected. ${page.message}`);
         break;
       }
-      choose(without(page.value, excluded ?? []));
+      choose(without(withoutBots(page.value), excluded ?? []));
     }
     search.stop();
     setSelectingAll(false);

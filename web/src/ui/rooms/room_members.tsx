@@ -17,7 +17,7 @@ const kResultsPerPage = 20;
 function MemberEntry({ room, member }: { readonly room: Room; readonly member: RoomMember }) {
   const view = useView();
   const { rooms, me } = useTeam();
-  const { name, id, online, about } = useProfile(member.id) ?? member;
+  const { name, id, online, about, bot } = useProfile(member.id) ?? member;
   const [isOpen, setOpen] = useState(false);
   const { run, problem } = useAction();
   const change = (to: MemberChange) => (): void => {
@@ -43,7 +43,7 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
       {isOpen && (
         <div class="buttons entry-actions">
           <SmallButton click={() => view.open({ name, id })}>Message</SmallButton>
-          {room.owner && (
+          {room.owner && !bot && (
             <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>
               {member.owner ? 'Make member' : 'Make owner'}
             </SmallButton>

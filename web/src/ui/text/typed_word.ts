@@ -2,12 +2,14 @@
 import { endsInCode } from './code_ranges';
 
 export interface TypedWord {
-  readonly sign: '@' | '#' | ':';
+  readonly sign: '@' | '#' | ':' | '/';
   readonly typed: string; // The text between the sign and the cursor.
 }
 
 const kLongestWord = 100;
 const kPatterns = [
+  // A slash command must be at the start of the message.
+  ['/', /^\/([\w-]{0,32})$/u],
   ['@', /(?:(?<![\w./-])|(?<=\.\.|@[\w.-]+\/))@([\p{L}\p{M}\d._-]*)$/u],
   ['#', /(?<![^\s(])#([^\s#]*)$/u],
   // A shortcode needs at least two characters, because a colon with one letter is an emoticon, such as :D.

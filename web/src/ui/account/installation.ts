@@ -1,0 +1,25 @@
+// Whether and how the web app can be installed on this device's home screen.
+import { signal } from '@preact/signals';
+
+interface InstallPrompt extends Event {
+  prompt(): Promise<unknown>;
+}
+
+// Set while the browser lets the web app open its installation dialog. Only browsers based on Chromium do that.
+export const installPrompt = signal<InstallPrompt | undefined>(undefined);
+
+// The browser fires its event once, shortly after the page has loaded, so call this at startup.
+export function watchInstallPrompt(): void {
+  addEventListener('beforeinstallprompt', (event) => {
+    installPrompt.value = event as InstallPrompt;
+  });
+}
+
+export const isInstalled = (): boolean => matchMedia('(display-mode: standalone)').matches;
+
+// An iPad identifies itself as a Mac, but no Mac has a touch screen.
+export const isIos = (): boolean =>
+  /iPhone|iPad|Macintosh/u.test(navigator.userAgent) && navigator.maxTouchPoints > 0;
+
+// On an iPhone or iPad, only an app on the Home Screen can show notifications.
+export const needsInstallation = (): boolean => isIos() && !isInstalled();

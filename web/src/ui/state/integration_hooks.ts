@@ -1,0 +1,11 @@
+// Gives the views access to Web Push, bots and hooks, whose code is downloaded on demand.
+import type { Outcome } from '../../model/contract/common';
+import type { Integrations } from '../../model/contract/integrations';
+import { useQuery } from './query_hooks';
+import { useView } from './view_state';
+
+// Returns undefined while the code is being downloaded.
+export function useIntegrations(): Outcome<Integrations> | undefined {
+  const { app } = useView();
+  return useQuery(() => app.integrations(), [app]);
+}
