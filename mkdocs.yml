@@ -57,6 +57,7 @@ nav:
       - cli.md
       - api.md
       - bots.md
+      - webhooks.md
       - protocol.md
   - Reference:
       - reference/cli.md
