@@ -4,7 +4,7 @@ parley_library(parley_service
   SOURCES
     call.cc common_errors.cc forwarded_call_handler.cc password_pool.cc service.cc status_ticker.cc stream.cc
     auth/authorization.cc auth/download_tickets.cc auth/login_and_rate_limit.cc auth/new_password.cc
-    auth/state_format_gate.cc
+    auth/random_values.cc auth/state_format_gate.cc
     encoding/api_conversion.cc encoding/error_codec.cc encoding/event_view_cache.cc
     handlers/account_handlers.cc handlers/admin_handlers.cc handlers/admin_operation_errors.cc
     handlers/admin_operation_handlers.cc handlers/batch_send_handler.cc handlers/edit_reaction_pin_handlers.cc
@@ -13,7 +13,11 @@ parley_library(parley_service
     handlers/session_handlers.cc handlers/status_and_backup_handlers.cc handlers/upload_download_handlers.cc
     handlers/activity_handlers.cc handlers/mention_resolver.cc handlers/preference_handlers.cc
     handlers/operations_handlers.cc handlers/typing_handler.cc handlers/watch_handler.cc
+    handlers/bot_handlers.cc handlers/hook_handlers.cc handlers/incoming_hook_handler.cc
+    handlers/integration_calls.cc handlers/integration_settings_handlers.cc handlers/push_handlers.cc
     limits/barrier_reads.cc limits/read_throttle.cc limits/session_job_queue.cc
-    markdown/chat_dialect.cc markdown/mentions.cc
+    markdown/chat_dialect.cc markdown/inline_markup.cc markdown/mentions.cc markdown/name_resolver.cc
+    markdown/plain_text.cc
     sessions/call_origin.cc sessions/session_renewer.cc
-  DEPENDS parley_node parley_chat parley_proto PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})
+  DEPENDS parley_node parley_chat parley_proto parley_web_push parley_webhooks
+    PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})

@@ -128,5 +128,35 @@ void get_ca_rotation(const CallPtr<v1::GetCaRotationRequest, v1::GetCaRotationRe
 void start_backup(const CallPtr<v1::StartBackupRequest, v1::StartBackupResponse>& call);
 void get_backup_status(const CallPtr<v1::GetBackupStatusRequest, v1::GetBackupStatusResponse>& call);
 void confirm_restore(const CallPtr<v1::ConfirmRestoreRequest, v1::ConfirmRestoreResponse>& call);
+// Defined in push_handlers.cc.
+void get_push_key(const CallPtr<v1::GetPushKeyRequest, v1::GetPushKeyResponse>& call);
+void subscribe_push(const CallPtr<v1::SubscribePushRequest, v1::SubscribePushResponse>& call);
+void unsubscribe_push(const CallPtr<v1::UnsubscribePushRequest, v1::UnsubscribePushResponse>& call);
+void list_push_devices(const CallPtr<v1::ListPushDevicesRequest, v1::ListPushDevicesResponse>& call);
+void send_test_push(const CallPtr<v1::SendTestPushRequest, v1::SendTestPushResponse>& call);
+// Defined in incoming_hook_handler.cc.
+void post_to_hook(const CallPtr<v1::PostToHookRequest, v1::PostToHookResponse>& call);
+// Defined in hook_handlers.cc.
+void list_slash_commands(const CallPtr<v1::ListSlashCommandsRequest, v1::ListSlashCommandsResponse>& call);
+void create_hook(const CallPtr<v1::CreateHookRequest, v1::CreateHookResponse>& call);
+void update_hook(const CallPtr<v1::UpdateHookRequest, v1::UpdateHookResponse>& call);
+void rotate_hook_secret(const CallPtr<v1::RotateHookSecretRequest, v1::RotateHookSecretResponse>& call);
+void delete_hook(const CallPtr<v1::DeleteHookRequest, v1::DeleteHookResponse>& call);
+void list_hooks(const CallPtr<v1::ListHooksRequest, v1::ListHooksResponse>& call);
+void list_deliveries(const CallPtr<v1::ListDeliveriesRequest, v1::ListDeliveriesResponse>& call);
+// Defined in bot_handlers.cc.
+void create_bot(const CallPtr<v1::CreateBotRequest, v1::CreateBotResponse>& call);
+void update_bot(const CallPtr<v1::UpdateBotRequest, v1::UpdateBotResponse>& call);
+void delete_bot(const CallPtr<v1::DeleteBotRequest, v1::DeleteBotResponse>& call);
+void list_bots(const CallPtr<v1::ListBotsRequest, v1::ListBotsResponse>& call);
+void set_bot_room(const CallPtr<v1::SetBotRoomRequest, v1::SetBotRoomResponse>& call);
+void create_bot_token(const CallPtr<v1::CreateBotTokenRequest, v1::CreateBotTokenResponse>& call);
+void rotate_bot_token(const CallPtr<v1::RotateBotTokenRequest, v1::RotateBotTokenResponse>& call);
+void revoke_bot_token(const CallPtr<v1::RevokeBotTokenRequest, v1::RevokeBotTokenResponse>& call);
+// Defined in integration_settings_handlers.cc.
+void get_integration_settings(
+    const CallPtr<v1::GetIntegrationSettingsRequest, v1::GetIntegrationSettingsResponse>& call);
+void set_push_enabled(const CallPtr<v1::SetPushEnabledRequest, v1::SetPushEnabledResponse>& call);
+void set_rate_limits(const CallPtr<v1::SetRateLimitsRequest, v1::SetRateLimitsResponse>& call);
 
 }  // namespace parley::service

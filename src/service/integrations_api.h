@@ -5,7 +5,6 @@
 // Thread-safe. No method blocks, and a method that takes `reply` calls it exactly once, on any thread.
 #pragma once
 
-#include <cstdint>
 #include <expected>
 #include <functional>
 #include <string>
@@ -13,24 +12,13 @@
 #include "base/error.h"
 #include "chat/model/integration_types.h"
 #include "node/api/chat_node.h"
+#include "service/encoding/delivery_attempt.h"
 
 namespace parley::v1 {
 class ListDeliveriesResponse;
 }  // namespace parley::v1
 
 namespace parley::service {
-
-// One request that this node received for an incoming hook, or sent to a push service or to a hook's URL.
-// `Delivery` in api.proto describes the fields.
-struct DeliveryAttempt {
-  std::int64_t at_unix_ms = 0;
-  bool has_succeeded = false;
-  chat::MessageId message;
-  unsigned http_status = 0;
-  std::uint32_t duration_ms = 0;
-  std::string problem;  // Never contains a token, a URL's path or a response's body.
-  bool operator==(const DeliveryAttempt&) const = default;
-};
 
 class IntegrationsApi {
  public:

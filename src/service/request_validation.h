@@ -91,6 +91,19 @@ template <class Command>
   return std::unexpected(std::move(error));
 }
 
+// Like check_id(), but also rejects zero.
+[[nodiscard]] inline base::Result<void> check_required_id(const std::string& field, std::uint64_t id) {
+  return id == 0 ? check_field(false, field, "set") : check_id(field, id);
+}
+
+// Checks only the form of a time zone's name, because clients may know zones that this node does not. An
+// empty name passes.
+[[nodiscard]] inline base::Result<void> check_time_zone(const std::string& field, std::string_view name) {
+  return check_field(name.size() <= chat::QuietHours::kMaxTimeZoneBytes &&
+                         std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; }),
+                     field, "an IANA time zone name of at most 64 bytes, such as Europe/Berlin");
+}
+
 // Returns the distinct ids of a repeated field in ascending order, so that the content digest does not depend
 // on their order. Rejects an invalid id, and a number of ids outside the given range.
 template <class Id>

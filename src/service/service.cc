@@ -80,13 +80,16 @@ constexpr std::string_view kRooms = "parley.v1.RoomService";
 constexpr std::string_view kActivity = "parley.v1.ActivityService";
 constexpr std::string_view kFiles = "parley.v1.FileService";
 constexpr std::string_view kOperations = "parley.v1.OperationsService";
+constexpr std::string_view kPush = "parley.v1.PushService";
+constexpr std::string_view kHooks = "parley.v1.HookService";
+constexpr std::string_view kIntegrations = "parley.v1.IntegrationService";
 
 template <auto Handler>
 constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
   return {{service, name, MethodKind::unary, is_write, service == kCluster || service == kOperations, false,
-           service == kAccounts || service == kAdmins || name == "GetFileLimits" || name == "GetRoom" ||
-               name == "ListRooms"},
+           service == kAccounts || service == kAdmins || service == kIntegrations ||
+               name == "GetFileLimits" || name == "GetRoom" || name == "ListRooms"},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
           nullptr};
 }
@@ -212,6 +215,30 @@ constexpr std::array kMethodTable = {
     operator_only<&start_backup>("StartBackup", kWrites),
     operator_only<&get_backup_status>("GetBackupStatus", kReads),
     operator_only<&confirm_restore>("ConfirmRestore", kWrites),
+    unary<&get_push_key>(kPush, "GetPushKey", kReads),
+    unary<&subscribe_push>(kPush, "SubscribePush", kWrites),
+    unary<&unsubscribe_push>(kPush, "UnsubscribePush", kWrites),
+    unary<&list_push_devices>(kPush, "ListPushDevices", kReads),
+    unary<&send_test_push>(kPush, "SendTestPush", kReads),
+    unary<&post_to_hook>(kHooks, "PostToHook", kWrites),
+    unary<&list_slash_commands>(kHooks, "ListSlashCommands", kReads),
+    unary<&create_bot>(kIntegrations, "CreateBot", kWrites),
+    unary<&update_bot>(kIntegrations, "UpdateBot", kWrites),
+    unary<&delete_bot>(kIntegrations, "DeleteBot", kWrites),
+    unary<&list_bots>(kIntegrations, "ListBots", kReads),
+    unary<&set_bot_room>(kIntegrations, "SetBotRoom", kWrites),
+    unary<&create_bot_token>(kIntegrations, "CreateBotToken", kWrites),
+    unary<&rotate_bot_token>(kIntegrations, "RotateBotToken", kWrites),
+    unary<&revoke_bot_token>(kIntegrations, "RevokeBotToken", kWrites),
+    unary<&create_hook>(kIntegrations, "CreateHook", kWrites),
+    unary<&update_hook>(kIntegrations, "UpdateHook", kWrites),
+    unary<&rotate_hook_secret>(kIntegrations, "RotateHookSecret", kWrites),
+    unary<&delete_hook>(kIntegrations, "DeleteHook", kWrites),
+    unary<&list_hooks>(kIntegrations, "ListHooks", kReads),
+    unary<&list_deliveries>(kIntegrations, "ListDeliveries", kReads),
+    unary<&get_integration_settings>(kIntegrations, "GetIntegrationSettings", kReads),
+    unary<&set_push_enabled>(kIntegrations, "SetPushEnabled", kWrites),
+    unary<&set_rate_limits>(kIntegrations, "SetRateLimits", kWrites),
 };
 
 constexpr auto kMethodInfos = [] {

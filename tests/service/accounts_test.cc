@@ -182,7 +182,8 @@ TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   (void)api.create_account("alice");
   for (const auto& method : service::methods()) {
     if (method.name == "CreateAccount" || method.name == "LogIn" || method.name == "GetRegistration" ||
-        method.name == "GetLink" || method.kind != service::MethodKind::unary) {
+        method.name == "GetLink" || method.name == "PostToHook" ||
+        method.kind != service::MethodKind::unary) {
       continue;
     }
     for (const char* authorization :

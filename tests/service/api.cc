@@ -18,9 +18,10 @@ service::ServiceOptions fast_service_options() {
                             .memory_size_bytes = crypto_pwhash_MEMLIMIT_MIN}};
 }
 
-Api::Api(service::ServiceOptions options, bool bootstrapped)
-    : node(folder.path(), bootstrapped),
-      service(std::make_unique<service::Service>(node, std::move(options))) {}
+Api::Api(service::ServiceOptions options, bool bootstrapped) : node(folder.path(), bootstrapped) {
+  options.integrations = &integrations;
+  service = std::make_unique<service::Service>(node, std::move(options));
+}
 
 std::future<base::Result<std::string>> Api::start_call(std::string_view service_name, std::string_view method,
                                                        std::string_view request, std::string authorization,

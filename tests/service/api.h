@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "parley/v1/api.pb.h"
 #include "service/service.h"
+#include "tests/service/fake_integrations.h"
 #include "tests/service/local_node.h"
 #include "tests/support/test_folder.h"
 
@@ -78,6 +79,7 @@ class Api {
 
   TestFolder folder;
   LocalNode node;
+  FakeIntegrations integrations;
   std::unique_ptr<service::Service> service;
 };
 

@@ -1,9 +1,6 @@
 #include "service/auth/authorization.h"
 
-#include <sodium.h>
-
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <chrono>
 #include <utility>
@@ -238,18 +235,27 @@ base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account) {
   return std::unexpected(standing ? chat::error_of(chat::Verdict::not_admin) : standing.error());
 }
 
-void read_as_admin(const CallBasePtr& call, Query query) {
+void read_as_admin_viewer(const CallBasePtr& call, ViewerQuery query) {
   if (call->is_operator()) {
-    read_unauthenticated(call, false, std::move(query));
+    read_unauthenticated(call, false,
+                         [query = std::move(query)](chat::Reader& reader, const node::AsOf& as_of) mutable {
+                           query(reader, chat::AccountId(), as_of);
+                         });
     return;
   }
   read_as_session(call, false,
                   [call, query = std::move(query)](chat::Reader& reader, const chat::SessionInfo& caller,
                                                    const node::AsOf& as_of) mutable {
                     if (!fail_if_error(*call, check_admin(reader, caller.account))) {
-                      query(reader, as_of);
+                      query(reader, caller.account, as_of);
                     }
                   });
+}
+
+void read_as_admin(const CallBasePtr& call, Query query) {
+  read_as_admin_viewer(call,
+                       [query = std::move(query)](chat::Reader& reader, chat::AccountId,
+                                                  const node::AsOf& as_of) mutable { query(reader, as_of); });
 }
 
 void write_as_admin(const CallBasePtr& call,
@@ -316,12 +322,6 @@ void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCa
              respond_from_stored_result(call, reader, write->make_command({chat::AccountId(), ended_session}),
                                         std::move(write->on_success));
            }});
-}
-
-base::RequestId new_request_id(const node::ChatNode& node) {
-  std::array<std::uint8_t, 10> random{};
-  randombytes_buf(random.data(), random.size());
-  return base::make_request_id(node.server_time_unix_ms(), random);
 }
 
 base::Result<base::RequestId> parse_or_generate_request_id(CallBase& call, const std::string& text) {

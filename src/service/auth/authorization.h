@@ -14,6 +14,7 @@
 #include "chat/commands/command.h"
 #include "chat/model/command_result.h"
 #include "chat/query/reader.h"
+#include "service/auth/random_values.h"
 #include "service/call.h"
 
 namespace parley::service {
@@ -41,6 +42,11 @@ using Query = std::move_only_function<void(chat::Reader& reader, const node::AsO
 void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
 // Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
 void read_as_admin(const CallBasePtr& call, Query query);
+using ViewerQuery =
+    std::move_only_function<void(chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of)>;
+// Like read_as_admin(), for a query that hides private rooms from admins who are not members. `viewer` is the
+// admin's account, or none for the operator.
+void read_as_admin_viewer(const CallBasePtr& call, ViewerQuery query);
 [[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);
 
 // Builds a write's command for the authenticated caller. It is called at most once for each write.
@@ -108,6 +114,5 @@ void write_command(const CallBasePtr& call, chat::Command command, WriteCallback
 // forwarding uses the same id. The client cannot safely retry a write that it sent without an id.
 [[nodiscard]] base::Result<base::RequestId> parse_or_generate_request_id(CallBase& call,
                                                                          const std::string& text);
-[[nodiscard]] base::RequestId new_request_id(const node::ChatNode& node);
 
 }  // namespace parley::service

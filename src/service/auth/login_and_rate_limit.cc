@@ -171,8 +171,11 @@ void verify_password_write(const std::shared_ptr<PendingPasswordWrite>& pending,
   }
   if (*stored_result && (*stored_result)->verdict == chat::Verdict::done) {
     pending->write.on_success(**stored_result);
-  } else if (*stored_result || !*credentials) {
-    call->fail(*stored_result ? chat::to_error(**stored_result) : chat::session_ended());
+  } else if (*stored_result) {
+    call->fail(chat::to_error(**stored_result));
+  } else if (!*credentials) {
+    // A valid token whose account has no password belongs to a bot.
+    call->fail(*info ? chat::error_of(chat::Verdict::not_for_bots) : chat::session_ended());
   } else {
     const PasswordAttempt attempt{chat::login_name_key((*credentials)->account.name), *credentials,
                                   origin_if_supported(*call)};

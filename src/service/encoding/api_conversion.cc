@@ -5,6 +5,8 @@
 #include <variant>
 
 #include "base/hex.h"
+#include "base/little_endian.h"
+#include "base/text/terminal_escaping.h"
 
 namespace parley::service {
 namespace {
@@ -118,6 +120,12 @@ void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms) {
   out.set_nanos(static_cast<std::int32_t>(unix_ms % 1000) * 1'000'000);
 }
 
+std::string format_session_id(chat::SessionId id) {
+  std::string bytes;
+  base::append_le(bytes, id.value());
+  return base::to_hex(bytes);
+}
+
 void convert(const chat::Account& account, v1::Account& out) {
   out.set_name(account.name);
   out.set_id(account.id.value());
@@ -137,6 +145,9 @@ void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& 
   }
   if (message.details) {
     fill_details(*message.details, viewer, *out.mutable_details());
+  }
+  if (message.is_from_bot) {
+    out.mutable_details()->set_from_bot(true);
   }
   out.set_body(message.body);
   set_time(*out.mutable_sent_at(), message.sent_at_unix_ms);
@@ -194,6 +205,7 @@ void convert(const chat::Profile& profile, bool is_online, v1::Profile& out) {
   out.set_online(is_online);
   out.set_picture_id(profile.picture.value());
   out.set_gone(!profile.is_alive);
+  out.set_bot(profile.is_bot);
 }
 
 void convert(const chat::RoomView& view, v1::Room& out) {
@@ -251,6 +263,19 @@ void convert(const chat::Preferences& preferences, v1::GetPreferencesResponse& o
     item.set_favorite(preference.is_favorite);
   }
   add_ids(preferences.saved_messages, *out.mutable_saved_message_ids());
+}
+
+void convert(const DeliveryAttempt& attempt, v1::Delivery& out) {
+  set_time(*out.mutable_at(), attempt.at_unix_ms);
+  out.set_succeeded(attempt.has_succeeded);
+  out.set_message_id(attempt.message.value());
+  out.set_http_status(attempt.http_status);
+  out.set_duration_ms(attempt.duration_ms);
+  // The text can quote another server, for example its certificate. A client would reject the whole response
+  // if the text were not UTF-8, and a node's list of deliveries must fit into one response to another node.
+  constexpr std::size_t kMaxProblemChars = 500;
+  const std::string problem = base::escape_invalid_utf8(attempt.problem);
+  out.set_problem(std::string(base::utf8_prefix(problem, kMaxProblemChars)));
 }
 
 void convert(const node::TypingNotice& notice, v1::Typing& out) {

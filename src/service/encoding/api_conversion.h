@@ -1,8 +1,9 @@
 // Converts the types of src/chat and src/node into the protobuf messages of the public API. Internal to
-// src/service.
+// src/service, except that src/operations converts a DeliveryAttempt.
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "base/error.h"
 #include "chat/model/event.h"
@@ -10,12 +11,13 @@
 #include "chat/query/reader.h"
 #include "node/api/chat_node.h"
 #include "parley/v1/api.pb.h"
+#include "service/encoding/delivery_attempt.h"
 
 namespace parley::service {
 
-struct DeliveryAttempt;
-
 void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms);
+// Returns the value of `Session.id`.
+[[nodiscard]] std::string format_session_id(chat::SessionId id);
 void convert(const chat::Account& account, v1::Account& out);
 // Converts the message as `viewer` sees it. Only the sender sees the request id.
 void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out);

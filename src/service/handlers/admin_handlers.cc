@@ -51,12 +51,14 @@ void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& c
     }
     for (const chat::Account& account : page->items) {
       const auto standing = reader.standing(account.id);
-      if (fail_if_error(*call, standing)) {
+      const auto is_bot = reader.is_bot(account.id);
+      if (fail_if_error(*call, standing, is_bot)) {
         return;
       }
       v1::Person& person = *call->response().add_people();
       convert(account, *person.mutable_account());
       person.set_standing(static_cast<v1::Standing>(*standing));
+      person.set_bot(*is_bot);
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);
@@ -105,6 +107,7 @@ void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogRespo
       out.set_device(entry.device);
       out.set_room_id(entry.room.value());
       out.set_room(entry.room_name);
+      out.set_object_id(entry.object);
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);

@@ -1,8 +1,5 @@
 // The handlers for invitation links and password reset links: CreateInvitation, CreateResetLink, GetLink,
 // ListLinks, RevokeLink and ResetPassword.
-#include <sodium.h>
-
-#include "base/hex.h"
 #include "chat/model/format_limits.h"
 #include "service/auth/authorization.h"
 #include "service/auth/new_password.h"
@@ -13,7 +10,6 @@
 namespace parley::service {
 namespace {
 
-constexpr std::size_t kLinkCodeBytes = 16;
 constexpr std::uint32_t kInvitationDays = 7;
 
 void fill_link(const chat::Link& link, v1::Link& out) {
@@ -40,9 +36,7 @@ void respond_with_room_names(const auto& call, const chat::LinkHash& hash) {
 
 // Generates the link's secret code and returns it to the caller. The log stores only the code's hash.
 void create_link(const auto& call, chat::MakeLink link) {
-  std::string secret(kLinkCodeBytes, '\0');
-  randombytes_buf(secret.data(), secret.size());
-  const std::string code = base::to_hex(secret);
+  const std::string code = new_secret_code();
   link.request.id = new_request_id(call->node());
   link.origin = call->origin();
   link.hash = chat::hash_link_code(code);
@@ -98,27 +92,14 @@ void get_link(const CallPtr<v1::GetLinkRequest, v1::GetLinkResponse>& call) {
 }
 
 void list_links(const CallPtr<v1::ListLinksRequest, v1::ListLinksResponse>& call) {
-  const auto respond = [call](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
+  read_as_admin_viewer(call, [call](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
     if (const auto links = reader.links(viewer); !fail_if_error(*call, links)) {
       for (const chat::Link& link : *links) {
         fill_link(link, *call->response().add_links());
       }
       call->succeed(as_of);
     }
-  };
-  if (call->is_operator()) {
-    read_unauthenticated(call, false, [respond](chat::Reader& reader, const node::AsOf& as_of) {
-      respond(reader, chat::AccountId(), as_of);
-    });
-    return;
-  }
-  read_as_session(
-      call, false,
-      [call, respond](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        if (!fail_if_error(*call, check_admin(reader, caller.account))) {
-          respond(reader, caller.account, as_of);
-        }
-      });
+  });
 }
 
 void revoke_link(const CallPtr<v1::RevokeLinkRequest, v1::RevokeLinkResponse>& call) {

@@ -5,8 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/limits.h"
-#include "chat/model/account_names.h"
 #include "chat/model/format_limits.h"
 #include "service/auth/state_format_gate.h"
 #include "service/markdown/mentions.h"
@@ -18,49 +16,29 @@ namespace {
 // A job parses about this much text of a batch of messages, and then lets the jobs of other sessions run.
 constexpr std::size_t kParsedBytesPerJob = 16UL * 1024;
 
-chat::Mentions parse_mentions(std::string_view body) {
-  chat::Mentions mentions;
-  for (const std::string& typed : find_mentions(body)) {
-    // Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
-    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);
-    mentions.all = mentions.all || bare == "all";
-    mentions.here = mentions.here || bare == "here";
-    const std::string& name = chat::is_valid_name(typed) ? typed : bare;
-    if (name != "all" && name != "here" && chat::is_valid_name(name) &&
-        mentions.names.size() < base::kMaxMentions) {
-      mentions.names.push_back(name);
-    }
+base::Result<std::vector<chat::AccountId>> nobody_unless_state_is_broken(const base::Error& error) {
+  if (node::is_state_broken(error)) {
+    return std::unexpected(error);
   }
-  return mentions;
+  return std::vector<chat::AccountId>();
 }
 
-// Returns the accounts that @here mentions. If the caller may not write to the conversation, returns an empty
-// list and no error. Only the state machine may refuse the command, because the command could be the retry of
-// a write that has already succeeded.
-base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node, chat::Reader& reader,
-                                                          const chat::SessionHash& session,
-                                                          const MentionTarget& target) {
+// Like online_members(), for the author and the room of a session's message.
+base::Result<std::vector<chat::AccountId>> online_members_for(const node::ChatNode& node,
+                                                              chat::Reader& reader,
+                                                              const chat::SessionHash& session,
+                                                              const MentionTarget& target) {
   const auto caller = reader.session(session);
   if (!caller) {
     return std::unexpected(caller.error());
   }
-  std::vector<chat::AccountId> online;
   if (!*caller) {
-    return online;
+    return std::vector<chat::AccountId>();
   }
   const chat::AccountId author = (*caller)->account;
   const auto room = target.room.is_none() ? reader.conversation_of(author, target.edited_message)
                                           : base::Result<chat::ConversationId>(target.room);
-  const auto members = room ? reader.conversation_members(author, *room) : std::unexpected(room.error());
-  if (!members) {
-    return node::is_state_broken(members.error()) ? members : online;
-  }
-  for (const chat::AccountId member : *members) {
-    if (online.size() < chat::kMaxHereMentions && member != author && node.is_online(member)) {
-      online.push_back(member);
-    }
-  }
-  return online;
+  return room ? online_members(node, reader, author, *room) : nobody_unless_state_is_broken(room.error());
 }
 
 // Resolves the mentions in all messages of one call. It works in steps, each of which runs as a job of the
@@ -124,7 +102,7 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
     auto on_read = [this, self = shared_from_this(), permit](base::Result<chat::Reader*> reader,
                                                              const node::AsOf&) {
       const MentionTarget& target = targets_[next_];
-      auto online = reader ? online_members(call_->node(), **reader, session_, target)
+      auto online = reader ? online_members_for(call_->node(), **reader, session_, target)
                            : std::unexpected(reader.error());
       if (!fail_if_error(*call_, online)) {
         online_by_room_.emplace(target.room, *std::move(online));
@@ -145,6 +123,22 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
 };
 
 }  // namespace
+
+base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node, chat::Reader& reader,
+                                                          chat::AccountId author,
+                                                          chat::ConversationId conversation) {
+  const auto members = reader.conversation_members(author, conversation);
+  if (!members) {
+    return nobody_unless_state_is_broken(members.error());
+  }
+  std::vector<chat::AccountId> online;
+  for (const chat::AccountId member : *members) {
+    if (online.size() < chat::kMaxHereMentions && member != author && node.is_online(member)) {
+      online.push_back(member);
+    }
+  }
+  return online;
+}
 
 void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets) {
   if (may_mention(message)) {

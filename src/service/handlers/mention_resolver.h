@@ -25,6 +25,14 @@ struct MentionTarget {
   return !message.room.is_none() && message.body.contains('@');
 }
 
+// Returns the accounts that @here mentions in a message of `author`. If the author may not write to the
+// conversation, returns an empty list and no error. Only the state machine may refuse the command, because
+// the command could be the retry of a write that has already succeeded.
+[[nodiscard]] base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node,
+                                                                        chat::Reader& reader,
+                                                                        chat::AccountId author,
+                                                                        chat::ConversationId conversation);
+
 // Adds `message` to `targets` if it can contain a mention.
 void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets);
 

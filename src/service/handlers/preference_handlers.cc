@@ -9,23 +9,15 @@
 namespace parley::service {
 namespace {
 
-// Checks only the form of the time zone's name, because clients may know zones that this node does not.
-bool is_time_zone_name(std::string_view name) {
-  return name.size() <= chat::QuietHours::kMaxTimeZoneBytes &&
-         std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; });
-}
-
 base::Result<chat::QuietHours> check_quiet_hours(const v1::QuietHours& hours) {
   const auto check_minute = [](std::uint32_t minute, const std::string& field) {
     return check_field(minute < chat::QuietHours::kMinutesPerDay, field, "0 to 1439");
   };
-  if (auto error =
-          first_error(check_minute(hours.start_minute(), "quiet_hours.start_minute"),
-                      check_minute(hours.end_minute(), "quiet_hours.end_minute"),
-                      check_field(hours.start_minute() != hours.end_minute(), "quiet_hours.end_minute",
-                                  "different from start_minute"),
-                      check_field(is_time_zone_name(hours.time_zone()), "quiet_hours.time_zone",
-                                  "an IANA time zone name of at most 64 bytes, such as Europe/Berlin"))) {
+  if (auto error = first_error(check_minute(hours.start_minute(), "quiet_hours.start_minute"),
+                               check_minute(hours.end_minute(), "quiet_hours.end_minute"),
+                               check_field(hours.start_minute() != hours.end_minute(),
+                                           "quiet_hours.end_minute", "different from start_minute"),
+                               check_time_zone("quiet_hours.time_zone", hours.time_zone()))) {
     return std::unexpected(*std::move(error));
   }
   return chat::QuietHours{hours.start_minute(), hours.end_minute(), hours.time_zone()};

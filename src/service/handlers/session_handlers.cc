@@ -19,12 +19,6 @@
 namespace parley::service {
 namespace {
 
-std::string format_session_id(chat::SessionId id) {
-  std::string bytes;
-  base::append_le(bytes, id.value());
-  return base::to_hex(bytes);
-}
-
 std::optional<chat::SessionId> parse_session_id(std::string_view text) {
   const auto bytes = base::from_hex(base::trimmed(text));
   if (!bytes || bytes->size() != sizeof(std::uint64_t)) {

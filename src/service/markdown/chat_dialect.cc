@@ -14,10 +14,6 @@ constexpr std::size_t kLongestCodeSpanMarker = 8;
 constexpr std::size_t kLongestFenceIndent = 16;
 constexpr std::size_t kNotFound = std::string_view::npos;
 
-bool is_ascii_alphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 bool is_continuation_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
 
 // Decodes the UTF-8 character that starts at `text[at]`. Returns 0 at the end of the text and in the middle
@@ -250,6 +246,10 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
     ++length;
   }
   return length;
+}
+
+bool is_ascii_alphanumeric(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
 bool is_accented_letter_at(std::string_view text, std::size_t at) {

@@ -22,6 +22,8 @@ namespace parley::service {
 // there.
 [[nodiscard]] std::size_t url_length_at(std::string_view line, std::size_t at);
 
+[[nodiscard]] bool is_ascii_alphanumeric(char c);
+
 // Whether an accented Latin letter starts at `text[at]`.
 [[nodiscard]] bool is_accented_letter_at(std::string_view text, std::size_t at);
 

@@ -1,0 +1,180 @@
+#include "service/markdown/plain_text.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "service/markdown/chat_dialect.h"
+#include "service/markdown/inline_markup.h"
+
+namespace parley::service {
+namespace {
+
+// A push holds less text than this. The limit also bounds the time that a message with very many fences
+// takes.
+constexpr std::size_t kMaxConvertedBytes = 4UL * 1024;
+constexpr std::string_view kWordJoiner = "\xe2\x81\xa0";  // U+2060
+constexpr std::string_view kLanguageCharacters =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+#.-";
+
+bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
+
+// Returns the offset of the first character from `from` on that is not in `characters`, or else the size.
+std::size_t skip_characters(std::string_view text, std::string_view characters, std::size_t from = 0) {
+  return std::min(text.find_first_not_of(characters, from), text.size());
+}
+
+// Cuts `text` between two characters.
+std::string_view converted_prefix(std::string_view text) {
+  std::size_t size = std::min(text.size(), kMaxConvertedBytes);
+  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0U) == 0x80U) {
+    --size;
+  }
+  return text.substr(0, size);
+}
+
+// A run of equal emphasis markers, such as "**".
+struct MarkerRun {
+  char marker = '*';
+  std::size_t start = 0;
+  std::size_t end = 0;
+  [[nodiscard]] std::size_t length() const { return end - start; }
+};
+
+// Parley's emphasis must surround whole words, so "2*3*4", "*.o" and "snake_case" contain none.
+bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
+  const std::string_view after = line.substr(run.end);
+  const char before = run.start == 0 ? ' ' : line[run.start - 1];
+  if (after.empty() || is_space_or_control(after.front()) || after.starts_with(kWordJoiner) ||
+      (static_cast<unsigned char>(before) < 0x80 && !std::string_view(" \t([{\"'*_~").contains(before))) {
+    return false;
+  }
+  if (run.marker == '_') {
+    // "__init__" and "_x_" count as identifiers.
+    return run.length() == 1 && !after.substr(1).starts_with('_');
+  }
+  if (run.marker == '~') {
+    return run.length() == 2;
+  }
+  return run.length() == 1 ? !std::string_view("./,)").contains(after.front()) : run.length() <= 3;
+}
+
+bool may_close_emphasis(std::string_view line, const MarkerRun& run) {
+  const std::string_view after = line.substr(run.end);
+  return run.start > 0 && !is_space_or_control(line[run.start - 1]) && !after.starts_with(kWordJoiner) &&
+         (after.empty() || !is_ascii_alphanumeric(after.front())) &&
+         (run.marker == '*' || run.length() == (run.marker == '~' ? 2U : 1U));
+}
+
+// Hides the markers of `closer` together with the markers that they close, and removes the latter from
+// `open`. One run can close several, as in "**bold *both***". Returns false if `closer` closes nothing.
+bool close_emphasis(MarkerRun closer, std::vector<MarkerRun>& open, std::vector<ByteRole>& roles) {
+  const std::size_t length = closer.length();
+  while (closer.length() > 0 && !open.empty()) {
+    roles[closer.start++] = ByteRole::hidden;
+    roles[--open.back().end] = ByteRole::hidden;
+    if (open.back().length() == 0) {
+      open.pop_back();
+    }
+  }
+  return closer.length() < length;
+}
+
+void hide_emphasis(std::string_view line, char marker, std::vector<ByteRole>& roles) {
+  std::vector<MarkerRun> open;
+  for (std::size_t at = line.find(marker); at != std::string_view::npos;) {
+    const MarkerRun run{marker, at, skip_characters(line, std::string_view(&marker, 1), at)};
+    if (roles[at] == ByteRole::prose || roles[at] == ByteRole::link_label) {
+      const bool has_closed = may_close_emphasis(line, run) && close_emphasis(run, open, roles);
+      if (!has_closed && may_open_emphasis(line, run)) {
+        open.push_back(run);
+      }
+    }
+    at = line.find(marker, run.end);
+  }
+}
+
+// Removes the markers of a quote and of a heading. A single "#" stays, because it often begins a comment in a
+// script. The markers of a list stay too, because they separate the items once the lines are joined.
+std::string_view without_block_markers(std::string_view line) {
+  while (line.starts_with("> ") || line == ">") {
+    line.remove_prefix(std::min<std::size_t>(2, line.size()));
+  }
+  const std::size_t level = skip_characters(line, "#");
+  return level >= 2 && line.substr(level).starts_with(' ') ? line.substr(level) : line;
+}
+
+void append_prose_line(std::string_view line, std::string& text) {
+  line = without_block_markers(line);
+  if (line.contains("---") && skip_characters(line, "-|: ") == line.size()) {
+    return;  // A horizontal rule, or the second row of a table.
+  }
+  std::vector<ByteRole> roles = find_byte_roles(line);
+  for (const char marker : {'*', '_', '~'}) {
+    hide_emphasis(line, marker, roles);
+  }
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (roles[at] != ByteRole::hidden) {
+      text += line[at];
+    }
+  }
+}
+
+// `block` is the text between two lines of prose: a line break, optionally followed by a code block with its
+// fences. Returns the code.
+std::string_view code_of_block(std::string_view block) {
+  block.remove_prefix(skip_characters(block, "\r\n"));
+  if (block.empty()) {
+    return block;
+  }
+  const std::string_view fence = block.substr(0, 1);
+  block.remove_prefix(skip_characters(block, fence));
+  block = block.substr(0, block.find_last_not_of(fence) + 1);
+  // A word after the opening fence names the language if both fences have their own lines.
+  const std::size_t after_word = skip_characters(block, kLanguageCharacters);
+  const bool has_language =
+      block.ends_with('\n') && after_word + 2 < block.size() && block.find_first_of("\r\n") == after_word;
+  return has_language ? block.substr(after_word) : block;
+}
+
+// Removes the word joiners, and replaces each run of white space and control characters with one space.
+std::string as_one_line(std::string_view text) {
+  std::string line;
+  while (!text.empty()) {
+    if (text.starts_with(kWordJoiner)) {
+      text.remove_prefix(kWordJoiner.size());
+      continue;
+    }
+    if (!is_space_or_control(text.front())) {
+      line += text.front();
+    } else if (!line.empty() && !line.ends_with(' ')) {
+      line += ' ';
+    }
+    text.remove_prefix(1);
+  }
+  if (line.ends_with(' ')) {
+    line.pop_back();
+  }
+  return line;
+}
+
+}  // namespace
+
+std::string plain_text(std::string_view body) {
+  const std::string_view source = converted_prefix(body);
+  std::string text;
+  std::size_t consumed = 0;
+  for (const std::string_view line : lines_outside_code_blocks(source)) {
+    const auto start = static_cast<std::size_t>(line.data() - source.data());
+    text.append(" ").append(code_of_block(source.substr(consumed, start - consumed))).append(" ");
+    // If the body was cut inside a code block, the block's opening fence is reported as prose.
+    const bool is_cut_fence = source.size() < body.size() && line.starts_with("```");
+    append_prose_line(is_cut_fence ? line.substr(skip_characters(line, "`")) : line, text);
+    consumed = start + line.size();
+  }
+  text.append(" ").append(code_of_block(source.substr(consumed)));
+  // A message that consists only of markup, such as "---", is returned as it was typed.
+  return as_one_line(std::ranges::all_of(text, is_space_or_control) ? source : std::string_view(text));
+}
+
+}  // namespace parley::service
