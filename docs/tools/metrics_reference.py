@@ -24,6 +24,8 @@ only a node that uses TLS reports the certificate metrics."""
 # The labels of two metrics that this script cannot read from SOURCE, because SOURCE attaches them when it records a
 # call, and not where it declares the metrics.
 CALL_LABELS = {"parley_requests_total": ["method", "code"], "parley_request_duration_seconds": ["method"]}
+# The second labels that SOURCE attaches in a separate statement.
+FURTHER_LABELS = {"parley_deliveries_total": ["result"]}
 
 
 @dataclass
@@ -43,7 +45,7 @@ def read_metrics() -> dict[str, Metric]:
     metrics = {}
     # Matches calls such as `out.gauge("name", "help", value, "label", label_value);`.
     for kind, name, text, rest in re.findall(r'\.(gauge|counter)\("(\w+)",\s*"([^"]*)",([^;]*);', source):
-        metrics[name] = Metric(name, kind, text, re.findall(r'"(\w+)"', rest)[:1])
+        metrics[name] = Metric(name, kind, text, re.findall(r'"(\w+)"', rest)[:1] + FURTHER_LABELS.get(name, []))
     for kind, name, text in re.findall(r'Build(\w+)\(\)\s*\.Name\("(\w+)"\)\s*\.Help\("([^"]*)"\)', source):
         metrics[name] = Metric(name, kind.lower(), text, CALL_LABELS[name])
     if missed := set(re.findall(r'"((?:parley|process)_\w+)"', source)) - set(metrics):

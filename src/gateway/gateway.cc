@@ -196,7 +196,7 @@ void Gateway::stop(std::chrono::milliseconds grace) {
   }
   std::promise<void> drained;
   state_->loop->run_and_wait([this, &drained] {
-    state_->router->health().shut_down();
+    state_->router->begin_shutdown();
     if (state_->redirect_listener) {
       state_->redirect_listener->drain([] {});
       state_->redirect_listener->close_all();

@@ -12,6 +12,7 @@
 #include "gateway/rpc/connect_protocol.h"
 #include "gateway/rpc/request_decoder.h"
 #include "gateway/web/download_headers.h"
+#include "gateway/web/hook_responses.h"
 #include "node/api/readiness.h"
 #include "service/common_errors.h"
 #include "service/operations_api.h"
@@ -144,12 +145,20 @@ Router::Router(const GatewayOptions& options, std::shared_ptr<EventLoop> loop)
 void Router::serve(const RouterTargets& targets) {
   targets_.emplace(targets);
   downloads_.emplace(targets.service, targets.node, loop_, options_.limits.max_downloads);
+  hooks_ = std::make_shared<IncomingHooks>(targets.service, targets.node, loop_, workers_, options_.limits);
   origin_policy_.emplace(targets.own_addresses);
   health_->begin_serving([&node = targets.node] { return node::why_not_ready(node.status()).empty(); });
   for (auto& [weak, request] : std::exchange(startup_queue_, {})) {
     if (const auto exchange = weak.lock()) {
       handle(exchange, std::move(request));
     }
+  }
+}
+
+void Router::begin_shutdown() {
+  health_->shut_down();
+  if (hooks_) {
+    hooks_->shut_down();
   }
 }
 
@@ -163,6 +172,10 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
   } else if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics") {
     // These paths skip the Host check, because monitoring tools may know the node by any name.
     exchange->respond(serve_health_or_web_app(request));
+  } else if (request.path.starts_with(kHooksPrefix)) {
+    // Hooks skip the Host and Origin checks. Senders may know the node by any name, and a web page can do
+    // nothing here without the hook's token.
+    hooks_->start(exchange, std::move(request));
   } else if (!targets_ || is_native_grpc(request)) {
     // Skip the origin check, which protects against requests from web pages. It is unnecessary in both cases:
     // browsers cannot send native gRPC, and before serve() has set `targets_`, only health checks get this
@@ -389,6 +402,9 @@ void Router::start_streaming_call(const std::shared_ptr<Exchange>& exchange, con
 std::shared_ptr<MessageReceiver> Router::open_message_stream(const std::shared_ptr<Exchange>& exchange,
                                                              const Request& head) {
   static constexpr RpcMethod kReflection{.service = kReflectionService, .name = "ServerReflectionInfo"};
+  if (head.path.starts_with(kHooksPrefix)) {
+    return nullptr;  // The error for an unknown gRPC method would quote the path, which is a secret.
+  }
   const auto dialect = Dialect::detect(head, service::MethodKind::server_stream);
   if (is_native_grpc(head) && find_rpc_method(head.path) == nullptr &&
       std::ranges::find(kReflectionPaths, head.path) == kReflectionPaths.end()) {
@@ -414,7 +430,8 @@ std::shared_ptr<MessageReceiver> Router::open_message_stream(const std::shared_p
 }
 
 Response Router::make_rejection(const Request& head, unsigned status, const base::Error& error) {
-  return rejection_response(head, status, error);
+  return head.path.starts_with(kHooksPrefix) ? hook_error_response(error)
+                                             : rejection_response(head, status, error);
 }
 
 Response Router::serve_health_or_web_app(const Request& request) {

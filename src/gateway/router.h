@@ -1,6 +1,6 @@
-// Router dispatches each HTTP request to the API, the health checks, the metrics, a file download or the web
-// app. It also applies the checks that these share: the Host and Origin headers, and the HTTP method. Used
-// only on the network thread, except where a method says otherwise.
+// Router dispatches each HTTP request to the API, the health checks, the metrics, an incoming hook, a file
+// download or the web app. It also applies the checks that these share: the Host and Origin headers, and the
+// HTTP method. Used only on the network thread, except where a method says otherwise.
 #pragma once
 
 #include <chrono>
@@ -25,6 +25,7 @@
 #include "gateway/rpc/rpc_method.h"
 #include "gateway/rpc/unary_call.h"
 #include "gateway/web/file_downloads.h"
+#include "gateway/web/incoming_hooks.h"
 #include "gateway/web/web_app_server.h"
 #include "node/api/chat_node.h"
 #include "service/service.h"
@@ -47,6 +48,8 @@ class Router final : public RequestHandler {
   // Starts serving. Before this call only health checks are answered, and all other requests are queued.
   void serve(const RouterTargets& targets);
   [[nodiscard]] GrpcHealth& health() { return *health_; }
+  // Responds to the health watches and to the posts that wait for a leader, so that connections can close.
+  void begin_shutdown();
   // Stops the worker threads, so that none of them uses the service once this has returned. Must not be
   // called on the network thread.
   void stop_workers() { workers_->stop(); }
@@ -93,6 +96,7 @@ class Router final : public RequestHandler {
   const std::shared_ptr<GrpcHealth> health_;
   GrpcReflection reflection_;
   std::optional<Downloads> downloads_;         // Set by serve().
+  std::shared_ptr<IncomingHooks> hooks_;       // Set by serve().
   std::optional<OriginPolicy> origin_policy_;  // Set by serve().
   std::chrono::steady_clock::time_point origins_expire_at_;
   const std::shared_ptr<EventEncoder> event_encoder_ = std::make_shared<EventEncoder>();

@@ -151,6 +151,13 @@ bool Http1Parser::announces_body() const {
 
 std::size_t Http1Parser::body_bytes() const { return parser_->http.get().body().size(); }
 
+std::string Http1Parser::path() const {
+  Request request;
+  std::string host;
+  split_target(parser_->http.get().target(), request, host);
+  return std::move(request.path);
+}
+
 std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
   auto message = parser_->http.release();
   Request request;

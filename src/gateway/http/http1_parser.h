@@ -49,6 +49,9 @@ class Http1Parser {
   // Returns the number of body bytes received so far.
   [[nodiscard]] std::size_t body_bytes() const;
 
+  // Returns the request's path. It is "/" before the request line has arrived, and after take_request().
+  [[nodiscard]] std::string path() const;
+
   // Returns the request, or an error if its version, target or headers are invalid. Must be called only once,
   // after feed() has reported `is_done`.
   [[nodiscard]] std::expected<Request, Rejection> take_request();

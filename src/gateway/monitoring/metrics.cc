@@ -46,6 +46,10 @@ class MetricSamples {
                std::string label_value = {}) {
     add(MetricType::Counter, name, help, label, std::move(label_value)).counter.value = value;
   }
+  // Adds a further label to the sample that was added last.
+  void add_label(const char* label, const char* label_value) {
+    families_.back().metric.back().label.push_back({label, label_value});
+  }
   [[nodiscard]] std::vector<MetricFamily>& families() { return families_; }
 
  private:
@@ -212,6 +216,44 @@ void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& task
             tasks.is_ca_rotating ? 1 : 0);
 }
 
+void add_delivery_metrics(MetricSamples& out, const service::DeliveryMetrics& delivery) {
+  const std::array kinds{std::pair("push", delivery.push), std::pair("webhook", delivery.webhook)};
+  for (const auto& [kind, counts] : kinds) {
+    for (const auto& [result, count] :
+         {std::pair("delivered", counts.delivered), std::pair("failed", counts.failed),
+          std::pair("skipped", counts.skipped)}) {
+      out.counter("parley_deliveries_total",
+                  "Number of this node's attempts to send a push or to call a hook. An attempt is skipped if "
+                  "it is no longer due, for example because the message was read.",
+                  static_cast<double>(count), "kind", kind);
+      out.add_label("result", result);
+    }
+  }
+  for (const auto& [kind, counts] : kinds) {
+    out.counter("parley_delivery_expired_total",
+                "Number of notifications and calls that this node dropped because they could not be "
+                "delivered within 24 hours.",
+                static_cast<double>(counts.expired), "kind", kind);
+  }
+  for (const auto& [kind, counts] : kinds) {
+    out.gauge("parley_delivery_receivers",
+              "Number of push subscriptions, or of outgoing hooks and slash commands. 0 on a follower.",
+              static_cast<double>(counts.receivers), "kind", kind);
+  }
+  for (const auto& [kind, counts] : kinds) {
+    out.gauge("parley_delivery_failing_receivers",
+              "Number of subscriptions or hooks whose last attempt failed. 0 on a follower.",
+              static_cast<double>(counts.failing), "kind", kind);
+  }
+  for (const auto& [kind, counts] : kinds) {
+    out.gauge("parley_delivery_queued", "Number of pushes or calls in the leader's queues. 0 on a follower.",
+              static_cast<double>(counts.queued), "kind", kind);
+  }
+  out.gauge("parley_delivery_oldest_queued_seconds",
+            "Age of the oldest queued push or call, in seconds. 0 on a follower.",
+            static_cast<double>(delivery.oldest_queued_s));
+}
+
 std::size_t count_open_descriptors() {
   std::size_t count = 0;
   if (DIR* folder = opendir("/proc/self/fd"); folder != nullptr) {
@@ -310,6 +352,7 @@ std::string Metrics::render(const node::NodeStatus& status, const service::Servi
   add_peer_and_leader_metrics(samples, status);
   add_load_metrics(samples, load, http);
   add_task_metrics(samples, tasks);
+  add_delivery_metrics(samples, tasks.delivery);
   add_process_metrics(samples);
   auto families = families_->registry.Collect();
   families.insert(families.begin(), std::make_move_iterator(samples.families().begin()),

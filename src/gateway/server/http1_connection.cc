@@ -8,7 +8,6 @@
 #include "gateway/http/request_errors.h"
 #include "gateway/net/free_buffer.h"
 #include "gateway/peer_wire/frame_wire.h"
-#include "gateway/rpc/connect_protocol.h"
 
 namespace parley::gateway {
 namespace {
@@ -249,8 +248,9 @@ bool Http1Connection::count_body(const Reading& reading) {
 void Http1Connection::reject(const Http1Parser::Rejection& rejection) {
   context_.release_body(counted_body_bytes_);
   free_buffer(unparsed_input_);
-  Response response = error_response(parse_failure_error(rejection));
-  response.status = rejection.status;
+  const auto* const reading = std::get_if<Reading>(&state_);
+  const Request head{.path = reading != nullptr ? reading->parser->path() : std::string()};
+  Response response = handler_.make_rejection(head, rejection.status, parse_failure_error(rejection));
   response.close = true;
   is_head_request_ = false;
   state_ = Handling{};

@@ -6,6 +6,7 @@
 #include "gateway/http/origin_policy.h"
 #include "gateway/http/request_errors.h"
 #include "gateway/rpc/connect_protocol.h"
+#include "gateway/web/hook_responses.h"
 
 namespace parley::gateway {
 namespace {
@@ -24,7 +25,7 @@ bool is_navigation(const Request& request) {
 bool is_from_program(const Request& request) {
   const std::string& path = request.path;
   return path == "/healthz" || path == "/readyz" || path == "/metrics" || path.starts_with("/parley.v1.") ||
-         path.starts_with("/grpc.") || request.has_header("authorization");
+         path.starts_with("/grpc.") || path.starts_with(kHooksPrefix) || request.has_header("authorization");
 }
 
 void HttpsRedirect::handle(const std::shared_ptr<Exchange>& exchange, Request request) {

@@ -15,9 +15,9 @@
 
 namespace parley::gateway {
 
-// Returns true if a plaintext request comes from a health check or an API client. Such a request must get an
-// error instead of a redirect: health checks treat a redirect as success, and an API client that follows one
-// would keep sending its token in plaintext.
+// Returns true if a plaintext request comes from a health check, an API client or a webhook's sender. Such a
+// request must get an error instead of a redirect: health checks treat a redirect as success, and an API
+// client that follows one would keep sending its token in plaintext.
 [[nodiscard]] bool is_from_program(const Request& request);
 
 class HttpsRedirect final : public RequestHandler {
