@@ -112,3 +112,13 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The rotation of the cluster's CA has not finished. Run parley cluster doctor to see which node it waits for."}
+      # Only the leader delivers. The other nodes report 0, and the counter of an earlier leader keeps its value.
+      - alert: ParleyDeliveriesAreLate
+        expr: max(parley_delivery_oldest_queued_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A push or a call to a hook has been waiting for over 15 minutes. Run parley cluster doctor to see which receiver is failing."}
+      - alert: ParleyDeliveriesAreDropped
+        expr: sum by (kind) (increase(parley_delivery_expired_total[1h])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "A {{ $labels.kind }} delivery was dropped after 24 hours of waiting. Run parley cluster doctor for the reason."}

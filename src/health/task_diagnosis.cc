@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "health/delivery_diagnosis.h"
+
 namespace parley::health {
 namespace {
 
@@ -220,8 +222,9 @@ std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_un
 }
 
 bool is_task_subject(std::string_view subject) {
-  return std::ranges::any_of(std::array{kAcme, kBackups, kRestore, kRotation},
-                             [subject](const char* known) { return subject == known; });
+  return std::ranges::count(std::to_array<std::string_view>(
+                                {kAcme, kBackups, kRestore, kRotation, kPushSubject, kWebhooksSubject}),
+                            subject) > 0;
 }
 
 bool is_stuck(const RotationState& rotation, std::int64_t now_unix_s) {

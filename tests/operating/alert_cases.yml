@@ -66,3 +66,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="ParleyRestoreIsUnconfirmed"}', value: 1}
           - {labels: '{alertname="ParleyCaRotationIsStuck"}', value: 1}
+
+  - name: a receiver fails for two hours across a change of leader, and then one call is dropped
+    interval: 5m
+    input_series:
+      - {series: 'parley_writable{instance="a"}', values: 1x60}
+      - {series: 'parley_delivery_oldest_queued_seconds{instance="a"}', values: 0+300x11 0x48}
+      - {series: 'parley_delivery_oldest_queued_seconds{instance="b"}', values: 0x11 3600+300x12 0x35}
+      - {series: 'parley_delivery_expired_total{instance="b",kind="push"}', values: 0x60}
+      - {series: 'parley_delivery_expired_total{instance="b",kind="webhook"}', values: 0x24 1x35}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 15m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname="ParleyDeliveriesAreLate"}', value: 1}]
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 2h30m
+        exp_samples: [{labels: '{alertname="ParleyDeliveriesAreDropped",kind="webhook"}', value: 1}]
+      - {expr: ALERTS, eval_time: 4h, exp_samples: []}

@@ -1,0 +1,132 @@
+#include "health/delivery_diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+namespace parley::health {
+namespace {
+
+constexpr std::size_t kMaxReportedHooks = 5;
+// A dropped delivery is reported for this long.
+constexpr std::int64_t kDropWarning_s = 24LL * 3600;
+
+std::string count_of_things(std::uint64_t count, std::string_view thing) {
+  return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
+}
+
+std::string with_cause(const std::string& description, const std::string& cause) {
+  return cause.empty() ? description : description + ": " + cause;
+}
+
+// Returns the subject for a finding that concerns both pushes and hooks.
+std::string shared_delivery_subject(const DeliveryState& state) {
+  const bool is_about_hooks = !state.failing_hooks.empty() || (state.hooks > 0 && state.subscriptions == 0);
+  return std::string(is_about_hooks ? kWebhooksSubject : kPushSubject);
+}
+
+// A cluster without TLS has no key with which it could encrypt its secrets. That is the operator's choice and
+// not a fault, so it only adds a remark to a finding that is ok.
+std::string remark_about_keys(const DeliveryState& state) {
+  return state.keys == DeliveryState::Keys::unsealed ? "; the signing keys are not encrypted in the data "
+                                                       "folders, because the cluster runs without TLS"
+                                                     : "";
+}
+
+void add_push_findings(const DeliveryState& state, std::vector<Finding>& findings) {
+  const std::string subject(kPushSubject);
+  const std::string devices = count_of_things(state.subscriptions, "device");
+  if (state.failing_subscriptions > 0) {
+    findings.push_back(
+        {subject, Health::warning,
+         with_cause(fmt::format("pushes to {} of {} are failing", state.failing_subscriptions, devices),
+                    state.push_problem),
+         "see the errors with parley admin push --failures, and check that every node can reach the "
+         "internet; "
+         "the leader tries again for 24 hours",
+         "parley admin push --failures"});
+  } else {
+    findings.push_back({subject, Health::ok,
+                        fmt::format("{} {} subscribed{}", devices, state.subscriptions == 1 ? "is" : "are",
+                                    remark_about_keys(state))});
+  }
+  if (state.has_placeholder_contact && state.subscriptions > 0) {
+    findings.push_back({subject, Health::warning,
+                        "pushes carry a placeholder as the sender's contact address, so a push service may "
+                        "reject them",
+                        "set push-contact to your e-mail address on every node, and restart the nodes"});
+  }
+}
+
+void add_hook_findings(const DeliveryState& state, std::vector<Finding>& findings) {
+  const std::string subject(kWebhooksSubject);
+  if (state.failing_hooks.empty()) {
+    findings.push_back(
+        {subject, Health::ok,
+         fmt::format("the chat has {}, and no call is failing{}",
+                     count_of_things(state.hooks, "outgoing hook"), remark_about_keys(state))});
+    return;
+  }
+  const std::size_t reported = std::min(state.failing_hooks.size(), kMaxReportedHooks);
+  for (const DeliveryState::FailingHook& hook : std::span(state.failing_hooks).first(reported)) {
+    const std::string command = fmt::format("parley admin hook deliveries {}", hook.id);
+    findings.push_back(
+        {subject, Health::warning,
+         with_cause(fmt::format("calls of hook {} are failing", hook.id), hook.problem),
+         fmt::format("see the errors with {}, then repair the receiver or disable the hook; the leader tries "
+                     "again for 24 hours",
+                     command),
+         command});
+  }
+  if (const std::size_t more = state.failing_hooks.size() - reported; more > 0) {
+    findings.push_back({subject, Health::warning,
+                        fmt::format("calls of {} are failing too", count_of_things(more, "more hook")),
+                        "check that every node can reach the hooks' URLs", "parley admin hook list"});
+  }
+}
+
+}  // namespace
+
+std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t now_unix_s) {
+  if (state.keys == DeliveryState::Keys::absent && state.subscriptions == 0 && state.hooks == 0) {
+    return {};
+  }
+  // In the next two cases nothing is sent, so report the cause instead of its effects.
+  if (state.keys == DeliveryState::Keys::unreadable) {
+    return {
+        {shared_delivery_subject(state), Health::wrong,
+         "this cluster cannot decrypt its keys for push and webhooks, so it sends no pushes and calls no "
+         "hooks",
+         "put the original cluster's TLS folder or backup key back, and restart the nodes; if both are lost, "
+         "run parley cluster confirm-restore to create new keys, and then rotate the secrets of the outgoing "
+         "hooks"}};
+  }
+  if (state.is_rehearsal) {
+    return {
+        {shared_delivery_subject(state), Health::warning,
+         "this cluster was restored from a backup and counts as a rehearsal, so it sends no pushes and calls "
+         "no hooks",
+         "if it replaces the original cluster, run parley cluster confirm-restore",
+         "parley cluster confirm-restore"}};
+  }
+  std::vector<Finding> findings;
+  if (state.subscriptions > 0 || state.hooks == 0) {
+    add_push_findings(state, findings);
+  }
+  if (state.hooks > 0) {
+    add_hook_findings(state, findings);
+  }
+  if (state.last_expired_unix_s != 0 && now_unix_s - state.last_expired_unix_s < kDropWarning_s) {
+    findings.push_back(
+        {shared_delivery_subject(state), Health::warning,
+         fmt::format(
+             "within the last day, a push or a hook's call was dropped after 24 hours of waiting; the "
+             "total so far is {}",
+             state.expired),
+         "repair or remove the receivers that are failing; this warning ends a day after the last drop"});
+  }
+  return findings;
+}
+
+}  // namespace parley::health
