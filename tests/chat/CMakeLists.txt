@@ -11,6 +11,8 @@ parley_test(chat_test
     validation_and_encoding_test.cc
     activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
     delivery/scan_model_test.cc delivery/scan_test.cc
+    integrations/bots_test.cc integrations/hooks_test.cc integrations/push_subscriptions_test.cc
+    integrations/random_integrations_test.cc integrations/rate_limits_test.cc
   DEPENDS chat_test_harness rapidcheck)
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc

@@ -74,7 +74,10 @@ void expect_matching_field(const Descriptor& message, Field<Number, Member>) {
   SCOPED_TRACE(struct_name<Struct>() + "::" + member_name<Member>());
   const FieldDescriptor* const field = message.FindFieldByNumber(Number);
   ASSERT_NE(field, nullptr);
-  EXPECT_EQ(field->name(), name_in_proto(member_name<Member>()));
+  // A member `target` has an older name in command.proto only if it refers to an account.
+  const std::string member = member_name<Member>();
+  const bool has_same_name = Is<T, PushTarget>;
+  EXPECT_EQ(field->name(), has_same_name ? member : name_in_proto(member));
   EXPECT_EQ(field->is_repeated(), IsList<T>);
   EXPECT_EQ(field->has_presence(), IsOptional<T> || HasFields<T>);
   if constexpr (IsOptional<T> || IsList<T>) {
@@ -111,6 +114,7 @@ TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
   EXPECT_EQ(newest_command_of(StateFormat::fourth), 34U);
   EXPECT_EQ(newest_command_of(StateFormat::fifth), 44U);
   EXPECT_EQ(newest_command_of(StateFormat::sixth), 45U);
+  EXPECT_EQ(newest_command_of(StateFormat::seventh), 59U);
 }
 
 }  // namespace

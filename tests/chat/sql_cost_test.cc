@@ -13,61 +13,18 @@
 
 #include "chat/search/search_index.h"
 #include "tests/chat/chat_harness.h"
+#include "tests/chat/delivery/delivery_setup.h"
+#include "tests/chat/integrations/sql_workload.h"
+#include "tests/chat/statement_explainer.h"
 #include "tests/chat/statement_tracer.h"
 
 namespace parley::chat {
 namespace {
 
 using testing::ChatHarness;
+using testing::StatementExplainer;
 using testing::StatementTracer;
 using testing::User;
-
-// Runs EXPLAIN on statements, through a separate read-only connection.
-class StatementExplainer {
- public:
-  explicit StatementExplainer(const std::string& path) {
-    sqlite3_open_v2(path.c_str(), &db_, SQLITE_OPEN_READONLY, nullptr);
-  }
-  StatementExplainer(const StatementExplainer&) = delete;
-  StatementExplainer& operator=(const StatementExplainer&) = delete;
-  ~StatementExplainer() { sqlite3_close(db_); }
-
-  // Returns how many instructions in the statement's bytecode write to a B-tree.
-  int writes(const std::string& sql) {
-    // An instruction with the flag OPFLAG_ISNOOP writes nothing, so it is not counted. It only calls the
-    // preupdate hook of a WITHOUT ROWID table.
-    constexpr int kIsNoop = 0x40;
-    const auto opcodes = column("EXPLAIN " + sql, 1);
-    const auto flags = column("EXPLAIN " + sql, 6);
-    int count = 0;
-    for (std::size_t i = 0; i < opcodes.size(); ++i) {
-      const bool writes = opcodes[i] == "Insert" || opcodes[i] == "IdxInsert" || opcodes[i] == "Delete" ||
-                          opcodes[i] == "IdxDelete";
-      count += writes && (std::stoi(flags[i]) & kIsNoop) == 0 ? 1 : 0;
-    }
-    return count;
-  }
-  std::string plan(const std::string& sql) {
-    std::string text;
-    for (const std::string& line : column("EXPLAIN QUERY PLAN " + sql, 3)) {
-      text += line + "\n";
-    }
-    return text;
-  }
-
- private:
-  std::vector<std::string> column(const std::string& sql, int at) {
-    std::vector<std::string> values;
-    sqlite3_stmt* statement = nullptr;
-    EXPECT_EQ(sqlite3_prepare_v2(db_, sql.c_str(), -1, &statement, nullptr), SQLITE_OK) << sql;
-    while (sqlite3_step(statement) == SQLITE_ROW) {
-      values.emplace_back(reinterpret_cast<const char*>(sqlite3_column_text(statement, at)));
-    }
-    sqlite3_finalize(statement);
-    return values;
-  }
-  sqlite3* db_ = nullptr;
-};
 
 int count_btree_writes(ChatHarness& harness, const std::vector<std::string>& statements) {
   EXPECT_TRUE(harness.machine().commit().has_value());
@@ -136,6 +93,29 @@ TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
   }
   tracer.stop();
   EXPECT_EQ(tracer.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
+}
+
+TEST(SqlCost, BotsHooksAndSubscriptionsAddNothingToAPersonsSend) {
+  const auto statements_of_send = [](bool has_integrations) {
+    StatementTracer tracer;
+    ChatHarness harness;
+    const User ada = harness.create_account("ada");
+    harness.apply(RaiseFormat{StateFormat::sixth});
+    const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
+    if (has_integrations) {
+      testing::DeliverySetup setup(harness, ada);
+      setup.create_hook({.kind = HookKind::outgoing, .bot = setup.create_bot("a-bot", room).id});
+      setup.subscribe(ada);
+    }
+    for (int again = 0; again < 2; ++again) {  // The first send fills the caches.
+      ++harness.timestamp().wall_unix_ms;
+      tracer.start();
+      EXPECT_EQ(harness.send_to_room(ada, room, "hello").verdict, Verdict::done);
+      EXPECT_TRUE(harness.machine().commit());
+    }
+    return tracer.statements;
+  };
+  EXPECT_EQ(statements_of_send(true), statements_of_send(false));
 }
 
 TEST(SqlCost, RenewalMovesOneRowAndEarlyRenewalWritesNothing) {
@@ -439,6 +419,8 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   exercise_activity(harness, ada, eve);
   exercise_settling_in(harness, ada, {eve.id, zoe.id});
   exercise_records(harness);
+  testing::exercise_integrations(harness, ada);
+  testing::exercise_delivery_queries(harness, ada, eve);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = harness.send(ada, bob);
     (void)harness.mark_read(bob, {id});
@@ -509,6 +491,13 @@ const std::map<std::string, const char*> kAllowedScans = {
     {"SELECT * FROM pending_join ORDER BY room, account LIMIT ?", "as many as one sweep may carry out"},
     {"SELECT room FROM default_room ORDER BY room", "at most 20 rows"},
     {"SELECT id FROM record ORDER BY id DESC LIMIT 1", "the highest"},
+    {"SELECT * FROM bot WHERE (SELECT alive FROM account WHERE id = bot.account) ORDER BY account",
+     "one for each bot that an admin has created"},
+    {"SELECT * FROM hook ORDER BY id", "at most 200 rows"},
+    {"DELETE FROM hook_key WHERE expires_ms <= ? AND position IN (SELECT position FROM hook_key ORDER BY "
+     "position LIMIT ?)",
+     "the oldest four"},
+    {"SELECT count(*) FROM subscription", "at most 20,000 index entries, and only for a new subscription"},
 };
 constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 

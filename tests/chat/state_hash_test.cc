@@ -171,6 +171,25 @@ TEST(StateHash, CoversClusterRecords) {
   EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
 }
 
+TEST(StateHash, CoversTheTablesOfFormat7) {
+  for (const char* sql : {
+           "INSERT INTO bot VALUES (9, 0)",
+           "INSERT INTO bot_token VALUES (9, 9, x'', '', 0)",
+           "INSERT INTO hook VALUES (9, 9, 1, 9, 9, '', '', '', 0, 1, x'')",
+           "INSERT INTO hook_key VALUES (9, 9, 9, 9, 9)",
+           "INSERT INTO subscription VALUES (9, 9, 9, x'', '', x'', x'', '', '', '', 0)",
+           "INSERT INTO send_budget VALUES (9, 9, 9)",
+       }) {
+    SCOPED_TRACE(sql);
+    ChatHarness harness;
+    harness.apply(RaiseFormat{StateFormat::seventh});
+    ASSERT_TRUE(harness.machine().commit());
+    ASSERT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+    run_sql(harness.path(), sql);
+    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
+  }
+}
+
 TEST(StateHash, RehashDetectsAChangeInAnyTable) {
   for (const char* sql : {
            "UPDATE account SET password_hash = 'mine' WHERE name = 'ada'",

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <random>
+#include <utility>
 
 #include "base/crc32c.h"
 #include "base/limits.h"
@@ -201,6 +202,31 @@ std::vector<Command> samples_of_format_5(const RequestKey& key, const Principal&
   };
 }
 
+std::vector<Command> samples_of_format_7(const RequestKey& key, const Principal& principal,
+                                         const Origin& from) {
+  const AccountId bot(9);
+  const HookId hook(8);
+  const LinkHash secret{{3}};
+  return {
+      CreateBot{key, principal, from, "ci-bot", "about", true},
+      UpdateBot{key, {}, from, bot, "", false},
+      DeleteBot{key, principal, from, bot},
+      SetBotRoom{key, principal, from, bot, RoomId(4), true},
+      SetBotToken{key, principal, from, bot, TokenId(7), some_session(), "label"},
+      CreateHook{key, principal, from, HookKind::command, bot, RoomId(4), "go", "about", "url", false,
+                 secret},
+      CreateHook{key, principal, from, HookKind::outgoing, bot, {}, "", "", "url", true, secret},
+      UpdateHook{key, principal, from, hook, "about", "url", false, secret},
+      DeleteHook{key, principal, from, hook},
+      PostHookMessage{key, hook, secret, 6, "body", Mentions{{"bob"}}, MessageId(3), true},
+      SubscribePush{key, principal, {"endpoint", "\xff", "\xfe", "key", "app", "zone", true}},
+      UnsubscribePush{key, principal},
+      EndReceiver{key, hook, Position(3)},
+      SetPushEnabled{key, principal, from, true},
+      SetRateLimits{key, principal, from, RateLimit{}, RateLimit{2, 3}},
+  };
+}
+
 std::vector<Command> sample_commands() {
   const RequestKey key = some_key();
   const Principal principal{.account = AccountId(5), .session = some_session()};
@@ -262,6 +288,7 @@ std::vector<Command> sample_commands() {
   };
   std::ranges::move(samples_of_format_5(key, principal, from), std::back_inserter(samples));
   samples.emplace_back(WriteRecord{key, "name", "value", Position(3)});
+  std::ranges::move(samples_of_format_7(key, principal, from), std::back_inserter(samples));
   return samples;
 }
 
@@ -288,6 +315,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fifth]), 4285764627U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::sixth]), 1690178315U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::seventh]), 3416976210U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
@@ -336,6 +364,38 @@ TEST(Codec, RejectsMalformedCommandsOfFormat5) {
            SetQuietHours{key, principal, QuietHours{5, QuietHours::kMinutesPerDay}},
            OpenGroup{key, principal, {AccountId(9)}},
            OpenGroup{key, principal, {AccountId(9), AccountId(9)}},
+       }) {
+    EXPECT_FALSE(check_well_formed(command)) << command.index();
+  }
+}
+
+TEST(Codec, RejectsMalformedCommandsOfFormat7) {
+  const RequestKey key = some_key();
+  const Principal principal{.account = AccountId(5), .session = some_session()};
+  const AccountId bot(9);
+  const std::string long_url(kMaxUrlBytes + 1, 'u');
+  for (const Command& command : std::vector<Command>{
+           CreateBot{key, {}, {}, "ann"},
+           CreateBot{key, {}, {}, "Ci-bot"},
+           SetBotToken{key, {}, {}, bot},
+           SetBotToken{key, {}, {}, bot, TokenId(~std::uint64_t{0})},
+           SetBotToken{key, {}, {}, bot, TokenId(7), {}, "\xff"},
+           CreateHook{key, {}, {}, HookKind{4}, bot, {}, "", "", "url"},
+           CreateHook{key, {}, {}, HookKind::incoming, bot},
+           CreateHook{key, {}, {}, HookKind::incoming, bot, RoomId(4), "", "", "url"},
+           CreateHook{key, {}, {}, HookKind::outgoing, bot},
+           CreateHook{key, {}, {}, HookKind::outgoing, bot, {}, "", "", long_url},
+           CreateHook{key, {}, {}, HookKind::outgoing, bot, {}, "go", "", "url"},
+           CreateHook{key, {}, {}, HookKind::command, bot, {}, "/go", "", "url"},
+           CreateHook{key, {}, {}, HookKind::command, bot, {}, "go", "", "url", true},
+           UpdateHook{key, {}, {}, HookId(8), {}, ""},
+           DeleteHook{key, {}, {}, HookId(~std::uint64_t{0})},
+           PostHookMessage{key, HookId(8)},
+           PostHookMessage{key, HookId(8), {}, 0, "body", {}, {}, true},
+           SubscribePush{key, principal},
+           SubscribePush{key, principal, {long_url}},
+           SetRateLimits{key, {}, {}, RateLimit{1, 0}},
+           SetRateLimits{key, {}, {}, {}, RateLimit{kMaxRateLimit + 1, 1}},
        }) {
     EXPECT_FALSE(check_well_formed(command)) << command.index();
   }
@@ -402,6 +462,13 @@ TEST(Digests, DependOnlyOnTheRequestContent) {
   EXPECT_NE(content_digest(a), content_digest(b));
   // The digest is part of the state format, because a retry must have the same digest in every release.
   EXPECT_EQ(content_digest(SendMessage{.recipient = "bob", .body = "hello"}), 17804294475531145047U);
+}
+
+TEST(Errors, EveryRefusalHasAReasonAndAMessage) {
+  for (auto number = std::to_underlying(kNewestVerdict); number > 0; --number) {
+    const base::Error error = error_of(static_cast<Verdict>(number));
+    EXPECT_FALSE(error.reason.empty() || error.message.empty()) << int{number};
+  }
 }
 
 TEST(Errors, RefusalVerdictsMapToErrors) {

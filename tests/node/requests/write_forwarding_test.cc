@@ -363,6 +363,23 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
   EXPECT_EQ((*second)->error().reason, "REQUEST_ID_AHEAD");
 }
 
+// The attempt at the previous leader may have been within the rate limit, so the write must not be reported
+// as refused.
+TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
+  chat::CommandResult limited = result(7);
+  limited.verdict = chat::Verdict::rate_limited;
+  log_.follow(member(2), 5);
+  report_status();
+  const auto answer = submit();
+  log_.follow(member(3), 6);
+  report_status();
+  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = limited});
+  ASSERT_TRUE(answer->has_value());
+  ASSERT_FALSE((*answer)->has_value());
+  EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
+  EXPECT_EQ((*answer)->error().reason, "RATE_LIMITED");
+}
+
 // A retry is refused because its request id is forgotten. The write's outcome must be reported as unknown:
 // the first attempt may have been executed, and its stored result may have been deleted since.
 TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
