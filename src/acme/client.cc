@@ -5,6 +5,7 @@
 #include "acme/jws.h"
 #include "acme/messages.h"
 #include "acme/times.h"
+#include "tls/base64url.h"
 
 namespace parley::acme {
 namespace {
@@ -100,7 +101,7 @@ Result<void> Client::request_validation(const Account& account, const std::strin
 Result<Order> Client::finalize(const Account& account, const std::string& finalize_url,
                                std::string_view signing_request_der) {
   return order_in(
-      post(account, finalize_url, fmt::format(R"({{"csr":"{}"}})", base64url(signing_request_der))));
+      post(account, finalize_url, fmt::format(R"({{"csr":"{}"}})", tls::base64url(signing_request_der))));
 }
 
 Result<std::string> Client::download_chain(const Account& account, const std::string& url) {
@@ -123,9 +124,9 @@ Result<void> Client::revoke(std::string_view certificate_der, const std::string&
   if (urls->revoke_certificate.empty()) {
     return error_with("the ACME server does not offer revocation");
   }
-  const auto response =
-      post({.key_pem = key_pem}, urls->revoke_certificate,
-           fmt::format(R"({{"certificate":"{}","reason":{}}})", base64url(certificate_der), kKeyCompromise));
+  const auto response = post(
+      {.key_pem = key_pem}, urls->revoke_certificate,
+      fmt::format(R"({{"certificate":"{}","reason":{}}})", tls::base64url(certificate_der), kKeyCompromise));
   if (!response && response.error().problem_type == "alreadyRevoked") {
     return {};
   }

@@ -1,11 +1,11 @@
 #include "acme/jws.h"
 
 #include <fmt/format.h>
-#include <sodium/utils.h>
 
 #include "acme/messages.h"
-#include "tls/acme_keys.h"
+#include "tls/base64url.h"
 #include "tls/openssl.h"
+#include "tls/p256_keys.h"
 
 namespace parley::acme {
 namespace {
@@ -18,19 +18,11 @@ tls::Result<std::string> json_web_key(std::string_view key_pem) {
   if (!point) {
     return std::unexpected(point.error());
   }
-  return fmt::format(R"({{"crv":"P-256","kty":"EC","x":"{}","y":"{}"}})", base64url(point->x),
-                     base64url(point->y));
+  return fmt::format(R"({{"crv":"P-256","kty":"EC","x":"{}","y":"{}"}})", tls::base64url(point->x),
+                     tls::base64url(point->y));
 }
 
 }  // namespace
-
-std::string base64url(std::string_view bytes) {
-  constexpr int kVariant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
-  std::string text(sodium_base64_encoded_len(bytes.size(), kVariant), '\0');
-  sodium_bin2base64(text.data(), text.size(), tls::as_unsigned_bytes(bytes), bytes.size(), kVariant);
-  text.pop_back();  // The terminating zero.
-  return text;
-}
 
 tls::Result<std::string> sign_request(const Account& signer, const std::string& url, const std::string& nonce,
                                       std::string_view payload) {
@@ -38,17 +30,17 @@ tls::Result<std::string> sign_request(const Account& signer, const std::string& 
   if (!public_key) {
     return public_key;
   }
-  const std::string header = base64url(
+  const std::string header = tls::base64url(
       fmt::format(R"({{"alg":"ES256",{},"nonce":{},"url":{}}})",
                   signer.url.empty() ? R"("jwk":)" + *public_key : R"("kid":)" + json_quoted(signer.url),
                   json_quoted(nonce), json_quoted(url)));
-  const std::string content = payload.empty() ? "" : base64url(payload);
+  const std::string content = payload.empty() ? "" : tls::base64url(payload);
   auto signature = tls::sign_es256(signer.key_pem, header + "." + content);
   if (!signature) {
     return signature;
   }
   return fmt::format(R"({{"protected":"{}","payload":"{}","signature":"{}"}})", header, content,
-                     base64url(*signature));
+                     tls::base64url(*signature));
 }
 
 tls::Result<std::string> key_authorization(const std::string& token, std::string_view account_key_pem) {
@@ -56,13 +48,13 @@ tls::Result<std::string> key_authorization(const std::string& token, std::string
   if (!public_key) {
     return public_key;
   }
-  return token + "." + base64url(tls::sha256(*public_key));
+  return token + "." + tls::base64url(tls::sha256(*public_key));
 }
 
 std::string renewal_id(const tls::IssuedCertificate& certificate) {
   return certificate.authority_key_id.empty()
              ? ""
-             : base64url(certificate.authority_key_id) + "." + base64url(certificate.serial_number);
+             : tls::base64url(certificate.authority_key_id) + "." + tls::base64url(certificate.serial_number);
 }
 
 }  // namespace parley::acme

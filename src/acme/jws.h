@@ -10,8 +10,6 @@
 
 namespace parley::acme {
 
-[[nodiscard]] std::string base64url(std::string_view bytes);  // Without padding.
-
 // Returns the body of a request to `url`. The request names its signer by the account's URL, or by its public
 // key if that URL is empty. An empty `payload` makes it a read ("POST-as-GET").
 [[nodiscard]] tls::Result<std::string> sign_request(const Account& signer, const std::string& url,

@@ -3,7 +3,7 @@
 #include <ctime>
 #include <optional>
 
-#include "tls/acme_openssl.h"
+#include "tls/p256_openssl.h"
 
 namespace parley::tls {
 namespace {

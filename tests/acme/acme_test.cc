@@ -10,7 +10,7 @@
 #include "acme/times.h"
 #include "base/hex.h"
 #include "tests/acme/fake_server.h"
-#include "tls/acme_keys.h"
+#include "tls/p256_keys.h"
 
 namespace parley::acme {
 namespace {

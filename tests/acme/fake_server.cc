@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "acme/jws.h"
 #include "base/ensure.h"
+#include "tls/base64url.h"
 #include "tls/openssl.h"
 
 namespace parley::acme {
@@ -112,7 +112,7 @@ outbound::Response FakeServer::respond(const outbound::Request& request, const s
   }
   if (resource == "new-account") {
     const std::string key = header.at("jwk").dump();
-    const std::string url = origin + "account/" + base64url(tls::sha256(key));
+    const std::string url = origin + "account/" + tls::base64url(tls::sha256(key));
     accounts.try_emplace(url, Account{.public_key = key, .contact = payload.value("contact", json()).dump()});
     return json_response({{"status", "valid"}}, url);
   }
@@ -173,7 +173,7 @@ outbound::Response FakeServer::respond_to_order(const Signed& request, Order& or
   }
   if (request.resource.ends_with("-01") && order.status == "pending") {
     const std::string expected =
-        token + "." + base64url(tls::sha256(accounts.at(order.account_url).public_key));
+        token + "." + tls::base64url(tls::sha256(accounts.at(order.account_url).public_key));
     order.attempted_challenge = request.resource;
     order.status = !validate || validate(request.resource, token, expected) ? "ready" : "invalid";
   }

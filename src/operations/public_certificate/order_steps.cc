@@ -8,7 +8,7 @@
 #include "operations/public_certificate/advice.h"
 #include "operations/public_certificate/key_retirement.h"
 #include "tls/acme_certificates.h"
-#include "tls/acme_keys.h"
+#include "tls/p256_keys.h"
 
 namespace parley::operations::public_certificate {
 namespace {

@@ -1,4 +1,4 @@
-// The OpenSSL helper that acme_keys.cc and acme_certificates.cc share.
+// The OpenSSL helper that p256_keys.cc and acme_certificates.cc share.
 #pragma once
 
 #include <string_view>

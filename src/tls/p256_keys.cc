@@ -1,4 +1,4 @@
-#include "tls/acme_keys.h"
+#include "tls/p256_keys.h"
 
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
@@ -7,7 +7,7 @@
 
 #include <array>
 
-#include "tls/acme_openssl.h"
+#include "tls/p256_openssl.h"
 
 namespace parley::tls {
 namespace {

@@ -1,4 +1,4 @@
-// The keys that sign ACME requests: ECDSA keys on the curve P-256, which JSON Web Signature calls ES256.
+// Signing keys for ECDSA on the curve P-256, which JSON Web Signature calls ES256.
 // Any thread may call these functions.
 #pragma once
 
