@@ -30,6 +30,7 @@ ALLOWED = {
     "http_client": {"base", "tls"},
     "outbound": {"base"},
     "acme": {"base", "tls", "outbound"},
+    "web_push": {"base", "tls", "outbound"},
     "health": {"base", "http_client"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},

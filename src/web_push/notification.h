@@ -1,0 +1,43 @@
+// Encodes a notification as the JSON of declarative Web Push. Safari shows that JSON by itself, and other
+// browsers pass it to the service worker. Any thread may call these functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+
+namespace parley::web_push {
+
+// These limits count the bytes of a value in JSON, where a quote, for example, takes two. Together they leave
+// space for the start of the body within either SizeLimit.
+inline constexpr std::size_t kMaxTitleBytes = 200;
+inline constexpr std::size_t kMaxNavigateBytes = 512;
+inline constexpr std::size_t kMaxTagBytes = 64;
+
+struct Notification {
+  std::string title;     // Required. Plain text, which is shortened if necessary.
+  std::string body;      // Plain text, which is shortened if necessary.
+  std::string navigate;  // Required. The absolute URL that a tap opens.
+  std::string tag;       // If set, the notification replaces an earlier one with the same tag.
+  std::optional<std::uint32_t> app_badge;  // The number on the app's icon. Zero removes it.
+};
+
+enum class SizeLimit : std::uint8_t {
+  normal,
+  reduced,  // For the retry after a push service has rejected a push as too large.
+};
+
+// Returns the most bytes that a push may have after encryption. Mozilla's bridge to Android needs fewer than
+// 2,744, which is the lowest known limit of any push service.
+[[nodiscard]] constexpr std::size_t max_push_bytes(SizeLimit limit) {
+  return limit == SizeLimit::normal ? 2'743 : 1'024;
+}
+
+// Returns JSON that fits `limit` once it is encrypted. Shortened text ends with an ellipsis after a whole
+// code point. Fails if the title is blank, or if `navigate` or `tag` is invalid, whatever the limit.
+[[nodiscard]] std::expected<std::string, std::string> encode_notification(const Notification& notification,
+                                                                          SizeLimit limit);
+
+}  // namespace parley::web_push

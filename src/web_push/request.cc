@@ -1,0 +1,57 @@
+#include "web_push/request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "web_push/encryption.h"
+
+namespace parley::web_push {
+namespace {
+
+constexpr std::chrono::seconds kMinTimeToLive{1};
+constexpr std::chrono::seconds kMaxTimeToLive = std::chrono::days(28);
+constexpr std::chrono::seconds kPushTimeout{15};
+// The body of a response is never used. The limit leaves space for the error page of a proxy.
+constexpr std::size_t kMaxPushResponseBytes = std::size_t{64} << 10;
+
+std::string urgency_header(Urgency urgency) {
+  switch (urgency) {
+    case Urgency::very_low:
+      return "very-low";
+    case Urgency::low:
+      return "low";
+    case Urgency::normal:
+      return "normal";
+    case Urgency::high:
+      return "high";
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
+std::expected<outbound::Request, std::string> build_request(const Subscription& subscription,
+                                                            const Notification& notification,
+                                                            VapidSigner& signer, std::int64_t now_unix_s,
+                                                            const PushOptions& options) {
+  const auto payload = encode_notification(notification, options.size_limit);
+  if (!payload) {
+    return std::unexpected(payload.error());
+  }
+  const std::chrono::seconds time_to_live = std::clamp(options.time_to_live, kMinTimeToLive, kMaxTimeToLive);
+  // There is no Topic header, because Apple rejects some of its values, and the push service could read it.
+  return outbound::Request{
+      .method = "POST",
+      .url = subscription.endpoint(),
+      .source = outbound::UrlSource::api,
+      .headers = {{"Authorization", signer.authorization(subscription.origin(), now_unix_s)},
+                  {"Content-Encoding", "aes128gcm"},
+                  {"Content-Type", "application/octet-stream"},
+                  {"TTL", std::to_string(time_to_live.count())},
+                  {"Urgency", urgency_header(options.urgency)}},
+      .body = encrypt(subscription, *payload),
+      .timeout = kPushTimeout,
+      .max_response_bytes = kMaxPushResponseBytes};
+}
+
+}  // namespace parley::web_push

@@ -1,0 +1,38 @@
+// Classifies the result of a push request by what the sender must do next. Any thread may call this function.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "outbound/request.h"
+
+namespace parley::web_push {
+
+enum class PushOutcome : std::uint8_t {
+  // The push service has taken the push. That does not prove that the device will receive it.
+  accepted,
+  // The subscription has ended. Delete it.
+  subscription_gone,
+  // The request or the sender's settings are at fault, so a retry would fail too. Keep the subscription, and
+  // report the problem to the operator.
+  rejected,
+  // Send the push once more with SizeLimit::reduced. If it already had that limit, treat it as rejected.
+  too_large,
+  // The push service is overloaded, failing or unreachable. Retry with a backoff. If no response arrived, the
+  // push may have been accepted, so a retry can repeat it.
+  retry_later,
+};
+
+struct PushResult {
+  PushOutcome outcome = PushOutcome::retry_later;
+  unsigned status = 0;  // The HTTP status, or zero if no response arrived.
+  // For retry_later, the shortest wait that the push service asks for. Zero if it names none.
+  std::int64_t retry_after_s = 0;
+  // Describes a failure to people. It never contains the endpoint's path, which is a secret, or the
+  // response's body, which a user could otherwise use to read from a server of their choice.
+  std::string message;
+};
+
+[[nodiscard]] PushResult classify(const outbound::Result& result, std::int64_t now_unix_s);
+
+}  // namespace parley::web_push

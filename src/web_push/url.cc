@@ -1,0 +1,39 @@
+#include "web_push/url.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "outbound/destination.h"
+
+namespace parley::web_push {
+
+bool is_visible_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+std::string in_lower_case(std::string_view ascii) {
+  std::string lower(ascii);
+  std::ranges::transform(lower, lower.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  return lower;
+}
+
+std::expected<base::Address, std::string> server_of_https_url(std::string_view url) {
+  if (!in_lower_case(url).starts_with("https://")) {
+    return std::unexpected("the URL must begin with https://");
+  }
+  if (!is_visible_ascii(url)) {
+    return std::unexpected("the URL must not contain spaces, control characters or characters outside ASCII");
+  }
+  const auto destination = outbound::parse_destination(std::string(url));
+  if (!destination) {
+    return std::unexpected(destination.error().message);
+  }
+  auto server = base::parse_address(destination->host + ":" + destination->port);
+  if (!server) {
+    return std::unexpected("the URL is not valid: its host name or port is malformed");
+  }
+  return *std::move(server);
+}
+
+}  // namespace parley::web_push
