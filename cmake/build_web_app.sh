@@ -2,7 +2,8 @@
 # Builds the web app from web/ into build/web/dist, unless that is newer than its sources. All presets share the result,
 # so a lock lets only one build run at a time.
 #
-# With the arguments `lab OUT`, builds the lab's page from web/lab into the folder OUT instead.
+# With the arguments `lab OUT`, builds the lab's page from web/lab into the folder OUT instead. With the argument
+# `packages`, only installs the npm packages.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 dist=build/web/dist
@@ -15,6 +16,7 @@ if [[ ! -f web/node_modules/.package-lock.json || web/package-lock.json -nt web/
   (cd web && npm ci --no-audit --no-fund --loglevel=error)
   touch web/node_modules/.package-lock.json
 fi
+[[ ${1-} != packages ]] || exit 0
 if [[ ${1-} == lab ]]; then
   cd web && exec npm run --silent build:lab -- --outDir "$2"
 fi
