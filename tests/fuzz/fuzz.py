@@ -58,6 +58,10 @@ def seed_inputs() -> dict[str, list[bytes]]:
                  b'"challenges":[{"type":"http-01","url":"u","token":"t"}],"newNonce":"u","newAccount":"u","newOrder":"u",'
                  b'"suggestedWindow":{"start":"2027-01-15T08:00:00Z","end":"2027-01-15T10:00:00.5+01:00"}}',
                  b"Fri, 15 Jan 2027 09:00:00 GMT", b"https://[::1]:14000/dir", b"mailto:ann@example.org"],
+        "web_push": [b"https://push.example.net:8443/a?b\n"
+                     b"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4\nBTBZMqHH6r4Tts7J/aSIgg==\n"
+                     + contact + b"\nAnn\nhttps://example.org/#7\nroom-7\n" + 'ä"👍'.encode() * 150
+                     for contact in (b"mailto:ann@example.org", b"https://example.org")],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
         "glob": [b"a*[!b-d]?\nannex"],

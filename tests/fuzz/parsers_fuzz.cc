@@ -45,6 +45,7 @@
 #include "service/handlers/media_types.h"
 #include "service/sessions/call_origin.h"
 #include "wal/record_format.h"
+#include "web_push_fuzz.h"
 
 namespace parley {
 namespace {
@@ -306,6 +307,7 @@ auto select_parser() {
       {"config", fuzz_config},
       {"page_token", fuzz_page_token},
       {"acme", fuzz_acme},
+      {"web_push", fuzz_web_push},
       {"glob", fuzz_glob},
       {"text", fuzz_text},
       {"http2", fuzz_http2},
