@@ -39,11 +39,13 @@
 #include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
 #include "operations/public_certificate/settings.h"
+#include "outbound/retry_after.h"
 #include "parleyd/options.h"
 #include "service/auth/download_tickets.h"
 #include "service/handlers/media_types.h"
 #include "service/sessions/call_origin.h"
 #include "wal/record_format.h"
+#include "web_push_fuzz.h"
 
 namespace parley {
 namespace {
@@ -284,7 +286,7 @@ void fuzz_acme(std::string_view bytes) {
   std::ignore = acme::parse_renewal_window(bytes);
   std::ignore = acme::parse_problem(bytes);
   std::ignore = acme::parse_timestamp(std::string(bytes));
-  base::ensure(acme::parse_retry_after(std::string(bytes), 1'800'000'000) >= 0, "a wait is not negative");
+  base::ensure(outbound::parse_retry_after(std::string(bytes), 1'800'000'000) >= 0, "a wait is not negative");
   for (const auto normalize :
        {operations::acme_directory_url, operations::certificate_domain, operations::acme_email}) {
     std::ignore = normalize(bytes);
@@ -305,6 +307,7 @@ auto select_parser() {
       {"config", fuzz_config},
       {"page_token", fuzz_page_token},
       {"acme", fuzz_acme},
+      {"web_push", fuzz_web_push},
       {"glob", fuzz_glob},
       {"text", fuzz_text},
       {"http2", fuzz_http2},

@@ -1,3 +1,3 @@
 parley_test(outbound_test
-  SOURCES address_cache_test.cc address_rules_test.cc client_test.cc concurrent_client_test.cc
+  SOURCES address_cache_test.cc address_rules_test.cc client_test.cc concurrent_client_test.cc retry_after_test.cc
   DEPENDS parley_outbound parley_tls)
