@@ -4,7 +4,7 @@
 
 #include "acme/jws.h"
 #include "acme/messages.h"
-#include "acme/times.h"
+#include "outbound/retry_after.h"
 
 namespace parley::acme {
 namespace {
@@ -252,7 +252,7 @@ Result<Order> Client::order_in(const Result<outbound::Response>& response) const
 }
 
 std::int64_t Client::retry_after_s(const outbound::Response& response) const {
-  return parse_retry_after(response.header("retry-after").value_or(""), now_unix_s_);
+  return outbound::parse_retry_after(response.header("retry-after").value_or(""), now_unix_s_);
 }
 
 }  // namespace parley::acme

@@ -1,23 +1,8 @@
 #include "acme/times.h"
 
-#include <curl/curl.h>
 #include <google/protobuf/util/time_util.h>
 
-#include <algorithm>
-#include <charconv>
-
 namespace parley::acme {
-
-std::int64_t parse_retry_after(const std::string& header, std::int64_t now_unix_s) {
-  constexpr std::int64_t kLongestWait_s = 8 * 86'400;
-  std::int64_t wait_s = 0;
-  const char* const end = header.data() + header.size();
-  if (std::from_chars(header.data(), end, wait_s).ptr != end) {
-    const std::int64_t date_unix_s = curl_getdate(header.c_str(), nullptr);
-    wait_s = date_unix_s < 0 ? 0 : date_unix_s - now_unix_s;
-  }
-  return std::clamp<std::int64_t>(wait_s, 0, kLongestWait_s);
-}
 
 std::optional<std::int64_t> parse_timestamp(const std::string& text) {
   google::protobuf::Timestamp timestamp;

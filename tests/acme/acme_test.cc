@@ -7,7 +7,6 @@
 #include "acme/client.h"
 #include "acme/jws.h"
 #include "acme/messages.h"
-#include "acme/times.h"
 #include "base/hex.h"
 #include "tests/acme/fake_server.h"
 #include "tls/acme_keys.h"
@@ -130,14 +129,6 @@ TEST(AcmeMessages, KeepsAProblemShortAndPrintable) {
   ASSERT_TRUE(problem);
   EXPECT_LT(problem->detail.size(), 600U);
   EXPECT_TRUE(std::ranges::all_of(problem->detail, [](char c) { return c >= ' '; }));
-}
-
-TEST(AcmeMessages, BoundsRetryAfter) {
-  EXPECT_EQ(parse_retry_after("120", kNow_s), 120);
-  EXPECT_EQ(parse_retry_after("999999999", kNow_s), 8 * 86'400);
-  for (const char* const header : {"", "-5", "soon", "Thu, 01 Jan 2026 00:00:00 GMT"}) {
-    EXPECT_EQ(parse_retry_after(header, kNow_s), 0) << header;
-  }
 }
 
 }  // namespace

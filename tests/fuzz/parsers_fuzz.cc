@@ -39,6 +39,7 @@
 #include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
 #include "operations/public_certificate/settings.h"
+#include "outbound/retry_after.h"
 #include "parleyd/options.h"
 #include "service/auth/download_tickets.h"
 #include "service/handlers/media_types.h"
@@ -284,7 +285,7 @@ void fuzz_acme(std::string_view bytes) {
   std::ignore = acme::parse_renewal_window(bytes);
   std::ignore = acme::parse_problem(bytes);
   std::ignore = acme::parse_timestamp(std::string(bytes));
-  base::ensure(acme::parse_retry_after(std::string(bytes), 1'800'000'000) >= 0, "a wait is not negative");
+  base::ensure(outbound::parse_retry_after(std::string(bytes), 1'800'000'000) >= 0, "a wait is not negative");
   for (const auto normalize :
        {operations::acme_directory_url, operations::certificate_domain, operations::acme_email}) {
     std::ignore = normalize(bytes);
