@@ -31,6 +31,7 @@ ALLOWED = {
     "outbound": {"base"},
     "acme": {"base", "tls", "outbound"},
     "health": {"base", "http_client"},
+    "webhooks": {"base", "outbound"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},

@@ -1,0 +1,28 @@
+// Converts the body of a request in Slack's webhook format into one message. The time is linear in the size
+// of the body. Thread-safe.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include "webhooks/markdown/writer.h"
+#include "webhooks/refusal.h"
+#include "webhooks/slack/references.h"
+
+namespace parley::webhooks {
+
+struct Message {
+  Markdown body;  // Not empty, and within base::kMaxBodyBytes.
+  // The payload's `username` as one line of printable text, or empty. The sender chooses it freely, so show
+  // it only beside the hook's own name, and never as the author.
+  std::string sender_label;
+  // The payload has `"response_type": "ephemeral"`: a bot means its reply only for the user who called it.
+  bool is_ephemeral = false;
+};
+
+// `channel`, icons and all other unknown members are ignored.
+[[nodiscard]] std::expected<Message, Refusal> read_message(std::string_view body,
+                                                           const IdResolver& resolver = {});
+
+}  // namespace parley::webhooks

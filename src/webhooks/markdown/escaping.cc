@@ -1,0 +1,121 @@
+#include "webhooks/markdown/escaping.h"
+
+#include <algorithm>
+
+#include "webhooks/markdown/characters.h"
+
+namespace parley::webhooks {
+namespace {
+
+// Whether the line could be a quote, a heading, a list item, a horizontal rule or the second row of a table.
+bool looks_like_block(const MarkedLine& line) {
+  const std::string_view text = line.text;
+  const std::size_t start = text.find_first_not_of(" \t");
+  if (start == std::string_view::npos || !line.marks[start].is_literal) {
+    return false;
+  }
+  const char first = text[start];
+  const std::size_t after_digits = std::min(text.find_first_not_of("0123456789", start), text.size());
+  return first == '>' || (first == '#' && is_space(line.at(text.find_first_not_of('#', start)))) ||
+         (is_one_of(first, "-*") && is_space(line.at(start + 1))) ||
+         (after_digits > start && is_one_of(line.at(after_digits), ".)") &&
+          is_space(line.at(after_digits + 1))) ||
+         text.find_first_not_of("-*_|: \t") == std::string_view::npos;
+}
+
+class LiteralEscaper {
+ public:
+  explicit LiteralEscaper(const MarkedLine& line)
+      : line_(line),
+        text_(line.text),
+        last_asterisk_(text_.rfind('*')),
+        last_underscore_(text_.rfind('_')),
+        has_several_backticks_(text_.find('`') != text_.rfind('`')) {}
+
+  [[nodiscard]] std::string escape() const {
+    std::string escaped(looks_like_block(line_) ? kWordJoiner : "");
+    bool is_in_url = false;
+    for (std::size_t at = 0; at < text_.size(); ++at) {
+      const bool is_literal = line_.marks[at].is_literal;
+      is_in_url = is_literal && (is_in_url ? continues_url(text_[at]) : starts_url(at));
+      if (is_literal && text_[at] == '`' && could_delimit_code(at)) {
+        escaped += kBacktickSubstitute;
+        continue;
+      }
+      escaped += text_[at];
+      if (is_literal && (could_end_label(at) || (!is_in_url && could_start_markup(at)))) {
+        escaped += kWordJoiner;
+      }
+    }
+    return escaped;
+  }
+
+ private:
+  // These two functions accept a subset of what the node takes for a URL, and so skips when it looks for
+  // mentions.
+  [[nodiscard]] bool starts_url(std::size_t at) const {
+    return is_one_of(line_.before(at), " \t([<\"'*~") && starts_with_web_scheme(text_.substr(at));
+  }
+  static bool continues_url(char c) { return is_ascii(c) && c > ' ' && !is_one_of(c, "\"<>`|\x7f"); }
+
+  // A single backtick after a letter counts as an apostrophe.
+  [[nodiscard]] bool could_delimit_code(std::size_t at) const {
+    return has_several_backticks_ && (!is_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
+  }
+
+  [[nodiscard]] bool could_end_label(std::size_t at) const {
+    return text_[at] == ']' && line_.at(at + 1) == '(' && starts_with_link_scheme(text_.substr(at + 2));
+  }
+
+  [[nodiscard]] bool could_start_markup(std::size_t at) const {
+    const char previous = line_.before(at);
+    const char next = line_.at(at + 1);
+    switch (text_[at]) {
+      case '@':
+        return is_name_character(next) && !is_alphanumeric(previous) && previous != '/';
+      case '\\':
+        return is_one_of(next, "*_") && (is_space(previous) || !is_ascii(previous));
+      case '~':
+        return next == '~';
+      case '*':
+        // Within emphasized text, an asterisk could also close the emphasis too early.
+        return next != '*' && (line_.marks[at].style != Style{} || could_open_with_asterisks(at));
+      case '_':
+        return at < last_underscore_ && previous != '_' && next != '_' && !is_space(next) &&
+               follows_boundary(at);
+      default:
+        return false;
+    }
+  }
+
+  // `at` is the last asterisk of a run.
+  [[nodiscard]] bool could_open_with_asterisks(std::size_t at) const {
+    const char next = line_.at(at + 1);
+    if (at == last_asterisk_ || is_space(next)) {
+      return false;
+    }
+    return line_.before(at) == '*' || !is_ascii(next) || (follows_boundary(at) && !is_one_of(next, "./,)"));
+  }
+
+  // Whether emphasis could start at `at`. It can after a slash only in a list of names, such as
+  // "@ann/*@bob*".
+  [[nodiscard]] bool follows_boundary(std::size_t at) const {
+    constexpr std::size_t kLongestMention = 34;
+    const char previous = line_.before(at);
+    const std::size_t reach = std::min(at, kLongestMention);
+    return !is_ascii(previous) || is_one_of(previous, " \t([{\"'*_~") ||
+           (previous == '/' && text_.substr(at - reach, reach).contains('@'));
+  }
+
+  const MarkedLine& line_;
+  std::string_view text_;
+  std::size_t last_asterisk_;
+  std::size_t last_underscore_;
+  bool has_several_backticks_;
+};
+
+}  // namespace
+
+std::string escape_literals(const MarkedLine& line) { return LiteralEscaper(line).escape(); }
+
+}  // namespace parley::webhooks

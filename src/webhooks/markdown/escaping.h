@@ -1,0 +1,22 @@
+// Keeps literal text from acting as markup.
+//
+// Parley's Markdown has no general escape character: a backslash is ordinary text (docs/markdown.md). Markup
+// is therefore broken up with an invisible word joiner. That does not work for backticks, which are replaced
+// by a character that looks the same. Both would get in the way of someone who copies the text, so they are
+// used only where the web app or the node could otherwise find markup.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "webhooks/markdown/marked_line.h"
+
+namespace parley::webhooks {
+
+inline constexpr std::string_view kBacktickSubstitute = "\u02cb";  // The modifier letter grave accent.
+
+// Returns the text of `line`, in which no literal byte can start or end formatting, a named link or a
+// mention. A URL in literal text remains a working link.
+[[nodiscard]] std::string escape_literals(const MarkedLine& line);
+
+}  // namespace parley::webhooks

@@ -1,0 +1,33 @@
+// A line of Markdown under construction, which records for each byte whether it is text or markup.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "webhooks/markdown/span.h"
+
+namespace parley::webhooks {
+
+struct ByteMark {
+  bool is_literal = false;   // The byte must not act as markup.
+  bool is_attached = false;  // The byte continues a link, code or a mention, so no marker may precede it.
+  Style style;
+};
+
+struct MarkedLine {
+  std::string text;
+  std::vector<ByteMark> marks;  // One element for each byte of `text`.
+
+  void append(std::string_view bytes, ByteMark mark) {
+    text += bytes;
+    marks.insert(marks.end(), bytes.size(), mark);
+  }
+
+  // Both ends of the line count as spaces.
+  [[nodiscard]] char at(std::size_t index) const { return index < text.size() ? text[index] : ' '; }
+  [[nodiscard]] char before(std::size_t index) const { return index > 0 ? at(index - 1) : ' '; }
+};
+
+}  // namespace parley::webhooks

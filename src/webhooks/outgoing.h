@@ -1,0 +1,67 @@
+// Builds the request for an outgoing webhook as Standard Webhooks specifies, and interprets the response. The
+// caller sends the request, and decides when to retry. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "base/ids.h"
+#include "outbound/request.h"
+#include "webhooks/incoming.h"
+#include "webhooks/refusal.h"
+#include "webhooks/signing_secret.h"
+
+namespace parley::webhooks {
+
+// Identifies the call of one hook for the log entry at one position. Every node derives the same id from it,
+// so a receiver can recognize a call that is repeated after a failover.
+struct CallId {
+  base::ClusterId cluster;
+  std::uint64_t hook = 0;
+  base::Position position;
+};
+
+// Returns the value of the header `webhook-id`.
+[[nodiscard]] std::string to_string(const CallId& id);
+
+struct Call {
+  CallId id;
+  std::string url;
+  std::string json_body;
+};
+
+// Checks what can be checked when a user enters the URL: its syntax, and that it uses HTTPS. The addresses of
+// its host are checked whenever a request is sent. The error never quotes the URL, which may hold a secret.
+[[nodiscard]] std::expected<void, std::string> check_receiver_url(const std::string& url);
+
+// Builds one attempt of the call. Receivers reject old timestamps, so every retry needs a new request. There
+// must be at least one secret. While a secret is being replaced, pass both, and the request has a signature
+// for each.
+[[nodiscard]] outbound::Request make_request(const Call& call, std::span<const SigningSecret> secrets,
+                                             std::int64_t now_unix_s);
+
+enum class OutcomeKind : std::uint8_t {
+  delivered,  // The status is 2xx.
+  gone,       // The status is 410: the receiver wants no more calls, so the hook should be switched off.
+  retry,      // Any other status, including a redirect, or no response.
+};
+
+struct Outcome {
+  OutcomeKind kind = OutcomeKind::delivered;
+  std::int64_t retry_after_s = 0;  // The least wait that the receiver asked for, or 0.
+  // Describes a failure to people. It contains neither the response's body nor the URL's path.
+  std::string problem;
+};
+
+[[nodiscard]] Outcome classify(const outbound::Result& result, std::int64_t now_unix_s);
+
+// Returns the message with which a bot replied: a JSON object in the format of incoming webhooks, or a body
+// of the type text/markdown. Returns nullopt for any other response, such as "OK" or {"success": true}, with
+// which a receiver only acknowledges the call. A refused reply does not make the delivery a failure.
+[[nodiscard]] std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Response& response,
+                                                                        const IdResolver& resolver = {});
+
+}  // namespace parley::webhooks

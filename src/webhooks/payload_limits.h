@@ -1,0 +1,18 @@
+// The limits for the body of an incoming request and of a bot's reply. They are checked before the JSON is
+// parsed.
+#pragma once
+
+#include <cstddef>
+
+#include "base/limits.h"
+
+namespace parley::webhooks {
+
+inline constexpr std::size_t kMaxPayloadBytes = base::kMaxRequestBytes;
+// Levels of JSON objects and arrays. The deepest part of Slack's format, a styled word in a list in an
+// attachment, needs 12.
+inline constexpr std::size_t kMaxPayloadDepth = 32;
+// Array elements and object members together. The limit bounds the memory of the parsed JSON.
+inline constexpr std::size_t kMaxPayloadValues = 50'000;
+
+}  // namespace parley::webhooks

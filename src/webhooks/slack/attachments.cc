@@ -1,0 +1,142 @@
+#include "webhooks/slack/attachments.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "base/text/trim_and_split.h"
+#include "webhooks/slack/blocks.h"
+
+namespace parley::webhooks {
+namespace {
+
+constexpr Style kBoldStyle{.is_bold = true};
+
+struct Rgb {
+  int red = 0;
+  int green = 0;
+  int blue = 0;
+};
+
+// Accepts "#rgb" and "#rrggbb". Gitea sends the latter without the "#" and without leading zeros.
+std::optional<Rgb> parse_color(std::string_view color) {
+  const bool is_short_form = color.starts_with('#') && color.size() == 4;
+  color.remove_prefix(color.starts_with('#') ? 1 : 0);
+  int value = -1;
+  const char* const end = color.data() + color.size();
+  if (color.size() > 6 || std::from_chars(color.data(), end, value, 16).ptr != end || value < 0) {
+    return std::nullopt;
+  }
+  return is_short_form ? Rgb{value / 256 * 17, value / 16 % 16 * 17, value % 16 * 17}
+                       : Rgb{value / 65'536, value / 256 % 256, value % 256};
+}
+
+std::string_view nearest_circle(Rgb color) {
+  constexpr int kLeastChroma = 32;  // A color with less is a shade of gray.
+  const int highest = std::max({color.red, color.green, color.blue});
+  const int chroma = highest - std::min({color.red, color.green, color.blue});
+  if (chroma < kLeastChroma) {
+    return "⚪ ";
+  }
+  const int hue_degrees = highest == color.red     ? (360 + 60 * (color.green - color.blue) / chroma) % 360
+                          : highest == color.green ? 120 + 60 * (color.blue - color.red) / chroma
+                                                   : 240 + 60 * (color.red - color.green) / chroma;
+  // Each circle applies up to the given hue.
+  static constexpr auto kCircles = std::to_array<std::pair<int, std::string_view>>(
+      {{15, "🔴 "}, {40, "🟠 "}, {70, "🟡 "}, {170, "🟢 "}, {255, "🔵 "}, {330, "🟣 "}, {360, "🔴 "}});
+  return std::ranges::find_if(kCircles, [&](const auto& circle) { return hue_degrees < circle.first; })
+      ->second;
+}
+
+// Returns a circle and a space, or nothing if `color` is not a color.
+std::string_view color_marker(std::string_view color) {
+  if (color == "good" || color == "warning" || color == "danger") {
+    return color == "good" ? "🟢 " : color == "warning" ? "🟡 " : "🔴 ";
+  }
+  const auto rgb = parse_color(color);
+  return rgb ? nearest_circle(*rgb) : "";
+}
+
+// If the attachment has `mrkdwn_in`, only the parts that it lists are formatted.
+bool is_formatted(const Json& attachment, std::string_view part) {
+  const auto listed = list_member(attachment, "mrkdwn_in");
+  return !member(attachment, "mrkdwn_in").is_array() || std::ranges::any_of(listed, [part](const Json& name) {
+    return name.is_string() && name.get_ref<const std::string&>() == part;
+  });
+}
+
+// Templates often leave blank lines around their text, so each part is trimmed.
+void write_part(const Conversion& conversion, const Json& attachment, const char* name) {
+  conversion.add_mrkdwn(base::trimmed(text_member(attachment, name)), is_formatted(attachment, name));
+  conversion.writer.end_line();
+}
+
+// Writes the author or the title. Without that text, a link for it is not shown either.
+void write_linked_part(const Conversion& conversion, const std::string& text, const std::string& url,
+                       Style style) {
+  if (const std::string_view label = base::trimmed(text); url.empty() || label.empty()) {
+    conversion.add_mrkdwn(label, false, style);
+  } else {
+    conversion.add_link(label, url, style);
+  }
+  conversion.writer.end_line();
+}
+
+void write_field(const Conversion& conversion, const Json& field, bool has_formatting) {
+  const std::string title(base::trimmed(text_member(field, "title")));
+  const std::string value(base::trimmed(text_member(field, "value")));
+  const bool needs_colon = !title.empty() && !value.empty() && !title.ends_with(':');
+  conversion.writer.add_literal(decode_entities(title) + (needs_colon ? ":" : ""), kBoldStyle);
+  if (value.contains('\n')) {
+    conversion.writer.end_line();
+  }
+  conversion.writer.set_separator(" ");
+  conversion.add_mrkdwn(value, has_formatting);
+  conversion.writer.end_line();
+}
+
+void write_attachment_links(const Conversion& conversion, const Json& attachment) {
+  if (const std::string url = text_member(attachment, "image_url"); !url.empty()) {
+    conversion.add_link("Image", url);
+  }
+  conversion.add_in_one_line(list_member(attachment, "actions"), [&](const Json& action) {
+    if (const std::string url = text_member(action, "url"); !url.empty()) {
+      conversion.add_link(text_member(action, "text"), url);
+    }
+  });
+}
+
+}  // namespace
+
+void write_attachment(const Conversion& conversion, const Json& attachment) {
+  MarkdownWriter& writer = conversion.writer;
+  write_part(conversion, attachment, "pretext");
+  writer.set_lead(color_marker(base::trimmed(text_member(attachment, "color"))));
+  write_linked_part(conversion, text_member(attachment, "author_name"),
+                    text_member(attachment, "author_link"), {});
+
+  const std::size_t count_before = writer.content_count();
+  write_linked_part(conversion, text_member(attachment, "title"), text_member(attachment, "title_link"),
+                    kBoldStyle);
+  write_part(conversion, attachment, "text");
+  const bool are_fields_formatted = is_formatted(attachment, "fields");
+  for (const Json& field : list_member(attachment, "fields")) {
+    write_field(conversion, field, are_fields_formatted);
+  }
+  const auto blocks = list_member(attachment, "blocks");
+  const bool is_complete =
+      blocks.empty() ? writer.content_count() > count_before : write_blocks(conversion, blocks);
+  // The fallback summarizes the other parts, and is often a copy of the pretext.
+  if (!is_complete && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
+    write_part(conversion, attachment, "fallback");
+  }
+
+  write_attachment_links(conversion, attachment);
+  conversion.add_mrkdwn(base::trimmed(text_member(attachment, "footer")), true, {.is_italic = true});
+  writer.set_lead("");
+  writer.end_paragraph();
+}
+
+}  // namespace parley::webhooks

@@ -1,0 +1,12 @@
+// Converts an attachment, Slack's older form of a structured message, which most monitoring tools send.
+#pragma once
+
+#include "webhooks/slack/conversion.h"
+#include "webhooks/slack/json_fields.h"
+
+namespace parley::webhooks {
+
+// Writes the attachment as one paragraph. A colored circle stands in for the bar that Slack draws beside it.
+void write_attachment(const Conversion& conversion, const Json& attachment);
+
+}  // namespace parley::webhooks

@@ -1,0 +1,25 @@
+// Lenient access to the members of a payload. Senders write null for what they leave out, and numbers for
+// text and for flags, so a missing member or one of another type counts as empty and is not an error.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include <span>
+#include <string>
+
+namespace parley::webhooks {
+
+using Json = nlohmann::json;
+
+// Returns null if `object` is not an object, or lacks the member.
+[[nodiscard]] const Json& member(const Json& object, const char* name);
+
+// Returns a string, number or boolean as text.
+[[nodiscard]] std::string text_member(const Json& object, const char* name);
+
+// Accepts true and false, 1 and 0, and those values as strings.
+[[nodiscard]] bool flag_member(const Json& object, const char* name, bool if_absent = false);
+
+[[nodiscard]] std::span<const Json> list_member(const Json& object, const char* name);
+
+}  // namespace parley::webhooks

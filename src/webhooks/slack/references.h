@@ -1,0 +1,45 @@
+// Converts Slack's references to users, channels, groups, dates and URLs into spans.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "webhooks/markdown/span.h"
+
+namespace parley::webhooks {
+
+// Maps Slack's ids, such as "U024BE7LH", to names in Parley. A function may be left empty, and returns
+// nullopt for an id that it does not know. Such a reference is shown as text, and notifies nobody.
+struct IdResolver {
+  std::function<std::optional<std::string>(std::string_view id)> account_name;
+  std::function<std::optional<std::string>(std::string_view id)> room_name;
+};
+
+// Replaces &amp;, &lt; and &gt;, which are the only escapes in Slack's text.
+[[nodiscard]] std::string decode_entities(std::string_view text);
+
+// In these functions, `label` is the sender's name for the target, and may be empty.
+[[nodiscard]] Span user_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
+[[nodiscard]] Span channel_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
+[[nodiscard]] Span group_reference(std::string_view id, std::string_view label);
+// Converts "channel" and "everyone" to @all, and "here" to @here. Returns nullopt for any other range.
+[[nodiscard]] std::optional<Span> broadcast_reference(std::string_view range);
+
+struct DateReference {
+  std::string unix_s;
+  std::string format;  // Text with tokens such as {date_short} and {time}.
+  std::string url;
+  std::string fallback;
+};
+
+// Slack shows a date in each reader's time zone, but a stored message is the same for everyone, so this uses
+// UTC. It uses the fallback if the time or a token is not valid.
+[[nodiscard]] Span date_reference(const DateReference& date);
+
+// Converts the text between "<" and ">" in mrkdwn. Returns nullopt if the text is no reference, as in
+// "<nil>".
+[[nodiscard]] std::optional<Span> parse_reference(std::string_view content, const IdResolver& resolver);
+
+}  // namespace parley::webhooks

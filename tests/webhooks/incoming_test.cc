@@ -1,0 +1,139 @@
+// Tests how the bodies of incoming requests become messages.
+#include "webhooks/incoming.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "tests/support/read_file_or_empty.h"
+#include "tests/webhooks/text_helpers.h"
+#include "webhooks/payload_limits.h"
+
+namespace parley::webhooks {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+// Returns the message's text, or a description of the refusal.
+std::string result_of(std::string_view body) {
+  const auto message = read_message(body);
+  return message ? with_visible_joiners(message->body.text)
+                 : std::to_string(message.error().http_status()) + " " +
+                       std::string(message.error().slack_word()) + ": " + message.error().explanation;
+}
+
+std::string result_of_attachment(const std::string& members) {
+  return result_of(R"({"attachments": [{)" + members + "}]}");
+}
+
+// Each payload has the shape that its sender uses. The expected message is in the .txt file beside it.
+TEST(IncomingWebhook, ConvertsThePayloadsOfCommonSenders) {
+  const char* const source = std::getenv("PARLEY_SOURCE_DIR");
+  const std::string folder = std::string(source != nullptr ? source : ".") + "/tests/webhooks/payloads/";
+  for (const char* const sender : {"alertmanager", "apprise", "gitea", "grafana", "slack_webhook"}) {
+    const std::string path = folder + sender;
+    EXPECT_EQ(result_of(testing::read_file_or_empty(path + ".json")) + "\n",
+              testing::read_file_or_empty(path + ".txt"));
+  }
+}
+
+TEST(IncomingWebhook, AcceptsJsonAndForms) {
+  EXPECT_EQ(result_of("\xef\xbb\xbf\r\n{\"text\": \"ä\"}\r\n"), "ä");
+  EXPECT_EQ(result_of(std::string("\xff\xfe{\0\"\0t\0e\0x\0t\0\"\0:\0\x37\0}\0", 22)), "7");
+  EXPECT_EQ(result_of("my_payload=1&payload=%7B%22text%22%3A%22%C3%A4+%26+5%%22%7D&b=2"), "ä & 5%");
+  EXPECT_EQ(result_of(R"(payload={"text": "C++ & 100%25"})"), "C++ & 100%25");
+  EXPECT_EQ(result_of(R"(payload={"text": "a%26b"}&token=1)"), "a&b");
+  EXPECT_EQ(result_of("{\"text\": \"one \\\"\r\n\ttwo\"}"), "one \"\n\ttwo");
+}
+
+TEST(IncomingWebhook, IsLenientAboutNullAndNumbers) {
+  EXPECT_EQ(
+      result_of(R"({"text": 1.5, "attachments": null, "blocks": {}, "username": null, "mrkdwn": null})"),
+      "1.5");
+  EXPECT_EQ(result_of(R"({"text": "@ann", "link_names": 1, "attachments": [null, 7], "blocks": [null]})"),
+            "@ann");
+  EXPECT_EQ(result_of(R"({"text": "*a*", "mrkdwn": "false"})"), "*¦a*");
+  EXPECT_EQ(result_of_attachment(R"("title": null, "fields": [{"title": "Count:", "value": 0}, null])"),
+            "**Count:** 0");
+}
+
+TEST(IncomingWebhook, NamesTheCauseOfARefusal) {
+  EXPECT_THAT(result_of(" "), StartsWith("400 invalid_payload: The body is empty."));
+  EXPECT_THAT(result_of("text=Hello"), HasSubstr("form with the field \"payload\""));
+  EXPECT_THAT(result_of("[]"), HasSubstr("must be an object"));
+  EXPECT_THAT(result_of("{\"text\": \"\xe4\"}"), HasSubstr("UTF-8"));
+  EXPECT_THAT(result_of(R"({"text": 1e999})"), HasSubstr("number that is too large"));
+  EXPECT_THAT(result_of(R"({"text": ["a"]})"), HasSubstr("must be a string"));
+  EXPECT_THAT(result_of(R"({"text": "a", "blocks": "[]"})"), StartsWith("400 invalid_blocks"));
+  EXPECT_THAT(result_of(R"({"attachments": {"text": "a"}})"), StartsWith("400 invalid_attachments"));
+  EXPECT_THAT(
+      result_of(R"({"text": " \n", "blocks": [{"type": "divider"}], "attachments": [{"color": "good"}]})"),
+      StartsWith("400 no_text"));
+  EXPECT_THAT(result_of(R"({"text": "hunter2)"),
+              ::testing::AllOf(HasSubstr("line 1, column 18"), HasSubstr("missing closing quote"),
+                               ::testing::Not(HasSubstr("hunter2"))));
+}
+
+TEST(IncomingWebhook, EnforcesItsLimits) {
+  const auto with_extra = [](const std::string& value) { return R"({"text": "a", "extra": )" + value + "}"; };
+  const auto nested = [&](std::size_t depth) {
+    return with_extra(repeated("[", depth - 1) + repeated("]", depth - 1));
+  };
+  EXPECT_EQ(result_of(nested(kMaxPayloadDepth)), "a");
+  EXPECT_THAT(result_of(nested(kMaxPayloadDepth + 1)), HasSubstr("nested more than 32 levels"));
+  EXPECT_THAT(result_of("payload=" + repeated("%5B", 300'000)), HasSubstr("nested more than 32 levels"));
+  EXPECT_EQ(result_of(with_extra('"' + repeated("[,", kMaxPayloadValues) + '"')), "a");
+  EXPECT_EQ(result_of(with_extra("[" + repeated("0,", kMaxPayloadValues) + "0]")),
+            "413 invalid_payload: The JSON has more than 50000 values.");
+  std::string largest = with_extra("0");
+  largest.resize(kMaxPayloadBytes, ' ');
+  EXPECT_EQ(result_of(largest), "a");
+  EXPECT_THAT(result_of(largest + " "), StartsWith("413 invalid_payload: The body has 1048577 bytes"));
+}
+
+TEST(IncomingWebhook, CutsALongMessageVisibly) {
+  const auto message = read_message(R"({"attachments": [)" +
+                                    repeated(R"({"title": "Disk", "text": "is full"},)", 9'000) + "null]}");
+  ASSERT_TRUE(message);
+  EXPECT_TRUE(message->body.is_cut);
+  EXPECT_LE(message->body.text.size(), base::kMaxBodyBytes);
+  EXPECT_TRUE(message->body.text.ends_with(kCutNotice));
+}
+
+TEST(IncomingWebhook, KeepsTheUsernameOutOfTheText) {
+  const auto message =
+      read_message(R"({"text": "Hello", "username": " Ann\n\u202e)" + repeated("a", 99) + "\"}");
+  ASSERT_TRUE(message);
+  EXPECT_EQ(message->body.text, "Hello");
+  EXPECT_EQ(message->sender_label, "Ann\\n\\u{202e}" + repeated("a", 51));
+}
+
+TEST(IncomingWebhook, ShowsFallbacksOnlyForMissingContent) {
+  EXPECT_EQ(result_of_attachment(R"("fallback": "Down", "author_name": "Monitor", "footer": "now")"),
+            "Monitor\nDown\n*now*");
+  EXPECT_EQ(result_of_attachment(R"("fallback": "Down", "pretext": "Down")"), "Down");
+  EXPECT_EQ(result_of_attachment(
+                R"("fallback": "a", "color": "good", "blocks": [{"type": "section", "text": "b"}])"),
+            "🟢 b");
+  EXPECT_EQ(result_of(R"({"text": "Summary", "blocks": [{"type": "chart"}]})"),
+            "*(A block of the type \"chart\" cannot be shown.)*\n\nSummary");
+}
+
+TEST(IncomingWebhook, MarksTheColorOfAnAttachment) {
+  const auto with_color = [](const std::string& color) {
+    return result_of_attachment(R"("text": "a", "color": ")" + color + '"');
+  };
+  EXPECT_EQ(with_color("#D63232"), "🔴 a");
+  EXPECT_EQ(with_color("#f80"), "🟠 a");
+  EXPECT_EQ(with_color("warning"), "🟡 a");
+  EXPECT_EQ(with_color("ff00"), "🟢 a");
+  EXPECT_EQ(with_color("#800080"), "🟣 a");
+  EXPECT_EQ(with_color("#cccccc"), "⚪ a");
+  EXPECT_EQ(with_color("#12345g"), "a");
+  EXPECT_EQ(result_of_attachment(R"("text": "```a```", "color": "good")"), "🟢\n```\na\n```");
+}
+
+}  // namespace
+}  // namespace parley::webhooks
