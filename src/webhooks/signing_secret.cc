@@ -48,15 +48,17 @@ std::expected<SigningSecret, std::string> SigningSecret::parse(std::string_view 
   encoded.remove_prefix(kSecretPrefix.size());
   std::string key(encoded.size(), '\0');
   std::size_t key_bytes = 0;
-  if (sodium_base642bin(writable_bytes(key), key.size(), encoded.data(), encoded.size(), nullptr, &key_bytes,
-                        nullptr, kBase64Variant) != 0) {
+  const int status = sodium_base642bin(writable_bytes(key), key.size(), encoded.data(), encoded.size(),
+                                       nullptr, &key_bytes, nullptr, kBase64Variant);
+  key.resize(key_bytes);
+  // Encoding the key again catches bytes outside ASCII, which libsodium 1.0.18 takes for digits.
+  if (status != 0 || to_base64(key) != encoded) {
     return std::unexpected(fmt::format("the part of the secret after {} is not base64", kSecretPrefix));
   }
   if (key_bytes < kMinKeyBytes || key_bytes > kMaxKeyBytes) {
     return std::unexpected(fmt::format("the secret has {} bytes, but must have {} to {}", key_bytes,
                                        kMinKeyBytes, kMaxKeyBytes));
   }
-  key.resize(key_bytes);
   return SigningSecret(std::move(key));
 }
 

@@ -30,6 +30,7 @@ TEST(SigningSecret, NamesTheCauseOfARefusal) {
   EXPECT_EQ(SigningSecret::parse("hunter2").error(), "the secret must begin with whsec_");
   EXPECT_EQ(SigningSecret::parse("whsec_a b").error(), "the part of the secret after whsec_ is not base64");
   EXPECT_EQ(SigningSecret::parse("whsec_AAAA").error(), "the secret has 3 bytes, but must have 24 to 64");
+  EXPECT_FALSE(SigningSecret::parse("whsec_ä" + std::string(30, 'A')));
   EXPECT_FALSE(SigningSecret::parse("whsec_" + std::string(88, 'A')));
 }
 
