@@ -14,7 +14,8 @@ namespace {
 
 // Senders write null, "", false or {} for a list that they leave out.
 bool is_list_or_unset(const Json& value) {
-  return value.is_array() || value.empty() || value == "" || value == false;
+  const bool is_empty_string = value.is_string() && value.get_ref<const std::string&>().empty();
+  return value.is_array() || value.empty() || is_empty_string || value == false;
 }
 
 std::expected<void, Refusal> check_member_types(const Json& payload) {

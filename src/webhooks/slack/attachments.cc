@@ -25,8 +25,8 @@ std::optional<Rgb> parse_color(std::string_view color) {
   const bool is_short_form = color.starts_with('#') && color.size() == 4;
   color.remove_prefix(color.starts_with('#') ? 1 : 0);
   int value = -1;
-  const char* const end = color.data() + color.size();
-  if (color.size() > 6 || std::from_chars(color.data(), end, value, 16).ptr != end || value < 0) {
+  const char* const end = std::from_chars(color.data(), color.data() + color.size(), value, 16).ptr;
+  if (color.size() > 6 || end != color.data() + color.size() || value < 0) {
     return std::nullopt;
   }
   return is_short_form ? Rgb{value / 256 * 17, value / 16 % 16 * 17, value % 16 * 17}
