@@ -61,6 +61,10 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
         "glob": [b"a*[!b-d]?\nannex"],
+        "webhook": [path.read_bytes() for path in sorted(ROOT.glob("tests/webhooks/payloads/*.json"))]
+        + [b"a=1&payload=%7B%22text%22%3A%22a+%40b%22%2C%22link_names%22%3A1%7D", b"whsec_" + b"A" * 32],
+        "mrkdwn": [b"*a _b_* ~c~ `d` ```e\n<http://f|g>```\n&gt; <https://h/(i)|[j]> <@U1|k> <#C1> @l https://m/?n=@o\n- [p](http://q)",
+                   "<!here> <!subteam^S1|@a> <!date^1800000000^{date_long} {time}^https://b|c>\n>>> *会* <mailto:d@e>".encode()],
         "lab_trace": [path.read_bytes() for path in sorted(ROOT.glob("src/lab/counterexamples/*.json"))]}
 
 

@@ -45,6 +45,7 @@
 #include "service/handlers/media_types.h"
 #include "service/sessions/call_origin.h"
 #include "wal/record_format.h"
+#include "webhooks_fuzz.h"
 
 namespace parley {
 namespace {
@@ -308,6 +309,8 @@ auto select_parser() {
       {"acme", fuzz_acme},
       {"glob", fuzz_glob},
       {"text", fuzz_text},
+      {"webhook", fuzz_webhook},
+      {"mrkdwn", fuzz_mrkdwn},
       {"http2", fuzz_http2},
       {"peer_wire", fuzz_peer_wire},
       {"lab_trace", fuzz_lab_trace}};

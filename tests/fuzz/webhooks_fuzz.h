@@ -1,0 +1,13 @@
+// The fuzz targets for everything that webhooks parse.
+#pragma once
+
+#include <string_view>
+
+namespace parley {
+
+// Parses the input as a request's body, as a bot's reply and as a signing secret.
+void fuzz_webhook(std::string_view bytes);
+
+void fuzz_mrkdwn(std::string_view bytes);
+
+}  // namespace parley
