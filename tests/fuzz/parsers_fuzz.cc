@@ -46,6 +46,7 @@
 #include "service/sessions/call_origin.h"
 #include "wal/record_format.h"
 #include "web_push_fuzz.h"
+#include "webhooks_fuzz.h"
 
 namespace parley {
 namespace {
@@ -310,6 +311,8 @@ auto select_parser() {
       {"web_push", fuzz_web_push},
       {"glob", fuzz_glob},
       {"text", fuzz_text},
+      {"webhook", fuzz_webhook},
+      {"mrkdwn", fuzz_mrkdwn},
       {"http2", fuzz_http2},
       {"peer_wire", fuzz_peer_wire},
       {"lab_trace", fuzz_lab_trace}};

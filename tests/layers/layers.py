@@ -32,6 +32,7 @@ ALLOWED = {
     "acme": {"base", "tls", "outbound"},
     "web_push": {"base", "tls", "outbound"},
     "health": {"base", "http_client"},
+    "webhooks": {"base", "outbound"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},
