@@ -51,7 +51,7 @@ endforeach()
 
 # Sanitized builds optimize only the CPU-bound layers. The other layers mostly wait for sockets, so optimizing them
 # would cost more build time than it saves in the tests.
-set(parley_cpu_bound_layers base raft wal chat node sim)
+set(parley_cpu_bound_layers base raft wal chat delivery node sim)
 function(parley_choose_optimization name)
   cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
   if(NOT PARLEY_SANITIZER STREQUAL "" AND NOT folder IN_LIST parley_cpu_bound_layers)
