@@ -62,8 +62,10 @@ def seed_inputs() -> dict[str, list[bytes]]:
                      b"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4\nBTBZMqHH6r4Tts7J/aSIgg==\n"
                      + contact + b"\nAnn\nhttps://example.org/#7\nroom-7\n" + 'ä"👍'.encode() * 150
                      for contact in (b"mailto:ann@example.org", b"https://example.org")],
+        "delivery_positions": [b"\x01" + bytes(8) + (b"\x01" + bytes(19)) * 2 + bytes(24)],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
+        "plain_text": ["## **a *会*** _b_ ~~c~~ `d` \\* [e](https://f/(g))\r\n> h\u2060*\n```sh\ni\n```\n|---|\n- @j".encode()],
         "glob": [b"a*[!b-d]?\nannex"],
         "webhook": [path.read_bytes() for path in sorted(ROOT.glob("tests/webhooks/payloads/*.json"))]
         + [b"a=1&payload=%7B%22text%22%3A%22a+%40b%22%2C%22link_names%22%3A1%7D", b"whsec_" + b"A" * 32],
