@@ -4,17 +4,21 @@
 //     node push_service.mjs PEM_FILE
 //
 // PEM_FILE holds a certificate for 127.0.0.1 and its key. The service listens on a free port of that address,
-// and prints "listening on ORIGIN". A test controls it with these requests, whose bodies are JSON:
+// and prints "listening on ORIGIN". Like real push services, it speaks HTTP/2 as well as HTTP/1.1. A test
+// controls it with these requests, whose bodies are JSON:
 //
-//     POST /subscriptions   {applicationServerKey, maxBytes?} creates a subscription, and returns it as
-//                           PushSubscription.toJSON() does. A push of more than maxBytes gets the status 413.
-//     POST ENDPOINT/script  [{status, headers?}, ...] sets the responses to the next valid pushes. The status
-//                           0 means that the service never responds. Without a script, the status is 201.
+//     POST /subscriptions   {applicationServerKey, maxBytes?, status?} creates a subscription, and returns it
+//                           as PushSubscription.toJSON() does. A push of more than maxBytes gets the status
+//                           413. Other valid pushes get `status`, which defaults to 201.
+//     POST ENDPOINT/script  [{status, headers?}, ...] overrides the responses to the next valid pushes.
+//                           The status 0 means that the service never responds.
 //     GET ENDPOINT/pushes   Returns all pushes so far, oldest first. Each has {status, sizeBytes,
 //                           receivedUnixMs}, and either {problem} or {payload, ttl, urgency, token, claims}.
+//     GET /pushes/N         Returns the pushes to all subscriptions, without the oldest N. Each also has
+//                           {endpoint}.
 import { createECDH, createPublicKey, randomBytes, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:https';
+import { createSecureServer } from 'node:http2';
 import { createRequire } from 'node:module';
 import { buffer } from 'node:stream/consumers';
 
@@ -79,11 +83,12 @@ function readPush(headers, body, subscription) {
 
 // Records a push, and returns the response to it.
 function receivePush(headers, body, subscription) {
+  const receivedUnixMs = Date.now();
   let details;
   let reply;
   try {
     details = readPush(headers, body, subscription);
-    reply = subscription.script.shift() ?? { status: 201 };
+    reply = subscription.script.shift() ?? { status: subscription.status };
   } catch (error) {
     details = { problem: error.message };
     reply = { status: error.status ?? 400, json: details };
@@ -91,7 +96,7 @@ function receivePush(headers, body, subscription) {
   subscription.pushes.push({
     status: reply.status,
     sizeBytes: body.length,
-    receivedUnixMs: Date.now(),
+    receivedUnixMs,
     ...details,
   });
   return reply;
@@ -99,17 +104,25 @@ function receivePush(headers, body, subscription) {
 
 class PushService {
   #subscriptionsById = new Map();
+  #allPushes = [];
 
   route(request, body) {
     if (request.method === 'POST' && request.url === '/subscriptions') {
       return this.#subscribe(`https://127.0.0.1:${request.socket.localPort}`, JSON.parse(body));
     }
+    const skipped = /^\/pushes\/(\d+)$/u.exec(request.url)?.[1];
+    if (request.method === 'GET' && skipped) {
+      return { status: 200, json: this.#allPushes.slice(Number(skipped)) };
+    }
     const [, id, action = ''] = /^\/push\/([\w-]+)(\/\w+)?$/u.exec(request.url) ?? [];
     const subscription = this.#subscriptionsById.get(id);
     check(subscription, 404, 'there is no such subscription');
     switch (request.method + action) {
-      case 'POST':
-        return receivePush(request.headers, body, subscription);
+      case 'POST': {
+        const reply = receivePush(request.headers, body, subscription);
+        this.#allPushes.push({ endpoint: subscription.endpoint, ...subscription.pushes.at(-1) });
+        return reply;
+      }
       case 'POST/script':
         subscription.script = JSON.parse(body);
         return { status: 200, json: {} };
@@ -120,14 +133,14 @@ class PushService {
     }
   }
 
-  #subscribe(origin, { applicationServerKey, maxBytes = kDefaultMaxBytes }) {
+  #subscribe(origin, { applicationServerKey, maxBytes = kDefaultMaxBytes, status = 201 }) {
     importPublicKey(applicationServerKey); // A browser rejects an invalid key, too.
     const id = randomBytes(24).toString('base64url');
     const endpoint = `${origin}/push/${id}`;
     const privateKey = createECDH('prime256v1');
     const authSecret = randomBytes(16);
     const keys = { p256dh: privateKey.generateKeys('base64url'), auth: authSecret.toString('base64url') };
-    const subscription = { endpoint, applicationServerKey, maxBytes, privateKey, authSecret };
+    const subscription = { endpoint, applicationServerKey, maxBytes, status, privateKey, authSecret };
     this.#subscriptionsById.set(id, { ...subscription, script: [], pushes: [] });
     return { status: 200, json: { endpoint, expirationTime: null, keys } };
   }
@@ -135,10 +148,14 @@ class PushService {
 
 const pem = readFileSync(process.argv[2]);
 const service = new PushService();
-const server = createServer({ cert: pem, key: pem }, async (request, response) => {
+const options = { cert: pem, key: pem, allowHTTP1: true, settings: { maxConcurrentStreams: 100 } };
+const server = createSecureServer(options, async (request, response) => {
   let reply;
   try {
-    reply = service.route(request, await buffer(request));
+    const body = await buffer(request);
+    // Ignore a request that was cut off because its sender was killed.
+    if (body.length < Number(request.headers['content-length'] ?? 0)) return;
+    reply = service.route(request, body);
   } catch (error) {
     reply = { status: error.status ?? 400, json: { problem: error.message } };
   }
