@@ -1,6 +1,7 @@
 # The tests check the converted text with the node's own code for mentions. Compiling those few files here is much
 # faster than building the whole service layer.
-set(mention_sources chat/model/account_names.cc service/markdown/chat_dialect.cc service/markdown/mentions.cc)
+set(mention_sources chat/model/account_names.cc service/markdown/chat_dialect.cc service/markdown/inline_markup.cc
+  service/markdown/mentions.cc)
 list(TRANSFORM mention_sources PREPEND ${PROJECT_SOURCE_DIR}/src/)
 
 parley_test(webhooks_test
