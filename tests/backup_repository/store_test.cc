@@ -93,7 +93,7 @@ TEST(FolderStore, GarbageCollectionDeletesTheRemainsOfAnInterruptedWrite) {
 }
 
 class S3StoreTest : public ::testing::Test {
- protected:
+ public:
   std::string outcome_when_server_returns(const outbound::Result& result) {
     s3.requests = 0;
     s3.intercept = [result](const outbound::Request&) { return result; };

@@ -47,7 +47,7 @@ class BackupAttemptTest : public ::testing::Test {
   }
 
   // The simulated disk is full once it holds `max_objects` data objects.
-  std::filesystem::space_info measure() {
+  [[nodiscard]] std::filesystem::space_info measure() const {
     constexpr std::uint64_t kDiskBytes = std::uint64_t{1} << 40U;
     const int objects = count_objects("data/");
     if (objects >= stop_at_objects) {

@@ -523,7 +523,7 @@ class Installation {
     // stops. So stop the node, and if the record has changed, restart it and count the join as successful.
     // complete_setup() reports a failed restart.
     if (service_.stop() && read_record() != record_before) {
-      (void)service_.start({});
+      std::ignore = service_.start({});
       return {};
     }
     return std::unexpected(contacted.error());
