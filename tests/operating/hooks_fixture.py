@@ -7,7 +7,6 @@ import dataclasses
 import http.client
 import http.server
 import json
-import os
 import re
 import shutil
 import ssl
@@ -24,17 +23,20 @@ from integration_fixture import IntegrationTest
 NO_RESPONSE = 0
 
 
-def alertmanager_command() -> list[object]:
-    """Returns the words that start Alertmanager, whether its package is installed or only unpacked.
+def alertmanager_program(folder: Path) -> tuple[Path, Path]:
+    """Returns Alertmanager's program and the folder to start it in, whether its package is installed or only unpacked.
 
-    Debian's build reads its message templates from a fixed path below /usr/share. The unpacked program therefore runs
-    in a private mount namespace, in which the unpacked files appear at that path.
+    Debian's build reads its default message templates from an absolute path, and has no option to change that path. For
+    the unpacked package, this function therefore copies the program into `folder`, and makes the path relative in the
+    copy. The new path has the same length, so all other bytes stay where they are.
     """
     if installed := shutil.which("prometheus-alertmanager"):
-        return [installed]
-    unpacked = ROOT / "build/unpacked/usr"
-    return ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"]),
-            "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', unpacked / "share", unpacked / "bin/prometheus-alertmanager"]
+        return Path(installed), folder
+    unpacked, copy = ROOT / "build/unpacked", folder / "prometheus-alertmanager"
+    original = (unpacked / "usr/bin/prometheus-alertmanager").read_bytes()
+    copy.write_bytes(original.replace(b"/usr/share/prometheus/alertmanager", b"usr/share/prometheus/alertmanager/"))
+    copy.chmod(0o700)
+    return copy, unpacked
 
 
 class Alertmanager:
@@ -47,13 +49,15 @@ class Alertmanager:
             "global": {"resolve_timeout": "1h"},  # Alerts keep firing for this long, so none ends before it is posted.
             "route": {"receiver": "chat", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "10s"},
             "receivers": [{"name": "chat", "slack_configs": [{"api_url": hook_url}]}]}))
-        self.command = [*alertmanager_command(), f"--config.file={folder / 'config.yml'}", f"--storage.path={folder}",
+        program, self.working_folder = alertmanager_program(folder)
+        self.command = [program, f"--config.file={folder / 'config.yml'}", f"--storage.path={folder}",
                         f"--web.listen-address=127.0.0.1:{self.port}", f"--web.external-url=http://127.0.0.1:{self.port}",
                         "--cluster.listen-address="]
 
     def __enter__(self) -> Self:
         with self.log_file.open("ab") as log:
-            self.process = subprocess.Popen([str(word) for word in self.command], stdout=log, stderr=log, env=self.environment)
+            self.process = subprocess.Popen([str(word) for word in self.command], cwd=self.working_folder, env=self.environment,
+                                            stdout=log, stderr=log)
         try:
             wait_until(self.is_ready, "Alertmanager is ready")
         except AssertionError:
