@@ -211,6 +211,27 @@ TEST_F(Bots, AnAdminAddsABotOnlyToRoomsThatTheAdminCanSee) {
   EXPECT_EQ(as_operator<SetBotRoom>(bot_.id, secret).verdict, Verdict::no_such_room) << "everybody has left";
 }
 
+TEST_F(Bots, AnOwnersRemovalOfABotIsAudited) {
+  const RoomId room = create_room(bob_, "builds");
+  expect_done<JoinOrLeave>(cat_, room, true);
+  expect_done<JoinOrLeave>(dan_, room, true);
+  const AccountId other_bot = create_bot("other-bot").id;
+  administer<SetBotRoom>(other_bot, room);
+  const Position added = administer<SetBotRoom>(bot_.id, room);
+  expect_done<ChangeMembers>(bob_, room, MemberChange::remove, Accounts{cat_.id});
+  EXPECT_EQ(newest_audit_entry().position, added) << "the removal of a person is not audited";
+
+  const CommandResult removed =
+      run_as<ChangeMembers>(bob_, room, MemberChange::remove, Accounts{dan_.id, bot_.id, other_bot});
+  EXPECT_EQ(removed.verdict, Verdict::done);
+  const AuditEntry entry = newest_audit_entry();
+  EXPECT_EQ(entry.position, removed.position);
+  EXPECT_EQ(entry.action, AuditAction::removed_bot_from_room);
+  EXPECT_EQ(entry.actor, bob_.id);
+  EXPECT_EQ(entry.subject, bot_.id);
+  EXPECT_EQ(entry.room, room);
+}
+
 TEST_F(Bots, ABotMayWorkWithMessagesAndFiles) {
   const MessageId own = post(bot_, {.files = {upload(bot_)}});
   const MessageId other = mention(bob_, {{bot_.name}});
