@@ -44,6 +44,28 @@ Limits within_record_size(Limits limits) {
   return limits;
 }
 
+// Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` until it is true for the
+// receivers that do not fit. The next leader then repeats more for those receivers, but skips nothing.
+//
+// Hooks are listed first, even those that are up to date. Otherwise the outage of a large push service would
+// make the next leader repeat a day of slash commands. The subscriptions that are farthest behind follow.
+void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
+                    std::size_t limit, Positions& record) {
+  const auto farthest_first = [](const Positions::Lagging& entry) {
+    return std::pair(entry.position.value(), entry.receiver.value());
+  };
+  std::ranges::sort(hooks, {}, farthest_first);
+  std::ranges::sort(subscriptions, {}, farthest_first);
+  record.lagging = std::move(hooks);
+  record.lagging.insert(record.lagging.end(), subscriptions.begin(), subscriptions.end());
+  while (record.lagging.size() > limit) {
+    record.shared = std::min(record.shared, record.lagging.back().position);
+    record.lagging.pop_back();
+  }
+  std::erase_if(record.lagging,
+                [&](const Positions::Lagging& entry) { return entry.position == record.shared; });
+}
+
 }  // namespace
 
 Dispatcher::Dispatcher(Positions saved, std::uint64_t seed, Limits limits)
@@ -305,22 +327,19 @@ std::optional<Positions> Dispatcher::positions_to_save(Now now) {
   Positions positions{.shared = head_,
                       .expired = counters_.total_expired,
                       .last_expired_unix_ms = counters_.last_expired_unix_ms};
+  std::vector<Positions::Lagging> hooks;
+  std::vector<Positions::Lagging> subscriptions;
   for (const auto& [id, slot] : receivers_) {
-    if (const base::Position position = slot.queue.delivery_position(); position < head_) {
-      positions.lagging.push_back({id, position});
+    const base::Position position = slot.queue.delivery_position();
+    if (slot.queue.receiver().kind == chat::ReceiverKind::hook) {
+      hooks.push_back({id, position});
+      const std::vector<Positions::SetAside> calls = slot.queue.set_aside();
+      positions.set_aside.insert(positions.set_aside.end(), calls.begin(), calls.end());
+    } else if (position < head_) {
+      subscriptions.push_back({id, position});
     }
-    const std::vector<Positions::SetAside> calls = slot.queue.set_aside();
-    positions.set_aside.insert(positions.set_aside.end(), calls.begin(), calls.end());
   }
-  // If too many receivers lag, list those that are farthest behind, and lower the shared position until it is
-  // true for the rest. The next leader may then repeat more, but skips nothing.
-  if (positions.lagging.size() > limits_->max_lagging) {
-    std::ranges::sort(positions.lagging, {}, [](const Positions::Lagging& entry) {
-      return std::pair(entry.position.value(), entry.receiver.value());
-    });
-    positions.shared = positions.lagging[limits_->max_lagging].position;
-    positions.lagging.resize(limits_->max_lagging);
-  }
+  list_positions(std::move(hooks), std::move(subscriptions), limits_->max_lagging, positions);
   return positions;
 }
 

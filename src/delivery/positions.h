@@ -34,8 +34,9 @@ struct Positions {
     bool operator==(const SetAside&) const = default;
   };
 
-  base::Position shared;         // The delivery position of every receiver that is not in `lagging`.
-  std::vector<Lagging> lagging;  // The receivers whose delivery position is lower.
+  base::Position shared;  // The delivery position of every receiver that is not in `lagging`.
+  // The receivers whose delivery position is lower than `shared`, and the hooks whose position is higher.
+  std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
   // The messages that all leaders so far have dropped because of their age, and the time of the latest drop.
   std::uint64_t expired = 0;

@@ -107,6 +107,10 @@ base::Position ReceiverQueue::taken_through(const chat::Notice& notice) const {
 // Appends the notice, and then merges the entries with its subject as far as possible. That includes older
 // entries whose read waits have ended since they were added.
 bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
+  // A full queue briefly holds one more entry, for which the vector must not double its memory.
+  if (entries_.size() == capacity()) {
+    entries_.reserve(capacity() + 1);
+  }
   entries_.push_back({.notice = notice,
                       .not_before_ms = is_online ? read_wait_end_ms(notice, now, *limits_) : now.steady_ms});
   const auto is_candidate = [&](const Entry& entry) {
@@ -223,6 +227,7 @@ bool ReceiverQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
   }
   std::erase_if(entries_, [](const Entry& entry) { return entry.is_in_flight; });
   resume_if_half_empty();
+  free_memory_if_empty();
   return true;
 }
 
@@ -254,6 +259,13 @@ void ReceiverQueue::resume_if_half_empty() {
   is_paused_ = is_paused_ && entries_.size() - set_aside_count() > capacity() / 2;
 }
 
+// Without this, thousands of subscriptions would keep the memory of a backlog long after an outage has ended.
+void ReceiverQueue::free_memory_if_empty() {
+  if (entries_.empty()) {
+    entries_.shrink_to_fit();
+  }
+}
+
 bool ReceiverQueue::has_expired(const chat::Notice& notice, Now now) const {
   return notice.last_unix_ms <= now.unix_ms - limits_->lifetime_ms;
 }
@@ -278,6 +290,7 @@ std::uint64_t ReceiverQueue::drop_expired(Now now) {
   }
   std::erase_if(entries_, is_dropped);
   resume_if_half_empty();
+  free_memory_if_empty();
   return messages;
 }
 

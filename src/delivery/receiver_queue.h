@@ -65,9 +65,8 @@ class ReceiverQueue {
   // The number of attempts that have failed since the last delivery.
   [[nodiscard]] std::uint32_t failures() const { return failures_; }
   [[nodiscard]] bool is_failing() const { return (failures_ > 0 && size() > 0) || set_aside_count() > 0; }
-  [[nodiscard]] std::size_t size() const {
-    return entries_.size();
-  }  // Includes the calls that are set aside.
+  // Includes the calls that are set aside.
+  [[nodiscard]] std::size_t size() const { return entries_.size(); }
   [[nodiscard]] std::size_t set_aside_count() const;
   [[nodiscard]] std::optional<std::int64_t> oldest_unix_ms() const;
 
@@ -95,6 +94,7 @@ class ReceiverQueue {
   // Starts the backoff after a failed attempt at `entry`. Returns whether it has set the call aside.
   [[nodiscard]] bool on_failure(Entry& entry, const AttemptEnd& end, std::int64_t now_ms);
   void resume_if_half_empty();
+  void free_memory_if_empty();
 
   chat::Receiver receiver_;
   base::Position scanned_;

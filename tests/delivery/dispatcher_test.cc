@@ -298,6 +298,34 @@ TEST_F(DispatcherTest, SharedPositionIsLoweredIfTooManyReceiversLag) {
   EXPECT_EQ(save(), (Positions{.shared = first, .lagging = {{farthest, before}}}));
 }
 
+TEST_F(DispatcherTest, LaggingSubscriptionsDoNotMakeAHookRepeatItsCalls) {
+  const Limits limits{.max_lagging = 2};
+  start(limits);
+  const chat::ReceiverId hook = add_hook();
+  for (int i = 0; i < 3; ++i) {
+    add_phone();
+  }
+  const Position before = model.applied();
+  send(kAnn);
+  EXPECT_EQ(run_round().size(), 3U);  // These pushes stay in flight.
+  const Position call = send(kBot);
+  complete(Outcome::delivered);
+  const Positions saved = save();
+  EXPECT_EQ(saved, (Positions{.shared = before, .lagging = {{hook, call}}}));
+
+  // The next leader saves before its head has reached the hook's position.
+  start(limits, saved);
+  chat::ScanRequest short_scan = dispatcher.live_scan();
+  short_scan.limits.max_messages = 1;
+  run_scan(short_scan);
+  EXPECT_EQ(save(), saved);
+  const std::vector<Attempt> attempts = run_round();
+  EXPECT_EQ(attempts.size(), 3U);
+  for (const Attempt& attempt : attempts) {
+    EXPECT_EQ(attempt.receiver.kind, chat::ReceiverKind::push);
+  }
+}
+
 TEST_F(DispatcherTest, SavesAreBatchedAndStopInAnIdleChat) {
   const auto is_save_due_after = [&](std::int64_t duration_ms) {
     wait(duration_ms);
