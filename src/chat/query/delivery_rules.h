@@ -31,6 +31,8 @@ struct MessageFacts {
 
   [[nodiscard]] Position position() const { return Position(location.id.value()); }
   [[nodiscard]] bool is_in_room() const { return is_room_lane(location.lane); }
+  // Returns the value of Notice::topic in a notice for the sending of this message.
+  [[nodiscard]] MessageId topic() const { return is_thread_only(location.lane) ? thread : MessageId(); }
 };
 
 // Returns the facts of `sends`, which must be consecutive messages in order of id.

@@ -14,7 +14,7 @@ namespace {
 
 Notice notice_of_send(const MessageFacts& message) {
   return {.conversation = message.location.conversation,
-          .topic = is_thread_only(message.location.lane) ? message.thread : MessageId(),
+          .topic = message.topic(),
           .first = message.position(),
           .last = message.position(),
           .first_unix_ms = message.sent_at_unix_ms,

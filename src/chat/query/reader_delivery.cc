@@ -24,7 +24,8 @@ class PushCheck {
     bool has_read_any = false;
     for (const MessageId id : notice.newest) {
       if (!id.is_none()) {
-        const Status status = examine(notice, id);
+        const auto message = find_facts(store_, id);
+        const Status status = message ? examine(notice, *message) : Status::not_due;
         ++listed;
         unread += status == Status::unread ? 1U : 0U;
         has_read_any = has_read_any || status == Status::read;
@@ -34,11 +35,12 @@ class PushCheck {
       return;
     }
     // The notice does not list its older messages. If all the listed messages are unread, assume that the
-    // older ones are too. If the listed messages have all been deleted, fall back on the oldest message.
+    // older ones are too. If none of the listed messages is due any more, because they were deleted or the
+    // notification level has changed, an older message may still be due.
     if (unread == listed) {
       unlisted_count_ += notice.count - listed;
     } else if (unread == 0 && !has_read_any) {
-      examine(notice, MessageId(notice.first.value()));
+      examine_oldest_messages(notice);
     }
   }
 
@@ -51,18 +53,30 @@ class PushCheck {
  private:
   enum class Status : std::uint8_t { not_due, read, unread };
 
+  // Examines the messages at the start of the notice's range. The limit counts the messages of all
+  // conversations, and keeps the read snapshot short.
+  void examine_oldest_messages(const Notice& notice) {
+    constexpr std::size_t kMaxMessagesRead = 500;
+    const auto sends =
+        store_.delivery.sends(Position(notice.first.value() - 1), notice.last, kMaxMessagesRead);
+    for (const MessageFacts& message : load_facts(store_, sends)) {
+      if (message.topic() == notice.topic) {
+        examine(notice, message);
+      }
+    }
+  }
+
   // Returns the message's status, and records the message if it is unread.
-  Status examine(const Notice& notice, MessageId id) {
-    const auto message = find_facts(store_, id);
-    if (!message || message->location.conversation != notice.conversation) {
+  Status examine(const Notice& notice, const MessageFacts& message) {
+    if (message.location.conversation != notice.conversation) {
       return Status::not_due;
     }
-    const Status status = status_of(notice, *message);
+    const Status status = status_of(notice, message);
     if (status == Status::unread) {
-      unread_.insert(id);
-      if (const Position cause = notice.is_edit ? notice.last : message->position(); cause > latest_cause_) {
+      unread_.insert(message.location.id);
+      if (const Position cause = notice.is_edit ? notice.last : message.position(); cause > latest_cause_) {
         latest_cause_ = cause;
-        latest_ = id;
+        latest_ = message.location.id;
       }
     }
     return status;

@@ -264,6 +264,22 @@ TEST_F(DeliveryQueriesTest, OldestMessageIsPushedIfTheNewestOnesAreRetracted) {
   EXPECT_EQ(pushed_message(notices), MessageId());
 }
 
+TEST_F(DeliveryQueriesTest, MentionWithinABurstIsPushedAfterTheRoomIsMuted) {
+  set_bobs_level(room, NotificationLevel::all);
+  const MessageId thread = post(ann);
+  const MessageId mention = mention_bob();
+  // These two messages have notices of their own.
+  post(ann, {.thread = thread, .mentions = Mentions{.names = {"bob"}}});
+  write_to_bob();
+  for (int i = 0; i < 4; ++i) {
+    post(ann);
+  }
+  const Notice burst = bobs_notices().at(0);
+  harness.apply_as<SetMemberState>(bob, room, std::nullopt, true);
+  ASSERT_EQ(pushed_message({burst}), mention);
+  EXPECT_EQ(due_push({burst}).value().count, 1U);
+}
+
 TEST_F(DeliveryQueriesTest, PushIsCheckedAgainAfterTheScan) {
   const MessageId id = mention_bob();
   const std::vector<Notice> notices = bobs_notices();
