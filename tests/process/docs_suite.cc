@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdlib>
 #include <filesystem>
@@ -18,6 +19,7 @@
 #include "tests/cli/cli_runner.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/doc_examples.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::testing {
 namespace {
@@ -63,7 +65,12 @@ std::string with_ports_of(const Cluster& cluster, std::string text) {
 // Runs a page's commands against a new cluster, and describes each output that differs from the page.
 std::vector<std::string> differences_from(const fs::path& path, std::vector<DocCommand> commands) {
   Cluster cluster(3);
-  cluster.wait_for_leader();
+  // Cluster::wait_for_leader() would register an account. That account would become the admin, and the pages
+  // expect their own first account to be the admin.
+  for (const int node : cluster.ids()) {
+    EXPECT_TRUE(wait_until([&] { return cluster.log(node).contains("ready: "); }, std::chrono::minutes(2)))
+        << "node " << node;
+  }
   for (DocCommand& command : commands) {
     command.text = with_ports_of(cluster, command.text);
   }
