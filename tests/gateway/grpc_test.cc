@@ -179,6 +179,7 @@ TEST_F(GrpcApi, ReflectionListsTheServices) {
   ASSERT_TRUE(listed);
   for (const char* name : {"parley.v1.AccountService", "parley.v1.MessageService", "parley.v1.ClusterService",
                            "parley.v1.ActivityService", "parley.v1.OperationsService",
+                           "parley.v1.PushService", "parley.v1.HookService", "parley.v1.IntegrationService",
                            "grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"}) {
     EXPECT_THAT(*listed, HasSubstr(name));
   }

@@ -1,13 +1,15 @@
 // Fuzzes every API method with valid requests in which one field or one byte is mutated. The service must not
 // crash, and a refused request must change nothing except stored results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
+#include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
-#include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/stubs/logging.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,6 +75,79 @@ base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, 
   return first ? base::Result<std::string>(*first) : std::unexpected(*recorder->wait_for_end());
 }
 
+// Maps the names of request fields to values in protobuf's text format.
+using FieldTexts = std::map<std::string, std::string>;
+
+// Sets those of `texts` that the message has a field for.
+void set_fields(Message& message, const FieldTexts& texts) {
+  for (const auto& [name, text] : texts) {
+    if (const auto* field = message.GetDescriptor()->FindFieldByName(name)) {
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFieldValueFromString(text, field, &message)) << name;
+    }
+  }
+}
+
+// Calls the method with a request that holds `texts`, and expects success.
+template <class Request, class Response>
+Response call_with_fields(Api& api, const User& user, const FieldTexts& texts) {
+  Request request;
+  set_fields(request, texts);
+  const auto response = api.call<Response>(request, user.authorization());
+  EXPECT_TRUE(response) << request.GetTypeName() << ": " << response.error().message;
+  return response.value_or(Response());
+}
+
+bool is_integration_method(const service::MethodInfo& method) {
+  return method.service == "parley.v1.PushService" || method.service == "parley.v1.HookService" ||
+         method.service == "parley.v1.IntegrationService";
+}
+
+// Creates a room, a bot with a token and an incoming hook, and a push subscription. Returns the fields that
+// make a request about them valid. Without these fields, nearly every mutated request would be refused for a
+// missing id, and would never reach the state machine.
+FieldTexts create_integrations(Api& api, const User& admin, const std::string& name) {
+  FieldTexts texts = {
+      {"name", fmt::format("'{}'", name)},
+      {"kind", "HOOK_KIND_INCOMING"},
+      {"enabled", "true"},
+      {"payload", R"('{"text":"*hello*"}')"},
+      {"people", "{ per_minute: 1000 }"},
+      {"endpoint", "'https://push.example/path'"},
+      // The browser's keys in the example of RFC 8291.
+      {"p256dh", "'BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4'"},
+      {"auth", "'BTBZMqHH6r4Tts7J_aSIgg'"},
+      {"server_key", fmt::format("'{}'", FakeIntegrations::kPushKey)},
+      {"app_url", "'https://chat.example/'"}};
+  texts["room_id"] = std::to_string(
+      call_with_fields<v1::CreateRoomRequest, v1::CreateRoomResponse>(api, admin, texts).room_id());
+  texts["conversation_id"] = texts["room_id"];
+  texts["bot_id"] = std::to_string(
+      call_with_fields<v1::CreateBotRequest, v1::CreateBotResponse>(api, admin, texts).position());
+  call_with_fields<v1::SetBotRoomRequest, v1::SetBotRoomResponse>(api, admin, texts);
+  texts["token_id"] = std::to_string(
+      call_with_fields<v1::CreateBotTokenRequest, v1::CreateBotTokenResponse>(api, admin, texts).position());
+  const auto hook = call_with_fields<v1::CreateHookRequest, v1::CreateHookResponse>(api, admin, texts);
+  texts["hook_id"] = std::to_string(hook.position());
+  texts["token"] = fmt::format("'{}'", hook.secret());
+  call_with_fields<v1::SubscribePushRequest, v1::SubscribePushResponse>(api, admin, texts);
+  texts["name"] = fmt::format("'{}-new'", name);
+  return texts;
+}
+
+// Returns the fields that the method's requests need besides those of fill_valid(). Checks that they suffice,
+// on objects of their own, because the request may delete them.
+FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
+                                const Message& prototype) {
+  if (!is_integration_method(method)) {
+    return {};
+  }
+  const std::unique_ptr<Message> request(prototype.New());
+  set_fields(*request, create_integrations(api, admin, "trial"));
+  const auto result = call_any(api, method, request->SerializeAsString(), admin);
+  EXPECT_TRUE(result) << "the request is refused even without a mutation: " << result.error().message;
+  return create_integrations(api, admin, "target");
+}
+
 struct Counts {
   int sent = 0;
   int decoded = 0;
@@ -91,17 +166,18 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
   testing::Mutator mutator(kSeed + static_cast<std::uint32_t>(GetParam()));
   User user = api.create_account("mallory0");
   auto message_id = api.send(user, user.name, "before").id();
+  const Message& prototype = *google::protobuf::MessageFactory::generated_factory()->GetPrototype(type);
+  const FieldTexts extra_fields = prepare_extra_fields(api, user, method, prototype);
   auto rows = all_rows(api.node.state_path());
-  google::protobuf::DynamicMessageFactory factory;
   Counts counts;
   for (int round = 0; round < kRoundsPerMethod; ++round) {
-    const std::unique_ptr<Message> message(
-        google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
+    const std::unique_ptr<Message> message(prototype.New());
     testing::fill_valid(*message, {.name = user.name,
                                    .password = user.password,
                                    .account_id = user.id,
                                    .message_id = message_id,
                                    .request_id = fresh_request_id(api.node)});
+    set_fields(*message, extra_fields);
     std::string bytes;
     if (mutator.below(3) == 0) {
       bytes = message->SerializeAsString();
