@@ -22,6 +22,9 @@ install(FILES parleyd.toml parleyd.service Containerfile compose.yaml
   DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
 install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/parley/v1 DESTINATION ${CMAKE_INSTALL_DOCDIR}/proto/parley COMPONENT programs)
+# The example bots, without the files that building them creates.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples TYPE DOC COMPONENT programs
+  REGEX "/examples/[a-z]+/(\\.gitignore|dist|gen|node_modules|package-lock\\.json|parley|position)$" EXCLUDE)
 # These files have absolute paths, so only the Debian package installs them.
 install(FILES parleyd.toml DESTINATION /etc/parley COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES parleyd.service DESTINATION /lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
@@ -40,7 +43,8 @@ fail while users keep chatting, in a browser or with the command parley.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, ca-certificates")
+# A node needs tzdata to hold back pushes during a person's quiet hours.
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/debian/)

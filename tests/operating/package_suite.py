@@ -17,14 +17,15 @@ ZSH_STUBS = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _fi
 class Package(ProgramTest):
     def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
         package = self.build_package()
-        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates.*libssl3")
+        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates, tzdata.*libssl3")
         self.command("dpkg-deb", "--raw-extract", package, "root")
         version = self.command("root/usr/bin/parleyd", "--version").split()[1]
         self.assertEqual(self.command("dpkg-deb", "--field", package, "Version").strip(), version)
         (self.folder / "changelog").write_bytes(gzip.decompress((self.folder / "root/usr/share/doc/parley/changelog.gz").read_bytes()))
         self.assertEqual(self.command("dpkg-parsechangelog", "--file", "changelog", "--show-field", "Version").strip(), version)
         for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
-                     "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright"):
+                     "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright",
+                     "usr/share/doc/parley/examples/python/bot.py", "usr/share/doc/parley/examples/typescript/bot.ts"):
             self.assertTrue((self.folder / "root" / file).is_file(), file)
         for page in (ROOT / "docs").rglob("*.md"):
             self.assertTrue((self.folder / "root/usr/share/doc/parley" / page.relative_to(ROOT)).is_file(), page)
@@ -78,6 +79,7 @@ class Package(ProgramTest):
                 self.assertIn("\\fB\\&" + flag, text)
         for line, offered in {"parley clu": ["cluster"], "parley --profile bench cluster re": ["remove", "replace"],
                               "parley cluster backup --veri": ["--verify"], "parley inbox --js": ["--json"],
+                              "parley admin hook inc": ["incoming"], "parley admin hook outgoing --ment": ["--mentions-only"],
                               "parleyd --rest": ["--restore", "--restore-name"], "parleyd check": ["check-config"]}.items():
             program, *_, last = words = line.split()
             scripts = {
