@@ -19,9 +19,10 @@ struct DeliveringNode {
   DeliveringNode(ClusterAccess& cluster, ChatAccess& chat_access, outbound::ConcurrentSender& sender)
       : keys(cluster, {}, *web_push::Contact::parse("ann@example.org")),
         history(cluster),
-        context{cluster, chat_access, keys, sender, history, monitor, [] {}},
+        context{cluster, chat_access, keys, sender, history, monitor, [this] { ++wake_count; }},
         task(context, {}) {}
 
+  int wake_count = 0;
   KeyStore keys;
   DeliveryHistory history;
   DeliveryMonitor monitor{history};
@@ -146,6 +147,22 @@ TEST_F(DeliveryTaskTest, AFailingHookIsReportedAndWaitsAsLongAsItAsksAndEndsWith
   run();
   ASSERT_EQ(script.ended.size(), 1U);
   EXPECT_EQ(script.ended[0].version, script.hook.version);
+}
+
+TEST_F(DeliveryTaskTest, AHangingReceiverCausesNoRoundsBetweenThePolls) {
+  script.add_hook();
+  script.send("one");
+  run();
+  ASSERT_EQ(network.sent.size(), 1U);
+  network.sent[0].done(std::unexpected(outbound::Failure{outbound::FailureKind::timed_out, "no response"}));
+  EXPECT_EQ(first.wake_count, 0);
+  for (int step = 0; step < 100 && network.sent.size() == 1; ++step) {
+    script.time.steady_ms += 50;
+    EXPECT_EQ(first.task.run_once({}), std::chrono::milliseconds(200));
+  }
+  ASSERT_EQ(network.sent.size(), 2U);
+  network.respond({.status = 200});
+  EXPECT_EQ(first.wake_count, 1);
 }
 
 TEST_F(DeliveryTaskTest, WhatIsUndeliveredAfterADayIsDroppedAndCounted) {

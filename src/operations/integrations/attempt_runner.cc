@@ -24,6 +24,11 @@ struct AttemptEvent {
   std::variant<outbound::Result, base::Result<chat::CommandResult>> result;
 };
 
+bool is_timeout(const AttemptEvent& event) {
+  const auto* const result = std::get_if<outbound::Result>(&event.result);
+  return result != nullptr && !*result && result->error().kind == outbound::FailureKind::timed_out;
+}
+
 bool has_something_due(const base::Result<Due>& due) {
   return due && !std::holds_alternative<std::monostate>(*due);
 }
@@ -46,10 +51,15 @@ class AttemptRunner::Mailbox {
  public:
   explicit Mailbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
+  // A timeout waits for the task's next poll. Otherwise each request to a hanging receiver would cause a
+  // round of its own.
   void post(AttemptEvent event) {
     const std::scoped_lock lock(mutex_);
-    if (wake_) {
-      events_.push_back(std::move(event));
+    if (!wake_) {
+      return;
+    }
+    events_.push_back(std::move(event));
+    if (!is_timeout(events_.back())) {
       wake_();
     }
   }

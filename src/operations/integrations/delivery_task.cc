@@ -88,8 +88,7 @@ std::unique_ptr<DeliveryTask::Term> DeliveryTask::begin_term(const node::NodeSta
   if (!saved) {
     spdlog::warn(
         "the saved delivery positions cannot be decoded, so pushes and webhook calls of the last 24 hours "
-        "may "
-        "be repeated");
+        "may be repeated");
   }
   auto term =
       std::make_unique<Term>(status, context_, std::move(saved).value_or(delivery::Positions()), limits_);
@@ -117,8 +116,10 @@ std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeSt
   if (term.next_live_scan_ms > now.steady_ms) {
     wait_ms = std::min(wait_ms, term.next_live_scan_ms - now.steady_ms);
   }
-  if (const auto due_ms = term.dispatcher.next_due_steady_ms()) {
-    wait_ms = std::min(wait_ms, *due_ms - now.steady_ms);
+  // Work that becomes due later waits for the next poll. Retries then share a round, and so one read of the
+  // state, however many receivers are failing.
+  if (const auto due_ms = term.dispatcher.next_due_steady_ms(); due_ms && *due_ms <= now.steady_ms) {
+    wait_ms = 0;
   }
   return std::chrono::milliseconds(std::max<std::int64_t>(wait_ms, 1));
 }
