@@ -53,15 +53,18 @@ class IntegrationTest(ProgramTest):
         self.wait_for_newest_format(self.ann)
 
     def wait_for_newest_format(self, admin: str) -> None:
-        """Waits until the nodes have told each other that they support the state format of bots, hooks and push."""
-        def is_supported() -> bool:
+        """Waits until every node knows that all nodes support the state format of bots, hooks and push."""
+        write_id = request_id()
+
+        def is_supported_at(node: int) -> bool:
             try:
-                return bool(self.write("IntegrationService/SetPushEnabled", admin, enabled=True))
+                return bool(retry_while_unavailable(lambda: self.nodes.call(
+                    "IntegrationService/SetPushEnabled", admin, node, requestId=write_id, enabled=True)))
             except Refused as error:
                 if error.code != "failed_precondition":
                     raise
                 return False
-        wait_until(is_supported, "all nodes support the newest state format")
+        wait_until(lambda: all(map(is_supported_at, self.nodes.running)), "all nodes support the newest state format")
 
     def log_in_to_cli(self, name: str) -> None:
         trust = ("--authority", self.nodes.folder / "tls/authority.crt") if self.nodes.tls else ()

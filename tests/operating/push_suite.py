@@ -149,8 +149,8 @@ class Faults(BobsDevices):
         wait_until(lambda: self.device_count() == len(kept), "the subscriptions with the statuses 404 and 410 are deleted")
 
         wait_until(lambda: set(rejected) <= {row["httpStatus"] for row in self.cli_rows("admin", "push", "--failures")}, "the failures are listed")
-        self.assertTrue(self.doctor_warns_about("push"))
-        self.assertGreaterEqual(self.nodes.metric(1, 'parley_delivery_failing_receivers{kind="push"}'), len(rejected))
+        wait_until(lambda: self.doctor_warns_about("push"), "the doctor warns about the failures")
+        wait_until(lambda: self.nodes.metric(1, 'parley_delivery_failing_receivers{kind="push"}') >= len(rejected), "the metric counts them")
         self.assert_not_shown(secret for device in (*kept, *gone.values(), hanging) for secret in (device.path, device.auth))
         for device in rejected.values():
             device.recover()
