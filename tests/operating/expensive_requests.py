@@ -1,5 +1,6 @@
 """Builds the most expensive requests within the limits for every public method, from the API's descriptors."""
 import gzip
+import json
 import struct
 import sys
 from collections.abc import Iterator
@@ -24,7 +25,7 @@ def public_methods() -> list[MethodDescriptor]:
 
 @dataclass(frozen=True)
 class Request:
-    """A request in the Connect protocol, ready to send."""
+    """An HTTP request, ready to send."""
     path: str
     headers: dict[str, str]
     body: bytes
@@ -41,6 +42,15 @@ def make_request(method: MethodDescriptor, codec: str, message: bytes, compresse
         message = gzip.compress(message, compresslevel=1)
     body = struct.pack(">BI", compressed, len(message)) + message if is_stream else message
     return Request(f"/{method.containing_service.full_name}/{method.name}", headers, body, is_stream)
+
+
+def hook_payload(piece: str, size_bytes: int) -> bytes:
+    """Returns a payload for an incoming hook, whose text repeats `piece`."""
+    return json.dumps({"text": piece * (size_bytes // len(piece))}).encode()
+
+
+def hook_post(token: str, payload: bytes) -> Request:
+    return Request(f"/hooks/{token}", {"Content-Type": "application/json"}, payload)
 
 
 def varint(number: int) -> bytes:

@@ -10,7 +10,8 @@ import unittest
 from collections.abc import Callable
 
 from contention import bystander_latencies, connect, cpu_seconds, looping, perform, watching
-from expensive_requests import LONGEST_BODY, Request, largest_valid_message, make_request, oversized_messages, public_methods
+from expensive_requests import (LONGEST_BODY, Request, hook_payload, hook_post, largest_valid_message, make_request,
+                                oversized_messages, public_methods)
 from fixtures import ProgramTest, register, send, wait_until, write
 
 METHODS = {method.name: method for method in public_methods()}
@@ -44,6 +45,15 @@ class Starvation(ProgramTest):
                     self.assert_done_off_the_network_thread([
                         make_request(method, codec, oversized_messages(method, codec, size_bytes)["unknown fields"], compressed)
                         for method in public_methods()])
+
+    def test_payloads_for_hooks_are_not_converted_on_the_network_thread(self) -> None:
+        # A node converts the payload before it looks up the hook, so anybody can cause this work with a made-up token.
+        values = {"token": "0" * 32, "payload": hook_payload("*a _", 100_000)}
+        method = METHODS["PostToHook"]
+        for name, request in {"URL": hook_post(**values),
+                              "API": make_request(method, "proto", largest_valid_message(method, "proto", values))}.items():
+            with self.subTest(name):
+                self.assert_done_off_the_network_thread([request] * 10)
 
     def test_large_responses_are_not_encoded_on_the_network_thread(self) -> None:
         for _ in range(6):

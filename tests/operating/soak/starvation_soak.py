@@ -4,8 +4,9 @@
     starvation_soak.py [PATTERN [SECONDS]]
 
 For every public method, four connections send the most expensive request in a loop to the leader of three nodes: in
-JSON and binary, plain and compressed, with and without a token. Two more cases are floods of multiplexed requests
-("flood"), and 1,000 messages in one call to 1,000 JSON watchers ("burst"). PATTERN selects methods and cases by name.
+JSON and binary, plain and compressed, with and without a token. Further cases are floods of multiplexed requests
+("flood"), 1,000 messages in one call to 1,000 JSON watchers ("burst"), and texts that are expensive to parse
+("mentions" and "hooks"). PATTERN selects methods and cases by name.
 
 There must be no election, and a bystander's p99 must stay within three times its value beside the same amount of
 ordinary traffic.
@@ -23,7 +24,8 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from contention import bystander_latencies, connect, in_processes, looping, ordinary_request, perform, watching
-from expensive_requests import LONGEST_BODY, Request, largest_valid_message, make_request, oversized_messages, public_methods
+from expensive_requests import (LONGEST_BODY, MAX_REQUEST_BYTES, Request, hook_payload, hook_post, largest_valid_message,
+                                make_request, oversized_messages, public_methods)
 from fixtures import ProgramTest, register, retry_while_unavailable, wait_until, write
 
 PATTERN = sys.argv[1] if len(sys.argv) > 1 else ""
@@ -155,6 +157,14 @@ class Starvation(ProgramTest):
             body = ("@admin `code` " + piece * len(LONGEST_BODY))[:len(LONGEST_BODY)]
             self.compare(f"mentions in a text that repeats {piece!r}",
                          self.beside_loop(ordinary_request("SendMessage", self.competitor, roomId=self.room, body=body)), ordinary)
+
+    @unittest.skipUnless(re.search(PATTERN, "hooks"), "not selected")
+    def test_payloads_for_hooks_that_are_expensive_to_convert(self) -> None:
+        # A node converts the payload before it looks up the hook, so a made-up token suffices.
+        ordinary = self.beside_loop(ordinary_request("SendMessage", self.competitor, recipient="talker", body="x" * 200))
+        for piece in ("*a _", "<a|", "`a``", "&amp;"):
+            self.compare(f"a hook's payload that repeats {piece!r}",
+                         self.beside_loop(hook_post("0" * 32, hook_payload(piece, MAX_REQUEST_BYTES - 100))), ordinary)
 
     @contextlib.contextmanager
     def flood(self, path: str, body: bytes = b"", content_type: str = "application/json") -> Iterator[None]:
