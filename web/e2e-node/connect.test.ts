@@ -36,7 +36,13 @@ import {
   RoomService,
   type ErrorInfo,
 } from '../src/gen/parley/v1/api_pb';
-import { OperationsService } from '../src/gen/parley/v1/on_demand_pb';
+import {
+  HookKind,
+  HookService,
+  IntegrationService,
+  OperationsService,
+  PushService,
+} from '../src/gen/parley/v1/on_demand_pb';
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
@@ -60,6 +66,9 @@ interface Clients {
   files: Client<typeof FileService>;
   cluster: Client<typeof ClusterService>;
   operations: Client<typeof OperationsService>;
+  push: Client<typeof PushService>;
+  hooks: Client<typeof HookService>;
+  integrations: Client<typeof IntegrationService>;
 }
 
 const kinds = {
@@ -96,6 +105,9 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     files: createClient(FileService, transport),
     cluster: createClient(ClusterService, transport),
     operations: createClient(OperationsService, transport),
+    push: createClient(PushService, transport),
+    hooks: createClient(HookService, transport),
+    integrations: createClient(IntegrationService, transport),
   };
 }
 
@@ -254,6 +266,62 @@ async function callActivity(a: Clients, b: Clients, bob: string): Promise<void> 
   });
 }
 
+// This cluster has no push service to call, so no subscription is created. e2e/integrations.spec.ts creates one.
+async function callPush({ push }: Clients): Promise<void> {
+  const { serverKey } = await push.getPushKey({});
+  expect(Buffer.from(serverKey, 'base64url')).toHaveLength(65);
+  expect((await errorOf(push.subscribePush({ serverKey }))).code).toBe(Code.InvalidArgument);
+  expect((await errorOf(push.sendTestPush({ deviceId: 1n }))).info?.reason).toBe('SUBSCRIPTION_NOT_FOUND');
+  await push.unsubscribePush({ requestId: ids.make() });
+  expect(await push.listPushDevices({})).toMatchObject({ devices: [], pushEnabled: true });
+}
+
+async function callIntegrations(
+  { integrations, rooms, messages, hooks }: Clients,
+  nobody: Clients,
+): Promise<void> {
+  const { roomId } = await rooms.createRoom({ name: newName(), requestId: ids.make() });
+  const { bot } = await integrations.createBot({ name: `${newName()}-bot`, requestId: ids.make() });
+  const botId = bot!.id;
+  await integrations.updateBot({ botId, about: 'Posts alerts', requestId: ids.make() });
+  await integrations.setBotRoom({ botId, roomId, requestId: ids.make() });
+  const { position: tokenId, token } = await integrations.createBotToken({ botId });
+  expect((await integrations.rotateBotToken({ botId, tokenId })).token).not.toBe(token);
+  expect((await integrations.listBots({})).bots.find(({ id }) => id === botId)).toMatchObject({
+    about: 'Posts alerts',
+    rooms: [{ id: roomId }],
+    tokens: [{ id: tokenId }],
+  });
+  await integrations.revokeBotToken({ botId, tokenId, requestId: ids.make() });
+
+  const { position: hookId } = await integrations.createHook({ kind: HookKind.INCOMING, botId, roomId });
+  const { secret } = await integrations.rotateHookSecret({ hookId });
+  const { position: messageId } = await nobody.hooks.postToHook({
+    token: secret,
+    payload: Buffer.from('{"text": "disk full"}'),
+  });
+  expect((await messages.getMessage({ messageId })).message).toMatchObject({
+    body: 'disk full',
+    details: { fromBot: true },
+  });
+  // Poll, because the list leaves out the deliveries of a node that is slow to respond.
+  await expect
+    .poll(async () => (await integrations.listDeliveries({ hookId })).deliveries, { timeout: 20_000 })
+    .toMatchObject([{ succeeded: true }]);
+  expect((await hooks.listSlashCommands({ conversationId: roomId })).commands).toEqual([]);
+  await integrations.updateHook({ hookId, enabled: false, requestId: ids.make() });
+  expect((await integrations.listHooks({})).hooks.find(({ id }) => id === hookId)).toMatchObject({
+    enabled: false,
+  });
+  await integrations.deleteHook({ hookId, requestId: ids.make() });
+  await integrations.deleteBot({ botId, requestId: ids.make() });
+
+  const bots = { perMinute: 700, burst: 3_000 };
+  await integrations.setRateLimits({ bots, requestId: ids.make() });
+  await integrations.setPushEnabled({ enabled: true, requestId: ids.make() });
+  expect(await integrations.getIntegrationSettings({})).toMatchObject({ pushEnabled: true, bots });
+}
+
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
   test('every method can be called', async () => {
     const called = new Set<string>();
@@ -385,6 +453,8 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await callRooms(a, b, created.account!.id);
     await callFiles(a, b, bob);
     await callActivity(a, b, bob);
+    await callPush(b);
+    await callIntegrations(clients(kind, 1, adminToken, called), nobody);
 
     await a.accounts.changePassword({
       password: 'a password',
@@ -407,6 +477,9 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       FileService,
       ClusterService,
       OperationsService,
+      PushService,
+      HookService,
+      IntegrationService,
     ].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
   });
