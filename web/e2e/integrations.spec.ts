@@ -139,6 +139,7 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
   await choose(manage, 'Hooks');
 
   await test.step('an incoming hook posts as a bot', async () => {
+    await press(manage, 'New hook…');
     await createHook();
     await press(manage, 'Copy URL');
     await expect(manage).toContainText('Copied.');
@@ -146,9 +147,18 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
     expect(await (await fetch(url, { method: 'POST', body: '{"text": "disk full"}' })).text()).toBe('ok');
     await fetch(url, { method: 'POST', body: '{}' });
     await manage.getByRole('button', { name: /^Incoming hook for #ops/ }).click();
-    await expect(manage).toContainText(/Failed.*Delivered/);
+    await expect(manage.locator('.entry-failed')).toContainText('nothing to show');
+    await expect(manage).toContainText('Delivered');
     expect(await audit(page)).toEqual([]);
-    await manage.getByRole('button', { name: /^Incoming hook for #ops/ }).click();
+
+    await press(manage, 'Rotate URL…');
+    await press(page, 'Rotate');
+    await expect(manage.getByRole('group', { name: /^URL for hook/ })).not.toContainText(url);
+    expect((await fetch(url, { method: 'POST', body: '{"text": "too late"}' })).status).toBe(404);
+    await press(manage, 'Delete…');
+    await press(page, 'Delete');
+    await expect(manage).toContainText('No hooks yet.');
+    await expect(manage.getByRole('group', { name: /^URL for hook/ })).toBeHidden();
   });
 
   await test.step('a command is suggested, fails once, and is answered', async () => {
@@ -159,6 +169,7 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
     });
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
     try {
+      await press(manage, 'New hook…');
       await choose(manage, 'Slash command');
       await manage.getByRole('textbox', { name: 'Command' }).fill('/deploy');
       await manage
@@ -204,6 +215,14 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
     await choose(manage, 'Audit log');
     await expect(manage).toContainText(
       /changed the rate limits.*revoked token \d+ of alerts-bot.*created hook.*added alerts-bot to #ops.*created the bot/,
+    );
+  });
+
+  await test.step('a phone shows every tab', async () => {
+    await page.setViewportSize({ width: 360, height: 640 });
+    await expect(manage.getByRole('radio', { name: 'Health' })).toBeInViewport();
+    expect(await manage.getByRole('radiogroup').evaluate((tabs) => tabs.scrollWidth - tabs.clientWidth)).toBe(
+      0,
     );
   });
 });

@@ -1,5 +1,5 @@
 // The admin's "Hooks" tab: a form for a new hook, and all hooks with their recent deliveries.
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { botNameOf } from '../../model/common/names';
 import type { Hook, HookSettings, Secret } from '../../model/contract/integrations';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
@@ -174,14 +174,41 @@ function HookRow(props: HookProps) {
 
 function HooksView({ admin }: AdminProps) {
   const [reloads, setReloads] = useState(0);
+  // The form starts closed, because it would push the existing hooks off the screen.
+  const [isCreating, setCreating] = useState(false);
+  const newButton = useRef<HTMLButtonElement>(null);
   // The new secret is shown outside the list, so that it stays on screen even if the list fails to reload.
   const [shown, setShown] = useState<ShownSecret>();
   const reload = (): void => setReloads((count) => count + 1);
   return (
     <>
       <section class="section">
-        <h3>New hook</h3>
-        <NewHookForm admin={admin} reload={reload} created={(hook, secret) => setShown({ hook, secret })} />
+        <p>Hooks let other software post into a room, or respond to messages and slash commands.</p>
+        <div class="buttons">
+          <button
+            ref={newButton}
+            type="button"
+            class="button"
+            aria-expanded={isCreating}
+            onClick={() => setCreating(!isCreating)}
+          >
+            New hook…
+          </button>
+        </div>
+        {isCreating && (
+          <NewHookForm
+            admin={admin}
+            reload={reload}
+            created={(hook, secret) => {
+              setCreating(false);
+              setShown({ hook, secret });
+            }}
+            cancel={() => {
+              setCreating(false);
+              newButton.current?.focus();
+            }}
+          />
+        )}
         {shown && <HookSecret {...shown} />}
       </section>
       <section class="section">

@@ -96,7 +96,7 @@ export function RoomSelect({ label, noRoomText, excluded = [], chosen, choose }:
     .sort((a, b) => a.name.localeCompare(b.name));
   return (
     <>
-      <label>
+      <label class="field-label">
         {label}
         <select
           value={String(chosen?.id ?? '')}
@@ -134,7 +134,12 @@ export function DeliveryList({ title, load }: DeliveryListProps) {
         loadPage={load}
         deps={[refreshes]}
         emptyText="None since the servers last started."
-        row={(delivery) => <Entry title={deliveryTitle(delivery)} details={deliveryDetails(delivery)} />}
+        row={(delivery) => (
+          <Entry
+            title={<span class={delivery.succeeded ? '' : 'entry-failed'}>{deliveryTitle(delivery)}</span>}
+            details={deliveryDetails(delivery)}
+          />
+        )}
       />
     </>
   );

@@ -54,6 +54,7 @@ function LimitFields({ subject, limit, change }: LimitFieldsProps) {
         label={`${subject}: per minute`}
         name={`${subject}-per-minute`}
         autocomplete="off"
+        placeholder="No limit"
         value={limit.perMinute}
         change={(perMinute) => change({ ...limit, perMinute })}
       />

@@ -107,9 +107,10 @@ function HookFields(props: FieldsProps) {
 interface NewHookFormProps extends AdminProps {
   readonly reload: () => void;
   readonly created: (hook: HookSettings, secret: Secret) => void;
+  readonly cancel: () => void;
 }
 
-export function NewHookForm({ admin, reload, created }: NewHookFormProps) {
+export function NewHookForm({ admin, reload, created, cancel }: NewHookFormProps) {
   const { run, problem } = useAction();
   const [hook, setHook] = useState(kEmptyHook);
   const [problems, setProblems] = useState<HookProblems>({});
@@ -124,10 +125,7 @@ export function NewHookForm({ admin, reload, created }: NewHookFormProps) {
     if (Object.values(found).some(Boolean)) return;
     run(
       () => admin.createHook(hook).finally(reload),
-      (secret) => {
-        setHook({ ...kEmptyHook, kind: hook.kind });
-        created(hook, secret);
-      },
+      (secret) => created(hook, secret),
     );
   };
   return (
@@ -142,6 +140,9 @@ export function NewHookForm({ admin, reload, created }: NewHookFormProps) {
       <HookFields hook={hook} problems={problems} edit={edit} />
       <ErrorNotice text={problem} />
       <div class="dialog-actions">
+        <button type="button" class="button" onClick={cancel}>
+          Cancel
+        </button>
         <button type="submit" class="button button-main">
           Create hook
         </button>

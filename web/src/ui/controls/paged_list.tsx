@@ -57,7 +57,7 @@ export function Entry({
   details,
   children,
 }: {
-  readonly title: string;
+  readonly title: ComponentChildren;
   readonly details: readonly (string | undefined)[];
   readonly children?: ComponentChildren;
 }) {

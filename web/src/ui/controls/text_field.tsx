@@ -8,6 +8,7 @@ export interface FieldProps {
   readonly type?: 'text' | 'password';
   readonly value: string;
   readonly hint?: string;
+  readonly placeholder?: string;
   readonly error?: string | undefined;
   readonly autocomplete: string; // Tells password managers what to fill in.
   // Set this for a field that holds natural language. It enables spell checking and automatic text direction.
@@ -33,6 +34,7 @@ export function Field({
   type = 'text',
   value,
   hint,
+  placeholder,
   error,
   autocomplete,
   isProse = false,
@@ -66,6 +68,7 @@ export function Field({
           name={name}
           type={isShown ? 'text' : type}
           value={value}
+          placeholder={placeholder}
           maxLength={maxLength}
           autocomplete={autocomplete}
           autocapitalize="none"
