@@ -25,9 +25,18 @@ TEST(Mrkdwn, ConvertsEmphasis) {
   EXPECT_EQ(converted("*警告*：🔥 *Größe*"), "**警告**：🔥 **Größe**");
 }
 
+TEST(Mrkdwn, AcceptsMarkdownsBoldButNotOtherDoubleAsterisks) {
+  EXPECT_EQ(converted("**Firing**, (**two words**)"), "**Firing**, (**two words**)");
+  EXPECT_EQ(converted("*a **b** c* d"), "**a b c** d");
+  for (const char* const text : {"2**3**4", "a ** b ** c", "**/a/**", "f(**a) g(**b)", "**a\nb**"}) {
+    EXPECT_EQ(replaced(converted(text), "¦", ""), text);
+  }
+  EXPECT_THAT(converted("**/a/**"), ::testing::HasSubstr("¦"));
+}
+
 TEST(Mrkdwn, LeavesOtherMarkersAsText) {
   for (const char* const text : {"2*3*4 and a * b", "a_b_c __init__", "größe_a_", "/var/*/log/*", "*a\nb*",
-                                 "~/a ~/b", "<nil> a < b > c", "https://a.org/?b=_c_", "**¦a**", "~¦~a~¦~",
+                                 "~/a ~/b", "<nil> a < b > c", "https://a.org/?b=_c_", "***¦a***", "~¦~a~¦~",
                                  "[a]¦(https://a.org)", "¦# Title", "@¦all"}) {
     EXPECT_EQ(converted(replaced(text, "¦", "")), text);
   }

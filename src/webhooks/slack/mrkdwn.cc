@@ -20,7 +20,7 @@ constexpr std::string_view kSlackFence = "```";
 constexpr std::string_view kEmphasisMarkers = "*_~";
 
 // What a byte of a line starts.
-enum class Syntax : std::uint8_t { none, emphasis_marker, code, reference, name };
+enum class Syntax : std::uint8_t { none, emphasis_marker, double_asterisk, code, reference, name };
 
 // Returns the length of the "<…>" at the start of `text`, or 0. The search stops at the next "<", so no byte
 // is searched twice.
@@ -114,20 +114,24 @@ class LineScanner {
     if (!is_one_of(rest.front(), kEmphasisMarkers) || !options_.has_formatting) {
       return 0;
     }
-    // A repeated marker, as in **this** or __init__, means nothing in mrkdwn.
+    // A repeated marker, as in __init__, means nothing in mrkdwn. But **this** is accepted as bold, because
+    // Grafana and the senders for Mattermost write it. The exception is the start of a file pattern, "**/".
     const std::size_t run = std::min(rest.find_first_not_of(rest.front()), rest.size());
     if (run == 1) {
-      scan_marker(at);
+      scan_marker(at, run, Syntax::emphasis_marker, openers_.at(kEmphasisMarkers.find(rest.front())));
+    } else if (run == 2 && rest.front() == '*' && !rest.starts_with("**/")) {
+      scan_marker(at, run, Syntax::double_asterisk, double_asterisk_opener_);
     }
     return run;
   }
 
-  void scan_marker(std::size_t at) {
-    std::size_t& opener = openers_.at(kEmphasisMarkers.find(line_[at]));
-    if (opener != kAbsent && !is_space(line_[at - 1]) && is_word_boundary(line_, at + 1)) {
-      syntax_[std::exchange(opener, kAbsent)] = Syntax::emphasis_marker;
-      syntax_[at] = Syntax::emphasis_marker;
-    } else if (starts_word(at) && at + 1 < line_.size() && !is_space(line_[at + 1])) {
+  // `opener` is the index of the last marker of the same kind that has no partner yet, or kAbsent.
+  void scan_marker(std::size_t at, std::size_t length, Syntax syntax, std::size_t& opener) {
+    const std::size_t end = at + length;
+    if (opener != kAbsent && !is_space(line_[at - 1]) && is_word_boundary(line_, end)) {
+      syntax_[std::exchange(opener, kAbsent)] = syntax;
+      syntax_[at] = syntax;
+    } else if (starts_word(at) && end < line_.size() && !is_space(line_[end])) {
       opener = at;
     }
   }
@@ -141,6 +145,7 @@ class LineScanner {
   const MrkdwnOptions& options_;
   std::vector<Syntax> syntax_;
   std::array<std::size_t, 3> openers_ = {kAbsent, kAbsent, kAbsent};  // In the order of kEmphasisMarkers.
+  std::size_t double_asterisk_opener_ = kAbsent;
   bool is_in_url_ = false;
 };
 
@@ -233,6 +238,10 @@ class MrkdwnConverter {
       add(broadcast_reference(name).value_or(Span{.kind = SpanKind::mention, .text = std::string(name)}));
       return name.size() + 1;
     }
+    if (syntax == Syntax::double_asterisk) {
+      is_between_double_asterisks_ = !is_between_double_asterisks_;
+      return 2;
+    }
     bool& is_on = rest.front() == '*'   ? style_.is_bold
                   : rest.front() == '_' ? style_.is_italic
                                         : style_.is_struck;
@@ -241,7 +250,7 @@ class MrkdwnConverter {
   }
 
   void add(Span span) {
-    span.style = {.is_bold = style_.is_bold || options_.style.is_bold,
+    span.style = {.is_bold = style_.is_bold || is_between_double_asterisks_ || options_.style.is_bold,
                   .is_italic = style_.is_italic || options_.style.is_italic,
                   .is_struck = style_.is_struck || options_.style.is_struck};
     writer_.add(std::move(span));
@@ -251,6 +260,7 @@ class MrkdwnConverter {
   const IdResolver& resolver_;
   const MrkdwnOptions& options_;
   Style style_;
+  bool is_between_double_asterisks_ = false;
   bool is_quoted_ = false;
   bool is_rest_quoted_ = false;  // ">>>" quotes everything that follows it.
 };
