@@ -95,7 +95,7 @@ void IncomingHooks::attempt(const PostPtr& post) {
   const std::size_t size_bytes = post->request.size();
   if (!workers_->try_submit(post->client, kWorkBytesPerPayloadByte * size_bytes, size_bytes,
                             std::move(call_service))) {
-    post->respond(hook_error_response(service::overloaded()));
+    on_attempt_finished(post, service::overloaded());
   }
 }
 
