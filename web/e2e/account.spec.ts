@@ -14,7 +14,7 @@ test('a user registers, logs out and logs in again', async ({ open, consoles }) 
 
   const settings = await chat.openSettings();
   await expect(settings.getByText(name)).toBeVisible();
-  await expect(settings.getByText('This device')).toBeVisible();
+  await expect(settings.getByText('This device', { exact: true })).toBeVisible();
   // Allow 401 errors in the browser's console. The dialog's calls that are still in flight at the logout
   // cause them, and so does the wrong password below.
   consoles.expectRefusal(401);

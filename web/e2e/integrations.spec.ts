@@ -47,6 +47,7 @@ test('a push shows its notification while no tab is open, and a click opens the 
   open,
   person,
   pushService,
+  consoles,
 }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const room = await ben.makeRoom(ann.name, [ann]);
@@ -93,6 +94,7 @@ test('a push shows its notification while no tab is open, and a click opens the 
   await page.goto(url);
   await expect(chat.messages.filter({ hasText: 'database is down' })).toBeVisible();
 
+  consoles.expectRefusal(401); // The dialog's calls may still be in flight at the logout.
   await press(await chat.openSettings(), 'Log out');
   await expect.poll(() => page.evaluate(() => localStorage.getItem('test.subscription'))).toBeNull();
 });

@@ -63,8 +63,12 @@ for (const [what, viewport, scale] of [
     const settings = await chat.openSettings();
     await expect(settings).toBeVisible();
     await check('the settings');
-    await settings.getByRole('button', { name: 'Delete account…' }).scrollIntoViewIfNeeded();
-    await expect(settings.getByRole('button', { name: 'Delete account…' })).toBeInViewport();
+    // Retry, because the lists of devices and sessions move the button when they have loaded.
+    await expect(async () => {
+      const lastButton = settings.getByRole('button', { name: 'Delete account…' });
+      await lastButton.scrollIntoViewIfNeeded();
+      await expect(lastButton).toBeInViewport({ timeout: 2_000 });
+    }).toPass();
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Help' }).click();
     await expect(page.getByRole('dialog', { name: 'Help' })).toBeVisible();
