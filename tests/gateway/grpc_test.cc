@@ -675,8 +675,7 @@ TEST_F(ResponseTimeout, DropsUnreadRestOfEndedStream) {
   authorize(context, bob);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  // Send more than the HTTP/2 flow-control window holds, but less than the server's queue for the watch
-  // holds.
+  // Send enough to fill the HTTP/2 flow-control window, but not the server's queue for the watch.
   for (int i = 0; i < 16; ++i) {
     (void)api_.send(bob, "bob", std::string(base::kMaxBodyBytes, 'x'));
   }
