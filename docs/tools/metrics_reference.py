@@ -24,7 +24,8 @@ only a node that uses TLS reports the certificate metrics."""
 # The labels of two metrics that this script cannot read from SOURCE, because SOURCE attaches them when it records a
 # call, and not where it declares the metrics.
 CALL_LABELS = {"parley_requests_total": ["method", "code"], "parley_request_duration_seconds": ["method"]}
-# The second labels that SOURCE attaches in a separate statement.
+# Additional labels that SOURCE attaches with add_label(), after the statement that declares the metric. This script
+# reads only the label in the declaration.
 FURTHER_LABELS = {"parley_deliveries_total": ["result"]}
 
 

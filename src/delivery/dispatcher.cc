@@ -78,8 +78,9 @@ Dispatcher::Dispatcher(Positions saved, std::uint64_t seed, Limits limits)
   counters_.last_expired_unix_ms = saved_->last_expired_unix_ms;
 }
 
-// The caller may pass a time that it read before its previous call. The steady time must not go back, because
-// receivers stay in `ready_` once their time has come.
+// Stores the caller's time, but never lets the steady time go back, even if the caller passes an outdated
+// reading. A receiver enters `ready_` when its next attempt is due. If the time went back, `ready_` would
+// hold receivers whose attempts are not due yet.
 void Dispatcher::set_time(Now now) {
   now_ = {.steady_ms = std::max(now_.steady_ms, now.steady_ms), .unix_ms = now.unix_ms};
 }
@@ -251,7 +252,9 @@ void Dispatcher::count_expired(chat::ReceiverKind kind, std::uint64_t messages) 
   unsaved_ = Unsaved::finished_notices;
 }
 
-// Only the first ready receiver needs to be tested: if it has failed before, so have all that follow it.
+// Receivers whose last attempt failed may use only half of the attempts in flight. Only the first receiver in
+// `ready_` needs to be tested against that limit: `ready_` is sorted by the number of failures, so if the
+// first receiver has failed, all the others have too.
 bool Dispatcher::can_start_attempt() const {
   if (ready_.empty() || in_flight_.size() >= limits_->max_in_flight) {
     return false;

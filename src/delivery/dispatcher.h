@@ -43,10 +43,12 @@ class Dispatcher {
   // Drops the expired notices, and returns the attempts to start now. The caller must report the outcome of
   // each attempt, because its receiver gets no further attempt until then.
   [[nodiscard]] std::vector<Attempt> take_due(Now now, std::size_t max_attempts);
-  // `retry_after_ms` is the wait that the receiver asked for, or 0. Ignores an unknown id.
+  // Records the outcome of an attempt, or does nothing if the attempt's id is unknown. `retry_after_ms` is
+  // the wait that the receiver asked for, or 0.
   void on_outcome(std::uint64_t attempt, Outcome outcome, std::int64_t retry_after_ms, Now now);
 
-  // Returns the record to save, if a save is due. The save is assumed to succeed.
+  // Returns the delivery positions for the caller to save, or nullopt if no save is due. The dispatcher then
+  // treats them as saved, unless the caller calls on_save_failed().
   [[nodiscard]] std::optional<Positions> positions_to_save(Now now);
   // Makes another save due, `save_interval_ms` after the failed one began.
   void on_save_failed();
@@ -74,14 +76,16 @@ class Dispatcher {
     chat::ReceiverId receiver;
     bool follows_failure = false;
   };
-  // What has happened since the last save, in order of how soon it should be saved.
+  // The most urgent kind of progress that has not been saved yet. Finished notices are saved after
+  // `save_interval_ms`, and mere progress of the scan after the longer `idle_save_interval_ms`.
   enum class Unsaved : std::uint8_t { nothing, scanned_messages, finished_notices };
 
   void set_time(Now now);
   void update_receivers(const std::vector<chat::Receiver>& receivers);
   void resume_from_saved(const std::vector<chat::Receiver>& receivers);
   void add_receiver(const chat::Receiver& receiver, base::Position delivered_through);
-  // Updates the receiver's keys in the ordered sets. Must be called after every change to its queue.
+  // Updates the receiver's entries in `waiting_`, `ready_` and `expiring_`. Must be called after every change
+  // to the receiver's queue.
   void schedule(Slot& slot);
   void unschedule(Slot& slot);
   [[nodiscard]] bool needs_catch_up(const ReceiverQueue& queue) const;
@@ -96,19 +100,27 @@ class Dispatcher {
   std::mt19937_64 random_;
   Now now_;  // The time of the latest call.
 
-  // The record that the dispatcher was created from. It is kept until the first scan lists the receivers.
+  // The saved delivery positions that were passed to the constructor. They can be assigned to the receivers
+  // only when the first scan has listed the receivers, so they are kept here until then.
   std::optional<Positions> saved_;
   base::Position head_;
-  base::Position applied_;  // The end of the newest read snapshot that a scan has used.
+  // The last applied position in the newest read snapshot that a scan has used. A scan result from an older
+  // read snapshot is ignored.
+  base::Position applied_;
   std::optional<base::Position> receivers_version_;
   std::map<chat::ReceiverId, Slot> receivers_;
   // False if no receiver needs a catch-up scan. This lets catch_up_scan() return without visiting them all.
   bool may_need_catch_up_ = false;
-  bool is_turn_of_farthest_ = false;  // See catch_up_scan().
+  // Catch-up scans alternate between the receivers that are nearest to the head and those that are farthest
+  // behind. True if the next scan is for the farthest.
+  bool is_turn_of_farthest_ = false;
 
-  std::set<TimeKey> waiting_;   // The receivers with a later attempt, by its steady time.
-  std::set<ReadyKey> ready_;    // The receivers whose attempt is due, in the order in which they get it.
-  std::set<TimeKey> expiring_;  // The receivers by the send time of their next notice to expire.
+  // The receivers whose next attempt is not due yet, ordered by its due time on the steady clock.
+  std::set<TimeKey> waiting_;
+  // The receivers whose attempt is due, in the order in which their attempts will be started.
+  std::set<ReadyKey> ready_;
+  // The receivers with queued notices, ordered by the send time of the notice that will expire first.
+  std::set<TimeKey> expiring_;
   std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
   std::size_t in_flight_after_failure_ = 0;
   std::uint64_t last_attempt_id_ = 0;

@@ -38,13 +38,15 @@ struct Positions {
   // The receivers whose delivery position is lower than `shared`, and the hooks whose position is higher.
   std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
-  // The messages that all leaders so far have dropped because of their age, and the time of the latest drop.
+  // The number of messages that all leaders so far have dropped because of their age, and the time of the
+  // latest drop.
   std::uint64_t expired = 0;
   std::int64_t last_expired_unix_ms = 0;
   bool operator==(const Positions&) const = default;
 };
 
-// The lists must not exceed their limits.
+// Encodes `positions` for a cluster record. `lagging` must have at most kMaxLagging elements, and `set_aside`
+// at most kMaxSetAside.
 [[nodiscard]] std::string encode(const Positions& positions);
 // Returns nullopt if the bytes are damaged or have an unknown version. Empty bytes give the default value.
 [[nodiscard]] std::optional<Positions> decode_positions(std::string_view bytes);

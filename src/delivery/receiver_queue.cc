@@ -215,7 +215,8 @@ bool ReceiverQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
     for (Entry& entry : entries_) {
       entry.is_in_flight = false;
     }
-    // A failure at the receiver's previous URL says nothing about its new one.
+    // Ignore the failure if the receiver was changed during the attempt, because the attempt may have used a
+    // URL that has since been replaced.
     return !has_receiver_changed && on_failure(*sent, end, now_ms);
   }
   if (end.outcome == Outcome::delivered) {
@@ -241,7 +242,8 @@ bool ReceiverQueue::on_failure(Entry& entry, const AttemptEnd& end, std::int64_t
                           entry.failures >= kRefusalsBeforeSettingAside && end.may_set_aside &&
                           set_aside_count() < limits_->set_aside_per_hook;
   if (sets_aside) {
-    // The message takes the blame for the failures, so the next call need not wait.
+    // The failures are now attributed to this message and not to the hook. So reset the hook's failure count,
+    // and the next call need not wait for a backoff.
     entry.is_set_aside = true;
     failures_ = 0;
     resume_if_half_empty();

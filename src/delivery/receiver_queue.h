@@ -26,7 +26,8 @@ struct AttemptEnd {
 
 class ReceiverQueue {
  public:
-  // Nothing up to the position `scanned` is due to the receiver any more. `limits` must outlive the queue.
+  // Creates an empty queue that starts after the position `scanned`. Everything up to that position counts as
+  // finished for this receiver. `limits` must outlive the queue.
   ReceiverQueue(const chat::Receiver& receiver, base::Position scanned, const Limits& limits)
       : receiver_(receiver), scanned_(scanned), limits_(&limits) {}
 
@@ -41,8 +42,9 @@ class ReceiverQueue {
   [[nodiscard]] base::Position scanned() const { return scanned_; }
   // A queue pauses when a notice does not fit, and then takes no scan results until it is half empty.
   [[nodiscard]] bool is_paused() const { return is_paused_; }
-  // Takes this receiver's notices, in order of `first`, from a scan that began at or before scanned() and
-  // ended at `through`. Returns the number of messages that were dropped because they are too old already.
+  // Adds this receiver's notices from one scan to the queue. They must be sorted by Notice::first. The scan
+  // must have begun at or before scanned(), and it ended at `through`. Returns the number of messages that
+  // were dropped because they had already expired.
   [[nodiscard]] std::uint64_t take_scan(std::span<const chat::Notice* const> notices, base::Position through,
                                         bool is_online, Now now);
 
@@ -54,7 +56,8 @@ class ReceiverQueue {
   // Returns whether any notice was finished or set aside, so that the delivery position may have advanced.
   [[nodiscard]] bool end_attempt(const AttemptEnd& end, std::int64_t now_ms);
 
-  // Returns the time from which the lifetime of the next notice to expire is counted.
+  // Returns the message time of the notice that will expire next. The notice's lifetime is counted from that
+  // time.
   [[nodiscard]] std::optional<std::int64_t> next_to_expire_unix_ms() const;
   // Drops the notices that are too old and are not in flight. Returns the number of their messages.
   [[nodiscard]] std::uint64_t drop_expired(Now now);
@@ -101,11 +104,13 @@ class ReceiverQueue {
   const Limits* limits_;
   std::vector<Entry> entries_;  // In order of arrival.
   bool is_paused_ = false;
-  // The notices that were taken before a pause and that reach beyond `scanned_`. Their positions will be
-  // scanned again, and this list keeps their messages from being pushed twice.
+  // The notices that were queued just before a pause, and whose last message is after `scanned_`. The
+  // positions after `scanned_` are scanned again when the pause ends, and this list keeps those messages from
+  // being pushed twice.
   std::vector<chat::Notice> taken_ahead_;
 
-  // While an attempt is in flight, the receiver's version at its start.
+  // The receiver's version when the current attempt began, so that end_attempt() can detect that the receiver
+  // has changed meanwhile. Unset if no attempt is in flight.
   std::optional<base::Position> attempt_version_;
   bool was_last_attempt_set_aside_ = false;
   std::uint32_t failures_ = 0;

@@ -26,7 +26,8 @@ struct Limits {
   std::size_t push_queue = 64;
   std::size_t hook_queue = 256;
   std::size_t set_aside_per_hook = 64;
-  // The most entries in the two lists of a saved record. Higher values than the defaults have no effect.
+  // The maximum lengths of the lists `lagging` and `set_aside` in the Positions that the dispatcher saves.
+  // Values above these defaults have no effect.
   std::size_t max_lagging = Positions::kMaxLagging;
   std::size_t max_set_aside = Positions::kMaxSetAside;
 
@@ -40,8 +41,9 @@ struct Limits {
   std::int64_t max_backoff_ms = 300'000;
   std::int64_t max_retry_after_ms = 3'600'000;  // The longest wait that a receiver can ask for.
 
-  std::int64_t lifetime_ms = 86'400'000;  // A message of this age is dropped.
-  // The time between two saves while notices are being finished, and while no scanned message is due to any
+  std::int64_t lifetime_ms = 86'400'000;  // A message that is still undelivered at this age is dropped.
+  // The time between two saves of the delivery positions. The first interval applies if a notice has been
+  // finished since the last save. The second applies if the scan has only passed messages that are due to no
   // receiver.
   std::int64_t save_interval_ms = 1'000;
   std::int64_t idle_save_interval_ms = 30'000;
@@ -54,8 +56,9 @@ struct Limits {
 struct Attempt {
   std::uint64_t id = 0;
   chat::Receiver receiver;
-  // For a subscription, one or more notices of the same conversation. For a hook, exactly one notice, whose
-  // message is `newest[0]`, and whose `conversation` may be none.
+  // For a subscription, one or more notices of the same conversation. For a hook, exactly one notice, which
+  // stands for the single message `Notice::newest[0]`. That notice's `conversation` is none if the call was
+  // set aside and then restored from the saved positions, which do not record conversations.
   std::vector<chat::Notice> notices;
 };
 

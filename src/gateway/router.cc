@@ -403,7 +403,9 @@ std::shared_ptr<MessageReceiver> Router::open_message_stream(const std::shared_p
                                                              const Request& head) {
   static constexpr RpcMethod kReflection{.service = kReflectionService, .name = "ServerReflectionInfo"};
   if (head.path.starts_with(kHooksPrefix)) {
-    return nullptr;  // The error for an unknown gRPC method would quote the path, which is a secret.
+    // Leave hook URLs to the normal routing. The check below could otherwise reject the request with an error
+    // that quotes its path, which contains the hook's secret token.
+    return nullptr;
   }
   const auto dialect = Dialect::detect(head, service::MethodKind::server_stream);
   if (is_native_grpc(head) && find_rpc_method(head.path) == nullptr &&

@@ -88,7 +88,8 @@ void Integrations::get_push_key(node::Deadline deadline, Reply<std::string> repl
 void Integrations::get_signing_secret(const chat::LinkHash& salt, node::Deadline deadline,
                                       Reply<std::string> reply) {
   serve_call(key_workers_, deadline, std::move(reply), [this, salt]() -> base::Result<std::string> {
-    // The secret is shown only once, so it must not come from keys that have just been replaced.
+    // Use a linearizable read, because a stale read could return keys that have just been replaced. The admin
+    // sees the secret only once, and would be left with an invalid one.
     const auto keys = keys_.get(node::ReadMode::linearizable);
     if (!keys) {
       return std::unexpected(keys.error());
@@ -119,7 +120,8 @@ void Integrations::record_post(chat::HookId hook, service::DeliveryAttempt attem
 }
 
 std::expected<void, std::string> Integrations::check_url(const std::string& url) const {
-  // The destination lists addresses only if the host is numeric, so this makes no DNS lookup.
+  // This makes no DNS lookup. check_request() fills in the destination's addresses only if the URL's host is
+  // an IP address, so only such a URL can be refused by check_addresses() below.
   const auto destination = outbound::check_request({.url = url, .source = outbound::UrlSource::api});
   if (!destination) {
     return std::unexpected(destination.error().message);

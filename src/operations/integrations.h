@@ -21,7 +21,9 @@ namespace parley::operations {
 
 struct IntegrationsSettings {
   KeyStoreSettings keys;
-  std::optional<web_push::Contact> push_contact;  // If empty, pushes carry a placeholder.
+  // The operator's contact address, which push services require. If it is unset, a placeholder address is
+  // sent.
+  std::optional<web_push::Contact> push_contact;
   std::vector<base::IpNetwork> allowed_networks;  // The setting `outgoing-allow`.
   delivery::Limits limits;
 };
@@ -69,7 +71,8 @@ class Integrations final : public service::IntegrationsApi {
 
   ClusterAccess& cluster_;
   const IntegrationsSettings settings_;
-  // Declared before the task, whose callbacks use these two members until the task is destroyed.
+  // These two members are declared before `delivery_`, so that they are destroyed after it. The callbacks of
+  // `delivery_` use them until it is destroyed.
   std::mutex thread_mutex_;
   std::unique_ptr<TaskThread> delivery_thread_;  // Guarded by thread_mutex_.
   KeyStore keys_;
@@ -79,7 +82,8 @@ class Integrations final : public service::IntegrationsApi {
   TestPushSender test_pushes_;
   std::unique_ptr<TaskThread> keys_thread_;
   CallWorkers key_workers_{"push-calls", 2, 1'024};
-  // Collecting deliveries takes 2 seconds while a node hangs, which must not delay the calls above.
+  // list_deliveries() has its own threads. It takes 2 seconds while a node hangs, and must not delay the
+  // calls that `key_workers_` serves.
   CallWorkers history_workers_{"history-calls", 2, 64};
 };
 

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::chrono::seconds kRefreshAfterSuccess{60};
 constexpr std::chrono::seconds kRefreshAfterFailure{2};
-// A host that has not been looked up for this long may well have moved, so a request waits for the refresh.
+// Cached addresses that are older than this may well be wrong, so a request does not use them and waits for a
+// new DNS lookup.
 constexpr std::chrono::seconds kMaxAddressAge{600};
 
 }  // namespace
@@ -42,7 +43,8 @@ struct AddressCache::Shared : std::enable_shared_from_this<Shared> {
     ++running_lookups;
   }
 
-  // Entries with a running lookup sort last. They are never evicted, because they are fewer than kMaxHosts.
+  // Removes the entry whose last lookup is the oldest. Entries with a running lookup sort last, and fewer
+  // than kMaxHosts lookups can run at once, so such an entry is never removed.
   void evict_oldest() {
     entries.erase(std::ranges::min_element(entries, {}, [](const auto& named) {
       return std::pair(named.second.is_lookup_running, named.second.looked_up_at);
@@ -66,8 +68,9 @@ struct AddressCache::Shared : std::enable_shared_from_this<Shared> {
   }
 
   Lookup lookup;
-  std::mutex mutex;                          // Guards the members below.
-  std::function<void()> on_lookup_finished;  // Empty once the cache is destroyed.
+  std::mutex mutex;  // Guards the members below.
+  // Called after each DNS lookup. The cache's destructor clears it, because a lookup can outlive the cache.
+  std::function<void()> on_lookup_finished;
   std::function<Time()> clock;
   std::map<std::string, Entry> entries;
   std::size_t running_lookups = 0;

@@ -24,7 +24,8 @@ class AddressCache {
   static constexpr std::size_t kMaxRunningLookups = 256;
 
   // `on_lookup_finished` runs on the lookup's thread, but never after this object is destroyed. It must not
-  // block or call find(). A lookup cannot be cancelled, so `lookup` may still be running by then.
+  // block or call find(). A lookup cannot be cancelled, so `lookup` may still be running after this object is
+  // destroyed.
   AddressCache(
       Lookup lookup, std::function<void()> on_lookup_finished,
       std::function<Time()> clock = [] { return std::chrono::steady_clock::now(); });

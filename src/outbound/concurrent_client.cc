@@ -144,8 +144,8 @@ class ConcurrentClient::Loop {
       curl_multi_perform(multi_.get(), &running_count);
       end_finished_transfers();
       advance_waiting_jobs();
-      // libcurl shortens the wait if a transfer needs attention earlier. The limit exists for the timeouts
-      // of the waiting jobs, which libcurl does not know.
+      // libcurl shortens the wait if a running transfer needs attention earlier. It does not track the
+      // deadlines of the jobs in `waiting_`, so while there are any, wake up every 200 ms to check them.
       const int wait_ms = waiting_.empty() ? 60'000 : 200;
       curl_multi_poll(multi_.get(), nullptr, 0, wait_ms, nullptr);
     }
@@ -203,7 +203,8 @@ class ConcurrentClient::Loop {
       return;
     }
     const LoopClock::time_point now = LoopClock::now();
-    std::map<std::string, std::size_t> connecting;  // By server.
+    // The number of transfers that are connecting to each server.
+    std::map<std::string, std::size_t> connecting;
     for (const auto& [handle, job] : running_) {
       if (!job->transfer->has_connected() && now - job->transfer_started_at < kSlowConnection) {
         ++connecting[job->server];
@@ -221,7 +222,8 @@ class ConcurrentClient::Loop {
     }
   }
 
-  // Fails if a waiting job must end. Otherwise checks the job's addresses, unless their lookup is unfinished.
+  // Fails if a waiting job was cancelled or has passed its deadline. Otherwise, once the job's DNS lookup has
+  // finished, checks its addresses against the address rules.
   [[nodiscard]] std::expected<void, Failure> prepare(Job& job, LoopClock::time_point now) {
     Destination& destination = job.destination;
     if (job.stop.stop_requested()) {
@@ -302,7 +304,8 @@ ConcurrentClient::ConcurrentClient(ClientOptions options, std::size_t max_reques
 ConcurrentClient::~ConcurrentClient() { shut_down(); }
 
 void ConcurrentClient::start(Request request, std::stop_token stop, Done done) {
-  // All requests share their connections, so none may be exempt from the address rules.
+  // Requests share connections. A request that is exempt from the address rules could open a connection to a
+  // private address, which another request could then reuse. So accept only URLs to which the rules apply.
   if (request.source != UrlSource::api) {
     done(
         std::unexpected(Failure{FailureKind::invalid_request, "this client accepts only URLs from the API"}));

@@ -18,7 +18,7 @@ class Sender {
   [[nodiscard]] virtual Result send(const Request& request, const std::stop_token& stop) = 0;
 };
 
-// Sends requests without a waiting thread for each.
+// Sends HTTP requests asynchronously, so that many can be in progress without blocking one thread each.
 class ConcurrentSender {
  public:
   using Done = std::move_only_function<void(Result)>;

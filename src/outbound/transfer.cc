@@ -94,7 +94,8 @@ void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline
   const auto connect_ms = static_cast<long>(std::min(left, kConnectTimeout).count());
   curl_easy_setopt(transfer, CURLOPT_CONNECTTIMEOUT_MS, has_fallback ? (connect_ms + 1) / 2 : connect_ms);
   curl_easy_setopt(transfer, CURLOPT_NOSIGNAL, 1L);
-  // The pinned addresses must stay in libcurl's DNS cache for as long as the transfer may need to connect.
+  // pin_addresses() puts the addresses that passed the address rules into libcurl's DNS cache. They must stay
+  // there for as long as the transfer may need to connect.
   const auto pinned_for = std::chrono::ceil<std::chrono::seconds>(left) + std::chrono::minutes(1);
   curl_easy_setopt(transfer, CURLOPT_DNS_CACHE_TIMEOUT, static_cast<long>(pinned_for.count()));
 }

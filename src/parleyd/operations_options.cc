@@ -84,7 +84,8 @@ Parsed<void> fill_delivery(const Settings& settings, Options& options) {
     options.push_contact = *std::move(contact);
     return {};
   }
-  // These settings have other purposes, so it is not a mistake if neither is a usable contact.
+  // No push contact is set, so fall back on `acme-email`, and then on the node's advertised HTTP address.
+  // These settings have other purposes, so it is not an error if neither is a usable contact.
   for (const std::string& text :
        {find_setting(settings, "acme-email").text, base::url_of(options.advertise_http)}) {
     if (auto contact = web_push::Contact::parse(text)) {

@@ -56,7 +56,8 @@ struct Options {
   // True if `redirect-http` is not set. The node then starts even if it cannot bind the `redirect` port.
   bool is_redirect_default = false;
   outbound::ClientOptions outgoing;
-  // The first usable address among `push-contact`, `acme-email` and `advertise-http`, if there is one.
+  // The address at which push services can contact the operator. It is the first usable value among
+  // `push-contact`, `acme-email` and `advertise-http`, if there is one.
   std::optional<web_push::Contact> push_contact;
   std::optional<operations::BackupSettings> backups;
   // The paths of the files that the ACME, outgoing and backup settings refer to, such as `acme-ca`. `parleyd

@@ -33,7 +33,7 @@ struct DeliveryMetrics {
     std::uint64_t failed = 0;
     std::uint64_t skipped = 0;  // Attempts that needed no request, for example because the message was read.
     std::uint64_t expired = 0;  // Messages that were dropped after 24 hours.
-    // These three describe the present.
+    // The next three are current values, and not totals.
     std::uint64_t receivers = 0;
     std::uint64_t failing = 0;  // Receivers whose last attempt failed.
     std::uint64_t queued = 0;

@@ -34,7 +34,9 @@ std::string encrypt_aes128_gcm(std::string_view key, std::string_view nonce, std
   std::string encrypted(plaintext.size() + kGcmTagBytes, '\0');
   auto* const ciphertext = reinterpret_cast<unsigned char*>(encrypted.data());
   auto* const tag = ciphertext + plaintext.size();
-  int written_bytes = 0;  // GCM has no padding, so the final step writes nothing.
+  // OpenSSL reports the length of each step's output here. The value is not needed: GCM has no padding, so
+  // the ciphertext is as long as the plaintext and the final step writes nothing.
+  int written_bytes = 0;
   ensure_openssl(context &&
                  EVP_EncryptInit_ex(context.get(), EVP_aes_128_gcm(), nullptr, as_unsigned_bytes(key),
                                     as_unsigned_bytes(nonce)) == 1 &&

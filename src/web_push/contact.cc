@@ -15,7 +15,7 @@ constexpr std::string_view kMailtoPrefix = "mailto:";
 constexpr std::string_view kHttpsPrefix = "https://";
 constexpr std::array<std::string_view, 3> kNonPublicSuffixes = {".localhost", ".local", ".invalid"};
 
-// Judges the form of the name, without a lookup. An IP address is not a domain name.
+// Whether `host` has the form of a public domain name. Makes no DNS lookup. Returns false for an IP address.
 bool is_public_domain(std::string_view host) {
   const std::string name = in_lower_case(host);
   const std::size_t last_dot = name.rfind('.');

@@ -14,7 +14,8 @@ namespace parley::web_push {
 inline constexpr std::size_t kSaltBytes = 16;
 // An encrypted push is this much longer than its plaintext: a header of 86 bytes, a delimiter and a tag.
 inline constexpr std::size_t kEncryptionOverheadBytes = 103;
-// RFC 8291 allows one record, and push services need not accept more than 4,096 bytes.
+// The longest plaintext of a push. RFC 8291 does not allow splitting a push into several encrypted records,
+// and push services need not accept more than 4,096 bytes.
 inline constexpr std::size_t kMaxPlaintextBytes = 4'096 - kEncryptionOverheadBytes;
 
 // The random inputs of one encryption. Using them for a second message breaks the encryption of both, so only

@@ -29,7 +29,7 @@ std::string shorten_for_json(std::string_view original, std::size_t max_bytes) {
   if (size_in_json(text) <= max_bytes) {
     return text;
   }
-  // A binary search over the number of code points.
+  // Use binary search to find the most code points that fit together with the ellipsis.
   std::size_t fitting = 0;
   std::size_t too_many = max_bytes;
   while (too_many - fitting > 1) {

@@ -16,7 +16,8 @@ PushOutcome outcome_of_failure(outbound::FailureKind kind) {
     case outbound::FailureKind::address_refused:
       return PushOutcome::rejected;
     case outbound::FailureKind::unreachable:
-    case outbound::FailureKind::untrusted:  // This includes a connection that broke during the handshake.
+    // `untrusted` is retried, because it also covers a connection that broke during the TLS handshake.
+    case outbound::FailureKind::untrusted:
     case outbound::FailureKind::timed_out:
     case outbound::FailureKind::response_too_large:
     case outbound::FailureKind::cancelled:

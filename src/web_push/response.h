@@ -28,8 +28,9 @@ struct PushResult {
   unsigned status = 0;  // The HTTP status, or zero if no response arrived.
   // For retry_later, the shortest wait that the push service asks for. Zero if it names none.
   std::int64_t retry_after_s = 0;
-  // Describes a failure to people. It never contains the endpoint's path, which is a secret, or the
-  // response's body, which a user could otherwise use to read from a server of their choice.
+  // A description of the failure, for people to read. It never contains the path of the subscription's URL,
+  // which is a secret. It never contains the response's body either: users choose the URL, so they could
+  // otherwise make the node fetch data from any server and show it to them.
   std::string message;
 };
 

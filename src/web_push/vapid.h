@@ -32,7 +32,7 @@ class VapidKey {
 };
 
 // RFC 8292 allows a lifetime of 24 hours, and Apple asks senders to renew a token at most hourly. With these
-// values, a token stays valid if the two clocks differ by up to 6 hours.
+// values, a token stays valid even if this node's clock and the push service's clock differ by up to 6 hours.
 inline constexpr std::int64_t kTokenLifetime_s = 12 * 3'600;
 inline constexpr std::int64_t kTokenRenewal_s = 6 * 3'600;
 // Users choose the origins, so the cache needs a limit. Browsers use only a few push services.
@@ -50,7 +50,7 @@ class VapidSigner {
   struct CachedToken {
     std::string token;
     std::int64_t signed_unix_s = 0;
-    std::uint64_t last_use = 0;  // The value of `use_count_` at that time.
+    std::uint64_t last_use = 0;  // The value of `use_count_` when this token was last used.
   };
 
   [[nodiscard]] std::string sign_token(const std::string& origin, std::int64_t now_unix_s) const;

@@ -12,7 +12,8 @@
 namespace parley::webhooks {
 namespace {
 
-// Senders write null, "", false or {} for a list that they leave out.
+// Whether `value` is a JSON array or stands for an omitted one. Programs that post to hooks write null, "",
+// false or {} for a list that they leave out.
 bool is_list_or_unset(const Json& value) {
   const bool is_empty_string = value.is_string() && value.get_ref<const std::string&>().empty();
   return value.is_array() || value.empty() || is_empty_string || value == false;
@@ -35,7 +36,8 @@ std::expected<void, Refusal> check_member_types(const Json& payload) {
 Markdown convert_payload(const Json& payload, const IdResolver& resolver) {
   MarkdownWriter writer;
   const Conversion conversion{writer, resolver, flag_member(payload, "link_names")};
-  // Beside blocks, `text` is only a summary for notifications, and Slack does not show it.
+  // If a payload has blocks, its `text` is only a summary for notifications, and Slack does not show it. So
+  // use `text` only if the blocks have no content, or if one of them has an unknown type.
   if (!write_blocks(conversion, list_member(payload, "blocks"))) {
     conversion.add_mrkdwn(text_member(payload, "text"), flag_member(payload, "mrkdwn", true));
     writer.end_paragraph();

@@ -21,7 +21,8 @@ struct Message {
   bool is_ephemeral = false;
 };
 
-// `channel`, icons and all other unknown members are ignored.
+// Parses a JSON payload in Slack's webhook format, and converts it to a message. Ignores `channel`, the icon
+// fields and all unknown JSON members.
 [[nodiscard]] std::expected<Message, Refusal> read_message(std::string_view body,
                                                            const IdResolver& resolver = {});
 

@@ -17,7 +17,7 @@
 namespace parley::webhooks {
 namespace {
 
-constexpr std::chrono::seconds kCallTimeout(15);  // The specification recommends 15 to 30 seconds.
+constexpr std::chrono::seconds kCallTimeout(15);  // Standard Webhooks recommends 15 to 30 seconds.
 constexpr unsigned kStatusGone = 410;
 
 bool is_success(const outbound::Response& response) { return response.status / 100 == 2; }

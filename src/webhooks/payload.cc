@@ -20,8 +20,9 @@ std::unexpected<Refusal> invalid_payload(std::string explanation) {
   return std::unexpected(Refusal{RefusalKind::invalid_payload, std::move(explanation)});
 }
 
-// Checks the limits on depth and values. Returns the JSON with the line breaks and tabs inside its strings
-// escaped, because shell scripts paste the output of commands between quotation marks.
+// Checks that the JSON is not nested too deeply and does not have too many values. Returns it with the raw
+// line breaks and tabs inside its strings escaped. Those are invalid in JSON, but shell scripts produce them
+// when they paste a command's output between quotation marks.
 std::expected<std::string, Refusal> prepare_json(std::string_view json) {
   std::string prepared;
   std::size_t depth = 0;

@@ -74,7 +74,8 @@ void expect_matching_field(const Descriptor& message, Field<Number, Member>) {
   SCOPED_TRACE(struct_name<Struct>() + "::" + member_name<Member>());
   const FieldDescriptor* const field = message.FindFieldByNumber(Number);
   ASSERT_NE(field, nullptr);
-  // A member `target` has an older name in command.proto only if it refers to an account.
+  // name_in_proto() maps the member name `target` to its older name in command.proto, `whom`. That does not
+  // apply to the `target` of a push subscription, which has the same name in both places.
   const std::string member = member_name<Member>();
   const bool has_same_name = Is<T, PushTarget>;
   EXPECT_EQ(field->name(), has_same_name ? member : name_in_proto(member));

@@ -39,7 +39,7 @@ class ModelChat {
   [[nodiscard]] bool has_read(chat::AccountId account, chat::ConversationId conversation,
                               base::Position message) const;
 
-  // Ignores the limit on pairs.
+  // Answers a scan as chat::Reader does, except that it ignores ScanLimits::max_pairs.
   [[nodiscard]] chat::ScanResult scan(const chat::ScanRequest& request) const;
 
  private:

@@ -260,8 +260,8 @@ class DeliverySimulation {
     if (auto positions = dispatcher.positions_to_save(now())) {
       save(leader, *std::move(positions));
     }
-    // Notices that have just expired may have made space in a paused queue. The task would notice that when
-    // it next polls.
+    // Run another round if notices have just expired, because that may have made space in a paused queue. The
+    // real delivery task needs no such step, because it polls regularly.
     const Stats stats = dispatcher.stats(now());
     has_more = has_more || stats.last_expired_unix_ms == now().unix_ms;
     check(stats.push.queued <= stats.push.receivers * limits_.push_queue &&
@@ -439,7 +439,8 @@ class DeliverySimulation {
     if (has_failovers_ || !is_roomy_ || !receiver.was_always_healthy) {
       return;
     }
-    // A receiver gets one request at a time, so a burst of messages takes a few responses to work off.
+    // The longest delay that a healthy receiver may see. It allows for 30 requests in a row, because a
+    // receiver gets only one request at a time, and a burst of messages needs several.
     std::int64_t allowed_ms = 30 * (kHealthyResponse_ms + kRound_ms);
     if (attempt.receiver.kind == chat::ReceiverKind::push) {
       allowed_ms +=

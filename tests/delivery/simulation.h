@@ -20,7 +20,8 @@ enum class PlantedBug : std::uint8_t {
 
 struct SimulationResult {
   std::string violation;  // Describes the first check that failed. Empty if all checks passed.
-  // A hash of every request and every saved record, with their times.
+  // A hash of every request and every saved record, with their times. Runs with the same seed must give the
+  // same hash.
   std::uint64_t trace_hash = 0;
   // These counts show that the runs reach the situations that they are meant to test.
   std::uint64_t deliveries = 0;

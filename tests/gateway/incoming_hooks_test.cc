@@ -128,7 +128,8 @@ TEST_F(HookUrl, RefusesBadRequestsWithoutWriting) {
   EXPECT_EQ(summary(to_get), "405 invalid_method");
   EXPECT_EQ(to_get.header("allow"), "POST");
 
-  // The service refuses the first of these bodies. The connection refuses the second before it has arrived.
+  // Both bodies are too large, but different checks reject them. The service rejects the first after reading
+  // it. The HTTP layer rejects the second by its Content-Length alone.
   EXPECT_EQ(post(std::string(base::kMaxRequestBytes + 1, ' ')), "413 invalid_payload");
   auto connection = connect();
   connection.send(

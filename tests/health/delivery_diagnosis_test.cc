@@ -81,7 +81,8 @@ TEST(DeliveryDiagnosis, ARestoreIsReportedInPlaceOfItsEffects) {
       .keys = Keys::sealed, .is_rehearsal = true, .subscriptions = 1, .failing_subscriptions = 1};
   EXPECT_THAT(delivery_lines(state),
               ElementsAre(AllOf(StartsWith("warning push"), HasSubstr("[parley cluster confirm-restore]"))));
-  // Confirming would replace the keys for good, so it is not offered as the command to run.
+  // If the keys for push and webhooks cannot be decrypted, confirm-restore would replace them permanently. So
+  // the finding does not offer it as the command to run.
   state.keys = Keys::unreadable;
   EXPECT_THAT(delivery_lines(state), ElementsAre(AllOf(StartsWith("wrong push"), HasSubstr("[]"))));
 }

@@ -103,7 +103,9 @@ class PushTest(IntegrationTest):
         self.addCleanup(self.service.connection.close)
 
     def tearDown(self) -> None:
-        """Fails if the service could not verify or decrypt some push. The status 413 only rejects a push's size."""
+        """Fails if the service could not verify or decrypt some push. A push that was merely too large (413) is
+        allowed.
+        """
         self.assertEqual([push for push in self.service.pushes() if "problem" in push and push["status"] != 413], [])
 
     def subscribe(self, token: str, hide_text: bool = False, **service_options: int) -> Device:

@@ -32,7 +32,7 @@ class BobsDevices(PushTest):
         return self.send(self.ann, body, recipient="bob")
 
     def mention_bob_in_new_room(self, name: str) -> int:
-        """A new room keeps the push from being combined with an earlier one, or from waiting for it."""
+        """Mentions Bob in a new room, so that the push is neither combined with an earlier one nor delayed by it."""
         return self.send(self.ann, "@bob look", roomId=self.create_room(name, self.bob))
 
     def wait_for_skipped_push(self) -> None:
@@ -164,7 +164,8 @@ class Faults(BobsDevices):
         tablet.fail_with(503)
         messages = [self.mention_bob_in_new_room(f"before {number}") for number in range(3)]
         self.phone.wait_for(*messages)
-        # The retries take about three seconds, in which the leader saves that the tablet is behind the phone.
+        # The retries take about three seconds. That gives the leader time to save the delivery positions, with the
+        # tablet's position lower than the phone's.
         wait_until(lambda: len(tablet.pushes()) >= 3, "the tablet's push is retried")
         messages.append(self.send_to_bob("just before the crash"))
         self.kill_leader()
@@ -186,7 +187,7 @@ class Restores(BobsDevices):
         return message
 
     def assert_delivered_only_after_confirmation(self, undelivered: int) -> None:
-        """The push service accepts a push only if the restored cluster signs it with the original VAPID key."""
+        """Checks that a restored cluster sends pushes, with the original VAPID key, only once the restore is confirmed."""
         self.nodes.start()
         rehearsed = self.mention_bob_in_new_room("ops")
         with self.assertRaises(Refused) as refusal:

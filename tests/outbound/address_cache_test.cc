@@ -26,7 +26,8 @@ class AddressCacheTest : public ::testing::Test {
     const std::scoped_lock lock(resolver->mutex);
     resolver->answer = std::move(addresses);
   }
-  // Returns what find() returns at first, and then waits for the lookup that this call has started.
+  // Calls find(), waits until the background lookup that find() has started is finished, and returns find()'s
+  // result from before that lookup.
   std::optional<Addresses> find_and_refresh(const std::string& host = "a.test") {
     const int before = finished;
     auto found = cache.find(host);

@@ -123,7 +123,8 @@ TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {
   for (int i = 0; i < 170; ++i) {
     hanging.push_back(start(client, request_to(never_accepts), stop.get_token()));
   }
-  // These hang at the same server as the request that succeeds, and are more than may connect at once.
+  // These requests hang at the server that will answer the successful request. Their number exceeds the limit
+  // on requests that may be connecting at the same time.
   for (int i = 0; i < 30; ++i) {
     hanging.push_back(start(client, request_to(server), stop.get_token()));
     accept_tls();

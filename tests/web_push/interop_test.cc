@@ -18,7 +18,8 @@ using ::testing::HasSubstr;
 
 class WebPushInterop : public ::testing::Test {
  protected:
-  // Node starts slowly, so all cases share one service. Each case has its own key and subscriptions.
+  // The push service is a Node.js program that starts slowly, so all cases share one instance. Each case has
+  // its own key and subscriptions.
   static testing::PushService& service() {
     static testing::PushService shared;
     return shared;

@@ -66,7 +66,8 @@ TEST_F(PushNotification, ShortensTheBodyOnlyIfItDoesNotFit) {
 }
 
 TEST_F(PushNotification, CutsAfterAWholeCharacterAtEveryAlignment) {
-  constexpr std::size_t kLongestCharacterBytes = 6;  // A control character in JSON.
+  // In JSON, a control character such as \u0001 takes six bytes.
+  constexpr std::size_t kLongestCharacterBytes = 6;
   for (const SizeLimit limit : {SizeLimit::normal, SizeLimit::reduced}) {
     for (const std::string character : {"ä", "会", "🍉", "\"", "\x01"}) {
       for (std::size_t offset = 0; offset < kLongestCharacterBytes; ++offset) {

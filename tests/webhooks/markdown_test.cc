@@ -117,9 +117,9 @@ TEST(MarkdownWriter, CutsAtABoundaryAndClosesTheMarkup) {
   EXPECT_THAT(before_notice(std::move(writer).finish()), EndsWith("ping @all now\n```"));
 }
 
-// What MD4C finds in a text.
+// The numbers of block and inline elements that the Markdown parser MD4C finds in a text.
 struct Parsed {
-  int blocks = 0;  // Other than paragraphs.
+  int blocks = 0;  // The number of blocks that are not plain paragraphs.
   int spans = 0;
 };
 
@@ -144,8 +144,8 @@ Parsed parse_with_md4c(const std::string& text) {
   return parsed;
 }
 
-// Returns a few lines that are dense with markup. Each line has visible text, which the writer keeps as it
-// is.
+// Returns a few lines that are dense with markup. No line is blank, so that a test can expect the writer to
+// keep every line as it is.
 std::string random_markup(std::mt19937& random) {
   static constexpr auto kPieces = std::to_array<std::string_view>({"*",
                                                                    "**",
@@ -188,7 +188,8 @@ std::string random_markup(std::mt19937& random) {
   return text;
 }
 
-// MD4C cannot check emphasis, because Parley's rules for it differ from CommonMark's.
+// Checks that escaped text contains no mentions, and no markup that the Markdown parser MD4C can find.
+// Emphasis is not checked, because Parley's rules for it differ from the CommonMark rules that MD4C follows.
 TEST(MarkdownWriter, RandomLiteralTextStaysTheSameText) {
   const char* const chosen_seed = std::getenv("PARLEY_SEED");
   const auto seed = chosen_seed != nullptr ? std::stoul(chosen_seed) : 1;

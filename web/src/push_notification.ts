@@ -66,7 +66,8 @@ export async function showPush(
   const [shownId, pushedId] = [BigInt(dataOf(shown).messageId ?? -1), BigInt(data.messageId)];
   const newest = shown && shownId > pushedId ? shown : { title, body, data };
   const options = {
-    // Tags are shared by a whole origin, which may serve several chats under different paths.
+    // Prefix the tag with the scope, because tags are shared by a whole origin, which may serve several
+    // chats.
     tag: shown?.tag ?? registration.scope + tag,
     body: newest.body,
     data: newest.data as unknown,

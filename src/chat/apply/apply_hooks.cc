@@ -27,7 +27,7 @@ void address_hook_reply(Store& store, const MessageRow& question, bool is_privat
     reply.recipient_id = question.sender;
   }
   if (is_in_room && is_private) {
-    return;  // A quote or a thread cannot refer to another conversation.
+    return;  // This reply is a direct message, so it cannot quote the room's message or join its thread.
   }
   reply.reply_to = location.id;
   // The first message of a thread in a direct conversation may have been erased. Nothing can be sent to such
@@ -172,7 +172,8 @@ Verdict CommandExecutor::send_hook_message(const Hook& hook, const PostHookMessa
   if (!command.is_reply()) {
     send.room = hook.room;
     const Verdict verdict = apply(send).verdict;
-    // A bot gets no_such_room for every room of which it is not a member.
+    // A send by a bot fails with no_such_room for every room of which the bot is not a member. Report that
+    // cause instead.
     return verdict == Verdict::no_such_room ? Verdict::bot_not_in_room : verdict;
   }
   const auto question = store_.messages.find(command.answers);

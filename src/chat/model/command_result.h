@@ -43,7 +43,8 @@ enum class Verdict : std::uint8_t {
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.
   too_many_failed_logins = 10,
-  // All the following verdicts except `rate_limited` are stored. Their error messages are in the .cc file.
+  // Each of the following verdicts except `rate_limited` leaves a stored result. to_error() gives their error
+  // messages.
   invitation_needed = 11,
   registration_closed = 12,
   no_such_link = 13,
@@ -101,7 +102,8 @@ enum class Verdict : std::uint8_t {
   bot_not_in_room = 65,
   hook_disabled = 66,
   push_disabled = 67,
-  // The account or incoming hook has exceeded its rate limit. Not stored, so that a later retry can succeed.
+  // The account or incoming hook has exceeded its rate limit. This verdict leaves no stored result, so that a
+  // later retry with the same request id can succeed.
   rate_limited = 68,
   too_many_bot_rooms = 69,
   bot_added_as_person = 70,  // A ChangeMembers command tried to add a bot, which only SetBotRoom can do.

@@ -21,7 +21,9 @@ Notice merged(const Notice& a, const Notice& b) {
       break;
     }
     if (std::ranges::find(a.newest, id) != a.newest.end()) {
-      --both.count;  // Both notices cover this message, as the notices for two edits of one message do.
+      // Both notices cover this message, so count it only once. This happens when one message is edited
+      // twice.
+      --both.count;
     } else if (id > both.newest.back()) {
       both.newest.back() = id;
       std::ranges::sort(both.newest, std::greater{});
@@ -47,8 +49,9 @@ Notice part_after(const Notice& notice, Position position) {
       id = MessageId();
     }
   }
-  // If `newest` is still full, the notice may cover further messages after `position`. All that is certain
-  // then is that its first message is not one of them.
+  // If `newest` is no longer full, it lists all messages after `position`, so the count is exact. Otherwise
+  // there may be more such messages than it lists. Only the notice's first message is then known to be
+  // excluded, so use the old count minus one as an upper bound.
   part.count = listed == part.newest.size() ? std::max(listed, notice.count - 1) : listed;
   if (part.count == 1) {
     part.first_unix_ms = part.last_unix_ms;

@@ -41,7 +41,8 @@ struct Notice {
   std::int64_t first_unix_ms = 0;
   std::int64_t last_unix_ms = 0;
   std::uint32_t count = 1;  // The number of messages. It can be too high after part_after().
-  // The newest of the messages, newest first. Unused elements are none.
+  // The ids of the last four messages that the notice covers, newest first. If it covers fewer, the remaining
+  // elements are none.
   std::array<MessageId, 4> newest{};
   bool operator==(const Notice&) const = default;
 };
@@ -66,7 +67,7 @@ struct AddressedNotice {
 // It always covers at least one send or edit.
 struct ScanLimits {
   std::size_t max_messages = 1'000;  // Counts sends and edits.
-  // Counts each test of whether a message is due to an account or a hook.
+  // The most (message, account) and (message, hook) pairs for which a scan tests whether the message is due.
   std::size_t max_pairs = 50'000;
   // The longest time between two sends of one scan. A notice expires as a whole, so its messages must be of
   // similar age.
@@ -97,7 +98,8 @@ struct ScanResult {
 // The data from which one push is built.
 struct DuePush {
   PushSubscription subscription;
-  Message message;                  // The unread message that was sent, or edited, last.
+  // Of the unread messages that the push announces, the one that was most recently sent or edited.
+  Message message;
   std::string sender_display_name;  // May be empty.
   bool is_group = false;            // Whether the message's room is a group.
   std::uint32_t count = 1;          // The number of messages that the push announces.
@@ -109,7 +111,7 @@ struct DuePush {
 // The data from which one call to a hook is built.
 struct DueCall {
   Hook hook;
-  Message message;                  // For a slash command, command_arguments() accepts the body.
+  Message message;                  // If the hook is a slash command, this message begins with that command.
   std::string sender_display_name;  // May be empty.
   std::string bot_name;
 };

@@ -7,8 +7,9 @@
 namespace parley::chat {
 namespace {
 
-// How directly a message addresses an account. The order is that of ActivityKind, reversed: an edit gives the
-// account a new activity item exactly if the edit raises this value.
+// How directly a message addresses an account, from least to most direct. (ActivityKind lists its values in
+// the opposite order.) An edit gives the account a new activity item if and only if the edit raises this
+// value.
 enum class Directness : std::uint8_t { none, everybody, quoted, mentioned };
 
 Directness directness_for(AccountId account, const StoredMentions& mentions, AccountId quoted) {
@@ -76,7 +77,8 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
     }
   }
   if (rows.empty()) {
-    return messages;  // Every reply in a thread has a row of details.
+    // Every reply in a thread has a row of details, so there are no thread replies to look up.
+    return messages;
   }
   for (const DeliveryQueries::ThreadReply& reply :
        store.delivery.thread_replies(after, Position(last.value()))) {
@@ -151,8 +153,10 @@ bool DeliveryRules::room_message_notifies(const MessageFacts& message, const Mem
           thread_read_position(message.thread, member).has_value());
 }
 
-// The state does not store which mentions an edit added. However, such an edit gives each newly mentioned
-// member an activity item at the edit's position, or leaves a deferred change that will create the item.
+// Returns whether an edit at a position from `first` to `last` notifies the member, because it added a
+// mention of the member. The state does not store which mentions an edit added. So this looks for the
+// activity item that such an edit creates at its position, or for the deferred change that will create the
+// item.
 bool DeliveryRules::edit_notifies(const MessageFacts& message, const Member& member, Position first,
                                   Position last) {
   if (!may_notify_member(message, member, last) || !is_addressed_audibly(message, member.membership)) {
@@ -185,7 +189,8 @@ bool DeliveryRules::has_read(const MessageFacts& message, const Member& member) 
   return item && !item->is_unread;
 }
 
-// The read positions say nothing here, because the member may have read the message before the edit.
+// Returns whether the member has read the activity item that an edit created at `first` or later. Read
+// positions cannot show this, because the member may have read the message before the edit.
 bool DeliveryRules::has_read_edit(const MessageFacts& message, const Member& member, Position first) {
   const auto item = store_.activity.find(member.membership.account, message.location.id, false);
   return item && item->order >= first && !item->is_unread;

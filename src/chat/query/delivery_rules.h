@@ -58,7 +58,8 @@ class DeliveryRules {
   [[nodiscard]] bool edit_notifies(const MessageFacts& message, const Member& member, Position first,
                                    Position last);
 
-  // Whether the member has read a message in a room, in any of the places that show the message.
+  // Whether the member has read a room's message anywhere: in the room itself, in the message's thread, or in
+  // the Activity list.
   [[nodiscard]] bool has_read(const MessageFacts& message, const Member& member);
   // Whether the member has read the mention that an edit at or after `first` added to the message.
   [[nodiscard]] bool has_read_edit(const MessageFacts& message, const Member& member, Position first);

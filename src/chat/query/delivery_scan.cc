@@ -83,7 +83,8 @@ class NoticeCollector {
   }
   void add_edit(const DeliveryQueries::Edit& edit);
 
-  // The number of tests so far of whether a message is due to an account or a hook.
+  // Returns how many pairs of a message and an account or hook have been examined so far. This measures the
+  // scan's work, which ScanLimits::max_pairs limits.
   [[nodiscard]] std::size_t pair_count() const { return pair_count_; }
   // Returns the notices in order of their first position.
   [[nodiscard]] std::vector<AddressedNotice> finish();
@@ -119,7 +120,8 @@ class NoticeCollector {
   std::map<MessageId, std::vector<AccountId>> subscribed_followers_;
 
   std::map<RoomId, RoomScan> rooms_;
-  // The notices that do not come from `rooms_`, by account and subject.
+  // The push notices, by account and subject. The notices for members who are notified of all of a room's
+  // messages are not here, because finish() builds those from `rooms_`.
   std::map<std::tuple<AccountId, ConversationId, MessageId, bool>, Notice> pushes_;
   std::vector<AddressedNotice> calls_;
 };
@@ -228,7 +230,8 @@ void NoticeCollector::add_edit(const DeliveryQueries::Edit& edit) {
       adds_all ? candidates_for(*message) : subscribed_among(room, message->mentions.accounts());
   for (const Member& member : candidates) {
     if (rules_.edit_notifies(*message, member, edit.position, edit.position)) {
-      // The state has only the time of the message's latest edit, which is almost always this edit.
+      // The notice needs the time of this edit, but the state has only the time of the message's latest edit.
+      // That time is used instead, because the two edits are almost always the same one.
       add_push(member.membership.account, {.conversation = room,
                                            .topic = edit.message,
                                            .is_edit = true,
@@ -273,7 +276,8 @@ std::vector<AddressedNotice> NoticeCollector::finish() {
   return notices;
 }
 
-// Keeps track of the lowest and the highest of some times. The wall clock can go back between two leaders.
+// Measures how much wall time the messages of one scan span. It tracks the lowest and the highest time
+// instead of the first and the last, because the wall clock can go back when the leader changes.
 class SendTimeSpan {
  public:
   // Adds the time, and returns the difference between the highest and the lowest time so far.
@@ -291,7 +295,8 @@ class SendTimeSpan {
 // Examines the sends and edits in (after, result.through]. Fills in the result's notices and its count, and
 // lowers `result.through` if the scan reaches a limit.
 void collect_notices(Store& store, Position after, const ScanLimits& limits, ScanResult& result) {
-  // One more row than the limit allows shows where the next scan must begin.
+  // Read one row more than the limit allows. The position of the extra row shows where the next scan must
+  // begin.
   const std::size_t max_messages = std::max<std::size_t>(limits.max_messages, 1);
   const auto sends = load_facts(store, store.delivery.sends(after, result.through, max_messages + 1));
   const auto edits = store.delivery.edits(after, result.through, max_messages + 1);

@@ -7,7 +7,7 @@
 
 namespace parley::chat {
 
-// Must be called within a read snapshot.
+// Returns the notices for the range of positions in `request`. The caller must have a read snapshot open.
 [[nodiscard]] ScanResult scan_for_delivery(Store& store, const ScanRequest& request);
 
 }  // namespace parley::chat

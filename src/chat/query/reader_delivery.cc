@@ -132,7 +132,8 @@ base::Result<std::optional<DuePush>> Reader::due_push(SubscriptionId id, const s
     auto subscription =
         store.integration_settings.get().is_push_enabled ? store.subscriptions.find(id) : std::nullopt;
     const auto its_session = subscription ? store.sessions.find(subscription->session) : std::nullopt;
-    // An expired session keeps its subscription until a Sweep erases both.
+    // Check the session's expiry too, because an expired session and its subscription stay in the state until
+    // a Sweep erases them.
     if (!its_session || its_session->expires_ms <= state_->now_ms()) {
       return std::nullopt;
     }

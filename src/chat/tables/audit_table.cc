@@ -27,7 +27,8 @@ std::uint64_t subject_column_of(const AuditEntry& entry) {
 }
 
 // The column `link` holds the id of a link or, in an entry about a bot, the id of the bot's token, hook or
-// room. This function is for an entry as it was read from SQL, with that column in both `link` and `object`.
+// room. Reading a row copies that column into both `entry.link` and `entry.object`. This function clears
+// whichever of the two does not apply.
 void interpret_link_column(AuditEntry& entry) {
   const bool is_about_bot = entry.action >= AuditAction::created_bot;
   if (is_about_bot) {

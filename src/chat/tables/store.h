@@ -113,8 +113,8 @@ struct Store {
   [[nodiscard]] bool is_active(AccountId id) {
     return is_alive(id) && access.standing(id) != Standing::disabled;
   }
-  // Whether the account is a bot, even a deleted one. For most people this needs only the cached account,
-  // because only a name that ends with kBotSuffix can be a bot's.
+  // Returns true if the account is a bot, even a deleted one. Only a name that ends with kBotSuffix can be a
+  // bot's, so for any other name this does not query the table of bots.
   [[nodiscard]] bool is_bot(AccountId id) { return is_bot(id, name_of(id)); }
   // Like is_bot(id), for a caller that has already looked up the account's name.
   [[nodiscard]] bool is_bot(AccountId id, std::string_view name) {

@@ -164,7 +164,9 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
     }
   } else if (std::holds_alternative<ResetPassword>(command) ||
              std::holds_alternative<PostHookMessage>(command)) {
-    result.account = {};  // The owner of these results is not an account.
+    // `result.account` was set from `stored.owner` above, but for these commands that field identifies a link
+    // or a hook, not an account.
+    result.account = {};
   } else if (std::holds_alternative<LogIn>(command) || std::holds_alternative<MakeLink>(command)) {
     rebuild_account(result, stored, accounts);
   } else if (const auto* send = std::get_if<SendMessage>(&command)) {

@@ -97,7 +97,8 @@ base::Result<std::vector<v1::SlashCommand>> ChatWorker::list_slash_commands(cons
   v1::ListSlashCommandsRequest request;
   request.set_conversation_id(parties_.room_id);
   if (parties_.room_id == 0) {
-    // The id of a direct conversation is available only from its messages.
+    // The request needs the direct conversation's id, which the API returns only as a field of the
+    // conversation's messages. So fetch one message to get the id.
     v1::ListMessagesRequest any_message;
     any_message.set_peer(parties_.peer);
     any_message.set_page_size(1);

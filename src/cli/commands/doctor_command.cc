@@ -66,8 +66,8 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
   return observation;
 }
 
-// Returns whether any account is an admin; the last admin may have deleted its account. Returns nullopt if
-// there are no accounts other than bots, or if the call fails.
+// Returns whether any account is an admin. A chat can be left without an admin if the last one deletes their
+// own account. Returns nullopt if there are no accounts other than bots, or if the call fails.
 std::optional<bool> has_admin(client::AdminClient& node, std::chrono::milliseconds timeout) {
   std::optional<bool> found;
   v1::ListPeopleRequest request;

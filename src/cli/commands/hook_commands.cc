@@ -264,7 +264,9 @@ Command& add_command_for_one_hook(Command& hook, const HookArgsPtr& args, const 
 void add_existing_hook_commands(Command& hook, const HookArgsPtr& args) {
   Command& updating =
       add_command_for_one_hook(hook, args, "set", "Change a hook's URL or description", update_hook);
-  updating.footer += " --url https://bot.example.org/v2/deploy";  // Completes the example.
+  // The help text ends with an example command line. Add the option that this subcommand needs to that
+  // example.
+  updating.footer += " --url https://bot.example.org/v2/deploy";
   updating.options = {{.name = "--url",
                        .value_name = "URL",
                        .help = "The new https:// URL, which also receives the calls that are still queued",

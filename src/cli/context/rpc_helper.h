@@ -50,8 +50,8 @@ class RpcHelper {
     return *std::move(response);
   }
 
-  // Makes a write call. The caller must report the outcome. client::CallOptions explains
-  // `retries_unknown_outcome`.
+  // Makes a write call and returns its outcome, which the caller must report to the user. If
+  // `retries_unknown_outcome` is false, the call is not retried after an attempt that may have taken effect.
   template <class Response>
   client::WriteOutcome<Response> write_silently(const auto& request, bool retries_unknown_outcome = true) {
     Progress progress("waiting for a response");

@@ -63,7 +63,8 @@ base::Result<NodeState> LocalNode::status() const {
 }
 
 base::Result<bool> LocalNode::has_accounts() const {
-  // One page of this size has space for all bots and at least one person.
+  // Bots do not count as accounts here. Reading one page is enough, because a page of the maximum size holds
+  // more accounts than there can be bots.
   v1::ListPeopleRequest request;
   request.set_page_size(base::kMaxPageSize);
   return call_local_node<v1::ListPeopleResponse>(data_folder_, stop_, request, [](const auto& page) {

@@ -15,8 +15,8 @@ inline constexpr std::string_view kHooksPrefix = "/hooks/";
 
 [[nodiscard]] Response hook_success_response();
 
-// Returns a response whose body is one word, and whose header Parley-Error holds the error's message. Every
-// error that a retry could overcome gets the status 503.
+// Returns a response whose body is a one-word error code in Slack's style, and whose header Parley-Error
+// holds the error's message. Every error that a retry could overcome gets the status 503.
 [[nodiscard]] Response hook_error_response(const base::Error& error);
 
 }  // namespace parley::gateway

@@ -14,10 +14,13 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::chrono::milliseconds kLeaderPollInterval{100};
-// Converting a byte of a payload takes about this many times as long as parsing a byte of protobuf.
+// The factor by which a payload's size is multiplied to estimate its work for the worker threads. They
+// measure work in bytes of protobuf to parse, and converting a byte of a payload takes about this many times
+// as long.
 constexpr std::size_t kWorkBytesPerPayloadByte = 16;
 
-// Returns the PostToHookRequest for `request`, without a request id.
+// Checks the HTTP request, and converts it into a PostToHookRequest. Leaves the request id for the caller to
+// set.
 base::Result<v1::PostToHookRequest> to_hook_request(Request request) {
   if (request.verb != Verb::post) {
     return std::unexpected(base::refused(base::Code::unimplemented, "METHOD_NOT_ALLOWED",
@@ -76,7 +79,8 @@ void IncomingHooks::shut_down() {
 
 // The service converts the payload on the calling thread, so the call is made on a worker.
 void IncomingHooks::attempt(const PostPtr& post) {
-  // Only `on_finished` uses this object, because only that function runs on the network thread.
+  // This object may be used only on the network thread, where `on_finished` runs. `on_reply` and
+  // `call_service` can run on other threads, so they do not capture the object.
   auto on_finished = [weak = weak_from_this(), post](std::optional<base::Error> error) {
     if (const auto self = weak.lock()) {
       self->on_attempt_finished(post, std::move(error));
@@ -131,7 +135,7 @@ void IncomingHooks::wait_for_leader(const PostPtr& post) {
 }
 
 void IncomingHooks::retry_waiting_posts() {
-  // The node may no longer exist after shut_down().
+  // Check `is_shut_down_` first, because `node_` may have been destroyed after shut_down().
   const bool may_retry = !is_shut_down_ && !node_.status().leader.is_none();
   waiting_bytes_ = 0;
   for (const PostPtr& post : std::exchange(waiting_, {})) {

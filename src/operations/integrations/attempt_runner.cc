@@ -152,7 +152,8 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
       return loaded;
     }
   }
-  // A subscription for another key is deleted. So make sure first that it is not `keys_` that is outdated.
+  // send_push() deletes a subscription that was made for a VAPID key other than the one in `keys_`. But
+  // `keys_` may itself be outdated, so after a mismatch, reload it with a linearizable read first.
   const bool has_mismatch = std::ranges::any_of(dues, [this](const auto& due) {
     const chat::DuePush* const push = due ? std::get_if<chat::DuePush>(&*due) : nullptr;
     return push != nullptr && has_outdated_key(*push, *keys_);
@@ -234,8 +235,9 @@ void AttemptRunner::on_call_response(Running& running, const outbound::Result& r
          response.problem, response.retry_after_s);
 }
 
-// A call with a reply counts as delivered only once the reply has a final verdict, so a failover loses no
-// reply. The idempotency key keeps a repeated call from posting a second one.
+// Posts the reply in a hook's response, if there is one. The call counts as delivered only once the reply has
+// been posted or refused for good, so a failover loses no reply. If the call is repeated, the idempotency key
+// keeps the reply from being posted twice.
 void AttemptRunner::post_reply(Running& running, const outbound::Response& response) {
   auto reply = webhooks::read_reply(response, service::name_resolver());
   if (!reply || !*reply) {
@@ -286,7 +288,8 @@ void AttemptRunner::finish(Running& running, delivery::Outcome outcome, std::str
   if (outcome != delivery::Outcome::skipped) {
     const bool is_push = running.receiver.kind == chat::ReceiverKind::push;
     running.report.has_succeeded = outcome == delivery::Outcome::delivered;
-    // The problem can quote the names in a receiver's certificate, and it appears in the log.
+    // Escape `problem` because it is written to the node's log, and may contain text that the receiver
+    // controls, such as the names in its certificate.
     running.report.problem = base::escape_line(problem);
     context_.history.record(is_push ? chat::HookId() : running.receiver.id, std::move(running.report));
   }

@@ -49,7 +49,8 @@ class AttemptRunner {
   AttemptRunner(const AttemptRunner&) = delete;
   AttemptRunner& operator=(const AttemptRunner&) = delete;
 
-  // Blocks while it reads the state, but never waits for a receiver.
+  // Starts the attempts. Blocks while it reads from the state what they must send, but does not wait for any
+  // response. take_finished() returns the outcomes.
   void start(const std::vector<delivery::Attempt>& attempts);
   // Processes the responses that have arrived, and returns the attempts that have finished since the last
   // call. Every attempt is returned exactly once.
@@ -82,7 +83,9 @@ class AttemptRunner {
 
   const DeliveryContext context_;
   const base::ClusterId cluster_id_;
-  const std::shared_ptr<Mailbox> mailbox_;  // Shared with the callbacks, which can outlive this object.
+  // The queue in which the callbacks of requests and writes leave their results. The callbacks share its
+  // ownership, because they can outlive this object.
+  const std::shared_ptr<Mailbox> mailbox_;
   std::stop_source cancellation_;
   KeysPtr keys_;
   std::map<std::uint64_t, Running> running_;  // By attempt id.

@@ -27,7 +27,7 @@ class ChatAccess {
   [[nodiscard]] virtual bool is_online(chat::AccountId account) const = 0;
 
   [[nodiscard]] virtual base::Result<chat::ScanResult> scan(const chat::ScanRequest& request) = 0;
-  // Returns one result for each attempt, in the same order.
+  // Reads from the state what each attempt must send. Returns one result for each attempt, in the same order.
   [[nodiscard]] virtual std::vector<base::Result<Due>> find_due(
       const std::vector<delivery::Attempt>& attempts) = 0;
   // Returns the members whom @here mentions in a message from `author`, or none if the read fails.
@@ -36,7 +36,9 @@ class ChatAccess {
 
   // These two methods fill in the command's request key. `done` runs on any thread, and must not block.
   virtual void post_reply(const chat::PostHookMessage& command, node::WriteCallback done) = 0;
-  // The result is not reported. If the write is lost, the receiver's next 404 or 410 causes another one.
+  // Proposes the command that deletes a subscription or disables a hook whose URL is gone, and does not
+  // report the result. If the write is lost, the next 404 or 410 from that URL leads to another call of this
+  // method.
   virtual void end_receiver(const chat::EndReceiver& command) = 0;
 };
 

@@ -83,7 +83,8 @@ std::string DeliveryMonitor::last_problem(chat::HookId hook) const {
 void DeliveryMonitor::log_changed_hooks(const delivery::Stats& newer) const {
   for (const chat::HookId hook : newer.failing_hooks) {
     if (!std::ranges::binary_search(stats_.failing_hooks, hook)) {
-      // A call that an earlier leader has set aside makes its hook failing before this node has tried it.
+      // `problem` is empty if this node has not called the hook yet. The hook can still count as failing, if
+      // an earlier leader has set one of its calls aside.
       const std::string problem = last_problem(hook);
       spdlog::warn("calls to hook {} are failing, and will be retried for 24 hours{}{}", hook.value(),
                    problem.empty() ? "" : ": ", problem);

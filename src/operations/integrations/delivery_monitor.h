@@ -24,23 +24,27 @@ class DeliveryMonitor {
   void count(chat::ReceiverKind kind, delivery::Outcome outcome);
   // Takes the dispatcher's newest figures, and logs what has changed since the previous call.
   void update(delivery::Stats stats, std::int64_t steady_ms);
-  // Forgets the figures of a dispatcher that has been discarded. The counters keep their values.
+  // Clears the figures from the last update(), such as the queue lengths. Call it when the dispatcher has
+  // been discarded. The totals since the node started keep their values.
   void forget_dispatcher();
 
   [[nodiscard]] service::DeliveryMetrics metrics() const;
-  // Returns the doctor's input. The caller fills in the members about keys, restores and the contact.
+  // Returns the data from which `parley cluster doctor` derives its findings about delivery. The caller must
+  // fill in the members about keys, restores and the contact.
   [[nodiscard]] health::DeliveryState state() const;
 
  private:
   [[nodiscard]] std::string last_problem(chat::HookId hook) const;
-  // The caller of the next two methods holds the mutex.
+  // The next two methods must be called with `mutex_` locked.
   void log_changed_hooks(const delivery::Stats& newer) const;
   void log_summary(std::int64_t steady_ms);
 
   const DeliveryHistory& history_;
   mutable std::mutex mutex_;  // Guards the members below.
   delivery::Stats stats_;
-  service::DeliveryMetrics totals_;  // Only its counters are set.
+  // The totals since the node started. The members that describe the present, such as `queued`, are not set
+  // here.
+  service::DeliveryMetrics totals_;
   // The failed pushes and the dropped messages that no log line has reported yet.
   std::uint64_t unlogged_failed_pushes_ = 0;
   std::uint64_t unlogged_expired_ = 0;

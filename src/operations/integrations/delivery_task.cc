@@ -21,7 +21,8 @@ constexpr std::int64_t kScanInterval_ms = 200;
 constexpr std::int64_t kScanIntervalWithoutReceivers_ms = 1'000;
 constexpr std::int64_t kScanRetry_ms = 1'000;
 constexpr std::int64_t kStatsInterval_ms = 500;
-// The attempts of a round are checked in one read snapshot, which must be short.
+// Before a round starts its attempts, one read snapshot checks that their notices are still due. This limit
+// keeps that snapshot short.
 constexpr std::size_t kMaxAttemptsPerRound = 100;
 
 }  // namespace
@@ -36,7 +37,8 @@ struct DeliveryTask::Term {
   const std::uint64_t number;
   delivery::Dispatcher dispatcher;
   AttemptRunner runner;
-  // The version of the record with the positions. It is unknown after a failed write.
+  // The version of the cluster record that holds the delivery positions, for the next compare-and-set. It is
+  // nullopt after a failed write, so that the next save reads the version again.
   std::optional<base::Position> record_version;
   std::optional<base::Position> scanned_through;  // Where the last live scan ended.
   // The earliest steady times for the next live scan, catch-up scan and update of the monitor.
@@ -51,8 +53,8 @@ DeliveryTask::DeliveryTask(DeliveryContext context, const delivery::Limits& limi
 DeliveryTask::~DeliveryTask() = default;
 
 std::chrono::milliseconds DeliveryTask::run_once(const std::stop_token& /*stop*/) {
-  // If a round throws, this variable discards the half-updated term, and the next round resumes from the
-  // saved positions as after a failover.
+  // Move the term's state into a local variable. If the round throws, the half-updated state is then
+  // destroyed, and the next round resumes from the saved positions as after a failover.
   std::unique_ptr<Term> term = std::move(term_);
   const node::NodeStatus status = context_.cluster.status();
   if (term && (!status.is_leader || status.term != term->number)) {
@@ -100,7 +102,9 @@ std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeSt
   const bool has_more_scans = run_scans(term, status);
   report_outcomes(term);
   term.runner.start(term.dispatcher.take_due(context_.chat.now(), kMaxAttemptsPerRound));
-  report_outcomes(term);  // Attempts that needed no request have finished already.
+  // Report again, because start() has already finished the attempts that sent no request, such as skipped
+  // ones.
+  report_outcomes(term);
   if (const auto positions = term.dispatcher.positions_to_save(context_.chat.now())) {
     if (const auto saved = save(term, *positions); !saved) {
       term.dispatcher.on_save_failed();
@@ -166,8 +170,9 @@ std::optional<chat::ScanResult> DeliveryTask::scan(Term& term, const chat::ScanR
   return *std::move(result);
 }
 
-// A former leader may still overwrite the record, and this node may overwrite a successor's. That is safe,
-// because every record stays true: an older one only causes more deliveries to be repeated.
+// Writes the delivery positions to their cluster record. A former leader may still overwrite that record, and
+// this node may overwrite a successor's. That is safe, because a saved position never passes an unfinished
+// notice: older positions only cause more deliveries to be repeated.
 base::Result<void> DeliveryTask::save(Term& term, const delivery::Positions& positions) {
   if (!term.record_version) {
     const auto stored = context_.cluster.read(kDeliveryPositionsRecord, node::ReadMode::linearizable);
@@ -188,7 +193,8 @@ base::Result<void> DeliveryTask::save(Term& term, const delivery::Positions& pos
 }
 
 void DeliveryTask::log_failure(std::string_view action, const base::Error& error) {
-  // These errors are normal during a change of leader, or the node reports their cause itself.
+  // These errors are not logged here. They are either normal during a change of leader, or have a cause that
+  // the node already reports elsewhere.
   if (error.reason == kRecordChanged || error.code == base::Code::unavailable ||
       error.code == base::Code::deadline_exceeded) {
     return;

@@ -91,7 +91,8 @@ std::chrono::milliseconds KeyStore::run_once(const std::stop_token& /*stop*/) {
   if (repaired) {
     return std::chrono::seconds(5);
   }
-  // Losing a compare-and-set to another node is normal, and the node itself reports that it is unavailable.
+  // Log each new error once, with two exceptions. Losing a compare-and-set to another node is normal, and
+  // other parts of this node already report when the cluster is unavailable.
   const base::Error& error = repaired.error();
   if (error.reason != kRecordChanged && error.code != base::Code::unavailable &&
       std::exchange(last_warning_, error.message) != error.message) {
@@ -169,7 +170,8 @@ base::Result<KeysPtr> KeyStore::create(base::Position version) {
     return std::unexpected(stored.error());
   }
   if (!stored->keys) {
-    // The caller has changed nothing that its client could notice, so the error must not say "unknown".
+    // Report the outcome as refused, even if the outcome of the write is unknown. Creating the keys changes
+    // nothing that an API client could notice, so the client's call has certainly had no effect.
     base::Error error = written ? keys_unreadable() : written.error();
     error.outcome = base::Outcome::refused;
     error.position = {};
@@ -230,7 +232,8 @@ base::Result<void> KeyStore::repair() {
   if (!stored || !stored->keys) {
     return stored ? base::Result<void>() : std::unexpected(stored.error());
   }
-  // Any node may do this, because it may be the only one that has the backup key.
+  // If the keys came from the restore copy, write them back to their own record. Any node may do this, not
+  // just the leader, because it may be the only node that has the backup key.
   if (stored->is_from_copy) {
     auto written = write(*stored->keys, stored->version);
     if (written) {

@@ -27,7 +27,8 @@ namespace parley::operations {
 
 struct KeyStoreSettings {
   std::shared_ptr<const tls::Keyring> keyring;  // Null if the node runs without TLS.
-  // True if the node accepts peers without TLS. It then seals nothing, because those peers could not read it.
+  // True if the node accepts peers without TLS. The node then stores the keys unsealed, because those peers
+  // have no cluster key with which to decrypt a sealed record.
   bool accepts_plaintext = false;
   // Returns the secret in `backup-key-file`, or empty text if there is none.
   std::function<std::string()> read_backup_key = [] { return std::string(); };
@@ -42,7 +43,8 @@ class KeyStore final : public Task {
   // Returns the keys, and creates them if the cluster has none. Fails with KEYS_UNREADABLE if this node can
   // decrypt neither the record nor the restore copy.
   [[nodiscard]] base::Result<KeysPtr> get(node::ReadMode mode);
-  // Reads only this node's state, and writes nothing.
+  // Returns the condition of the keys, for example absent or unreadable. Unlike get(), it never creates keys,
+  // and it always reads this node's local state.
   [[nodiscard]] base::Result<State> state();
   // Replaces keys that get() cannot decrypt with new ones, and returns whether it did. Does nothing during a
   // CA rotation, in which the nodes do not all have the same cluster keys.

@@ -19,7 +19,8 @@ class IntegrationKeys {
  public:
   static constexpr std::size_t kRootKeyBytes = 32;
 
-  // `contact` is the address that this node names in its requests to push services. It is not stored.
+  // Creates new random keys. `contact` is the e-mail address or URL at which a push service's operator can
+  // reach the sender of the pushes. It is not part of encoded().
   [[nodiscard]] static std::shared_ptr<const IntegrationKeys> generate(const web_push::Contact& contact);
   // Returns null if `bytes` is not a result of encoded().
   [[nodiscard]] static std::shared_ptr<const IntegrationKeys> decode(std::string_view bytes,
@@ -32,7 +33,7 @@ class IntegrationKeys {
   // Returns the public half of the VAPID key, in base64url.
   [[nodiscard]] const std::string& push_key() const { return push_key_; }
   [[nodiscard]] web_push::VapidSigner& push_signer() const { return push_signer_; }
-  // `salt` is the hook's `secret` column.
+  // Derives a hook's signing secret from the root key and `salt`, which is the hook's `secret` column.
   [[nodiscard]] webhooks::SigningSecret signing_secret(const chat::LinkHash& salt) const;
 
  private:

@@ -53,7 +53,7 @@ void TestPushSender::send(const chat::PushSubscription& subscription, node::Dead
     finish({.at_unix_ms = started.unix_ms, .problem = std::string(kOutdatedSubscription)}, std::move(reply));
     return;
   }
-  // A test that arrived much later would only confuse its user.
+  // Use a short time to live, because a test push that arrived much later would only confuse the user.
   auto request = make_push_request(target, test_notification_for(target), **keys, started.unix_ms / 1'000,
                                    {.time_to_live = std::chrono::minutes(5)});
   if (!request) {

@@ -33,8 +33,10 @@ class TestPushSender {
   void finish(const service::DeliveryAttempt& attempt, Reply reply);
 
   const DeliveryContext context_;
-  std::mutex mutex_;                                              // Guards the members below.
-  std::map<chat::SubscriptionId, std::int64_t> recent_tests_ms_;  // The steady times of the recent tests.
+  std::mutex mutex_;  // Guards the members below.
+  // When each recently tested subscription was last tested, by the steady clock. Enforces
+  // kMinTestInterval_ms.
+  std::map<chat::SubscriptionId, std::int64_t> recent_tests_ms_;
   std::size_t running_tests_ = 0;
 };
 

@@ -271,8 +271,9 @@ void convert(const DeliveryAttempt& attempt, v1::Delivery& out) {
   out.set_message_id(attempt.message.value());
   out.set_http_status(attempt.http_status);
   out.set_duration_ms(attempt.duration_ms);
-  // The text can quote another server, for example its certificate. A client would reject the whole response
-  // if the text were not UTF-8, and a node's list of deliveries must fit into one response to another node.
+  // The problem text can contain any bytes from another server, for example from its certificate. Escape
+  // invalid UTF-8, because a client would reject the whole response otherwise. Also cut the text, because a
+  // node's list of deliveries must fit into one response to another node.
   constexpr std::size_t kMaxProblemChars = 500;
   const std::string problem = base::escape_invalid_utf8(attempt.problem);
   out.set_problem(std::string(base::utf8_prefix(problem, kMaxProblemChars)));

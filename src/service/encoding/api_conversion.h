@@ -16,7 +16,7 @@
 namespace parley::service {
 
 void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms);
-// Returns the value of `Session.id`.
+// Formats a session's id as the hexadecimal text that the API returns in the field `Session.id`.
 [[nodiscard]] std::string format_session_id(chat::SessionId id);
 void convert(const chat::Account& account, v1::Account& out);
 // Converts the message as `viewer` sees it. Only the sender sees the request id.

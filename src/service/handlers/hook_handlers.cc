@@ -22,7 +22,8 @@ base::Result<void> check_hook_url_size(std::string_view url) {
   return check_field(url.size() <= chat::kMaxUrlBytes, "url", "at most 2048 bytes");
 }
 
-// Validates everything except where the URL leads. Returns the command without its secret.
+// Validates the request, except that it does not apply the address rules to the URL: check_outgoing_url()
+// does that later. Returns the CreateHook command, to which the caller must still add the hook's secret.
 base::Result<chat::CreateHook> check_new_hook(const v1::CreateHookRequest& request) {
   const int kind = request.kind();
   const bool is_incoming = kind == v1::HOOK_KIND_INCOMING;
@@ -127,8 +128,9 @@ void create_hook(const CallPtr<v1::CreateHookRequest, v1::CreateHookResponse>& c
   if (fail_if_error(*call, command)) {
     return;
   }
-  // Check the caller's rights before the state machine does, because deriving a signing secret can create the
-  // cluster's keys.
+  // Check that the caller is an admin here, although the state machine checks it again. Deriving the hook's
+  // signing secret creates the cluster's root key on first use, and only an admin should be able to cause
+  // that.
   read_as_admin(call, [call, hook = *command](chat::Reader&, const node::AsOf&) {
     if (!fail_if_error(
             *call, check_format(*call, kIntegrationsFormat),
@@ -155,8 +157,9 @@ void update_hook(const CallPtr<v1::UpdateHookRequest, v1::UpdateHookResponse>& c
     return;
   }
   read_as_admin(call, [call, command = std::move(command)](chat::Reader& reader, const node::AsOf&) mutable {
-    // An unknown hook is left to the state machine, because this call could be the retry of a write that
-    // succeeded before the hook was deleted.
+    // If the hook does not exist, propose the command anyway and let the state machine decide. This call
+    // could be the retry of a write that succeeded before the hook was deleted, and must then get that
+    // write's result.
     if (find_hook_kind(reader, command.hook) == chat::HookKind::incoming) {
       command.url.reset();
     } else if (fail_if_error(*call, check_field(!command.url->empty(), "url", "absent or not empty"),

@@ -40,7 +40,8 @@ base::Error payload_error(const webhooks::Refusal& refusal) {
   return error;
 }
 
-// Returns the request's command, without its request key, its hook and the online members for @here.
+// Converts the request into a command. The caller must still fill in the command's request key, its hook and
+// the online members that @here mentions.
 base::Result<chat::PostHookMessage> convert_hook_post(const v1::PostToHookRequest& request) {
   const std::string& key = request.idempotency_key();
   if (auto checked =
@@ -122,8 +123,9 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
       fail(result ? call_->error_for_verdict(*result) : result.error());
       return;
     }
-    // The position is the message's id, unless the post repeated an idempotency key. The result does not say
-    // whether it did.
+    // The result's position is the new message's id, unless the post repeated an idempotency key and so
+    // created no message. The result does not distinguish these cases, so no message id is recorded for a
+    // post with a key.
     const bool has_key = !call_->request().idempotency_key().empty();
     record({.has_succeeded = true, .message = chat::MessageId(has_key ? 0 : result->position.value())});
     call_->response().set_position(result->position.value());
@@ -153,16 +155,18 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
   const std::int64_t started_at_unix_ms_ = call_->node().server_time_unix_ms();
   const base::RequestId request_id_;
   const chat::LinkHash secret_;
-  // An unusable payload is reported only once the hook has been found. A sender with a wrong URL thus learns
-  // about the URL first, and the refusal appears among the hook's deliveries.
+  // The command that was converted from the payload, or the reason why the payload is unusable. That error is
+  // reported only after the hook has been found, so that a sender with a wrong URL gets the error about the
+  // URL first, and so that the refusal can be listed among the hook's deliveries.
   base::Result<chat::PostHookMessage> command_;
   chat::HookId hook_;  // Set once the hook has been found.
 };
 
 }  // namespace
 
-// The payload is converted on the calling thread. The gateway passes a large request on a worker thread, so
-// the conversion delays neither consensus nor the threads that read the state.
+// Converts the payload to Markdown on the calling thread, which can take long for a large payload. The
+// gateway calls this function on a worker thread if the request is large, so the conversion delays neither
+// consensus nor the threads that read the state.
 void post_to_hook(const PostToHookCall& call) {
   const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
   if (fail_if_error(*call, request_id)) {

@@ -3,7 +3,8 @@
 namespace parley::service {
 
 base::Result<IntegrationsApi*> integrations_of(const CallBase& call) {
-  // A call can outlive the Service, and the IntegrationsApi need not exist for that long.
+  // A call can still be running after the Service has stopped. The IntegrationsApi may have been destroyed by
+  // then, so it must not be used.
   if (call.service().stopping) {
     return std::unexpected(shutting_down());
   }

@@ -23,7 +23,7 @@ base::Result<std::vector<chat::AccountId>> nobody_unless_state_is_broken(const b
   return std::vector<chat::AccountId>();
 }
 
-// Like online_members(), for the author and the room of a session's message.
+// Like online_members(), but looks up the author from `session` and the room from `target`.
 base::Result<std::vector<chat::AccountId>> online_members_for(const node::ChatNode& node,
                                                               chat::Reader& reader,
                                                               const chat::SessionHash& session,

@@ -130,7 +130,8 @@ void fill_push_device(const CallBase& call, const chat::PushDevice& device, v1::
   out.set_current(is_callers_session(call, subscription.session));
 }
 
-// If `id` is none, returns the subscription of the caller's own session.
+// Returns the subscription `id` of `account`. If `id` is none, returns the subscription of the caller's
+// session.
 base::Result<chat::PushSubscription> find_own_subscription(const CallBase& call, chat::Reader& reader,
                                                            chat::AccountId account, chat::SubscriptionId id) {
   const auto devices = reader.push_devices(account);

@@ -63,7 +63,8 @@ std::vector<ByteRole> find_byte_roles(std::string_view line) {
                          .text = collect_roles,
                          .debug_log = nullptr,
                          .syntax = nullptr};
-  // The parser fails only if it runs out of memory. The rest of the line then counts as hidden.
+  // The result is ignored, because the parser fails only if it runs out of memory. The bytes that it has not
+  // reached then keep their initial role, ByteRole::hidden.
   md_parse(input.data(), static_cast<MD_SIZE>(input.size()), &parser, &collector);
   return {collector.roles.begin() + kParagraphStart.size(), collector.roles.end()};
 }

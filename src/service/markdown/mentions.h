@@ -18,8 +18,9 @@ namespace parley::service {
 // The web app must find the same names. Both are tested against tests/service/mention_examples.json.
 [[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);
 
-// Returns the mentions of `body` in the form in which a command carries them. The caller must fill in
-// `online` if `here` is set.
+// Returns the mentions of `body` in the form in which a command carries them. If `body` contains @here, the
+// result has `here` set, and the caller must then fill in the result's `online` with the accounts that are
+// online.
 [[nodiscard]] chat::Mentions parse_mentions(std::string_view body);
 
 }  // namespace parley::service

@@ -10,8 +10,8 @@
 namespace parley::service {
 namespace {
 
-// A push holds less text than this. The limit also bounds the time that a message with very many fences
-// takes.
+// Only this many bytes at the start of a message are converted, which is more text than a push can hold. The
+// limit also bounds the conversion time of a message with very many code fences.
 constexpr std::size_t kMaxConvertedBytes = 4UL * 1024;
 constexpr std::string_view kWordJoiner = "\xe2\x81\xa0";  // U+2060
 constexpr std::string_view kLanguageCharacters =
@@ -24,7 +24,7 @@ std::size_t skip_characters(std::string_view text, std::string_view characters, 
   return std::min(text.find_first_not_of(characters, from), text.size());
 }
 
-// Cuts `text` between two characters.
+// Returns the first kMaxConvertedBytes of `text`, or slightly fewer so that no UTF-8 character is split.
 std::string_view converted_prefix(std::string_view text) {
   std::size_t size = std::min(text.size(), kMaxConvertedBytes);
   while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0U) == 0x80U) {
@@ -50,7 +50,8 @@ bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
     return false;
   }
   if (run.marker == '_') {
-    // "__init__" and "_x_" count as identifiers.
+    // Two underscores ("__init__"), or underscores around a single character ("_x_"), are taken as part of an
+    // identifier, and open no emphasis.
     return run.length() == 1 && !after.substr(1).starts_with('_');
   }
   if (run.marker == '~') {
@@ -167,7 +168,9 @@ std::string plain_text(std::string_view body) {
   for (const std::string_view line : lines_outside_code_blocks(source)) {
     const auto start = static_cast<std::size_t>(line.data() - source.data());
     text.append(" ").append(code_of_block(source.substr(consumed, start - consumed))).append(" ");
-    // If the body was cut inside a code block, the block's opening fence is reported as prose.
+    // `source` may be only the beginning of the body. If it ends inside a code block, the block has no
+    // closing fence, so lines_outside_code_blocks() returns its opening fence as an ordinary line. Remove the
+    // backticks from that line.
     const bool is_cut_fence = source.size() < body.size() && line.starts_with("```");
     append_prose_line(is_cut_fence ? line.substr(skip_characters(line, "`")) : line, text);
     consumed = start + line.size();

@@ -66,8 +66,9 @@ bool can_close_at(const MarkedLine& line, std::size_t at) {
          !is_unicode_space(code_point_before(line, at)) && !is_one_of(line.before(at), "/\\(*~");
 }
 
-// Returns the part of `run` that markers can surround, which may be empty. An end that has to move stops only
-// at a space, so that a marker never lands inside a URL.
+// Returns the part of `run` that emphasis markers can surround, which may be empty. If a marker is not
+// allowed at the start or the end of `run`, that boundary moves inwards to a space where one is allowed. It
+// stops only at spaces, so that a marker never lands inside a URL.
 ByteRange narrow_to_words(const MarkedLine& line, ByteRange run, bool follows_marker) {
   ByteRange words = run;
   const auto is_start = [&](std::size_t at) {

@@ -51,14 +51,15 @@ class LiteralEscaper {
   }
 
  private:
-  // These two functions accept a subset of what the node takes for a URL, and so skips when it looks for
-  // mentions.
+  // These two functions detect URLs, in which an "@" needs no escaping because the node skips URLs when it
+  // looks for mentions. They must therefore accept only text that the node also takes for a URL.
   [[nodiscard]] bool starts_url(std::size_t at) const {
     return is_one_of(line_.before(at), " \t([<\"'*~") && starts_with_web_scheme(text_.substr(at));
   }
   static bool continues_url(char c) { return is_ascii(c) && c > ' ' && !is_one_of(c, "\"<>`|\x7f"); }
 
-  // A single backtick after a letter counts as an apostrophe.
+  // Whether the backtick at `at` could start or end inline code. A single backtick after a letter or digit is
+  // taken for an apostrophe.
   [[nodiscard]] bool could_delimit_code(std::size_t at) const {
     return has_several_backticks_ && (!is_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
   }
@@ -78,7 +79,8 @@ class LiteralEscaper {
       case '~':
         return next == '~';
       case '*':
-        // Within emphasized text, an asterisk could also close the emphasis too early.
+        // Escape the last asterisk of a run if it could open emphasis. Within emphasized text, always escape
+        // it, because it could close that emphasis too early.
         return next != '*' && (line_.marks[at].style != Style{} || could_open_with_asterisks(at));
       case '_':
         return at < last_underscore_ && previous != '_' && next != '_' && !is_space(next) &&
@@ -88,7 +90,7 @@ class LiteralEscaper {
     }
   }
 
-  // `at` is the last asterisk of a run.
+  // Whether the run of asterisks that ends at `at` could start emphasis.
   [[nodiscard]] bool could_open_with_asterisks(std::size_t at) const {
     const char next = line_.at(at + 1);
     if (at == last_asterisk_ || is_space(next)) {
@@ -97,8 +99,8 @@ class LiteralEscaper {
     return line_.before(at) == '*' || !is_ascii(next) || (follows_boundary(at) && !is_one_of(next, "./,)"));
   }
 
-  // Whether emphasis could start at `at`. It can after a slash only in a list of names, such as
-  // "@ann/*@bob*".
+  // Whether the text before `at` allows emphasis to start there. A preceding slash allows this only in a list
+  // of mentions, such as "@ann/*@bob*".
   [[nodiscard]] bool follows_boundary(std::size_t at) const {
     constexpr std::size_t kLongestMention = 34;
     const char previous = line_.before(at);

@@ -13,7 +13,9 @@
 
 namespace parley::webhooks {
 
-inline constexpr std::string_view kBacktickSubstitute = "\u02cb";  // The modifier letter grave accent.
+// Replaces a literal backtick, which it resembles. It is the Unicode character "modifier letter grave
+// accent".
+inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 
 // Returns the text of `line`, in which no literal byte can start or end formatting, a named link or a
 // mention. A URL in literal text remains a working link.

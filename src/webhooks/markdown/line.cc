@@ -13,8 +13,8 @@
 namespace parley::webhooks {
 namespace {
 
-// The web app shows no link whose label exceeds 200 UTF-16 units. The difference leaves space for emoji and
-// word joiners.
+// The web app shows no link whose label exceeds 200 UTF-16 units. This limit is lower, because an emoji takes
+// two units, and escaping may insert word joiners (U+2060) into the label.
 constexpr std::size_t kLongestLabelChars = 150;
 constexpr std::size_t kShortenedUrlChars = 60;
 
@@ -29,7 +29,8 @@ void append_markup(MarkedLine& line, std::string_view markup, Style style) {
 }
 
 void append_code(MarkedLine& line, const Span& span) {
-  // Backticks open no code directly after a letter, and would merge with those of preceding code.
+  // A backtick directly after a letter or digit does not start inline code, and one directly after another
+  // backtick would merge with it. In these cases, insert an invisible word joiner first.
   const char previous = line.before(line.text.size());
   if (is_alphanumeric(previous) || !is_ascii(previous) || previous == '`') {
     append_literal(line, kWordJoiner, {});
@@ -106,7 +107,9 @@ void append_link(MarkedLine& line, const Span& span, bool is_before_space) {
   }
 }
 
-// `following` is the text after the mention.
+// Appends the span as a mention, or as literal text if it contains characters that no account name has.
+// `following` is the text after the mention. If that text could be read as part of the name, a word joiner is
+// added to end the name.
 void append_mention(MarkedLine& line, const Span& span, std::string_view following) {
   if (!std::ranges::all_of(span.text, is_name_character)) {
     append_literal(line, "@" + span.text, span.style);
@@ -128,7 +131,8 @@ std::string render_line(std::span<const Span> spans) {
     const Span& span = spans[index];
     std::string_view following;
     if (index + 1 < spans.size()) {
-      // Any span other than literal text starts with a markup character, or with a letter of a URL.
+      // If the next span is not literal text, it starts with a markup character or with a letter of a URL.
+      // "[" is used as a stand-in for either.
       following = spans[index + 1].kind == SpanKind::literal ? std::string_view(spans[index + 1].text) : "[";
     }
     switch (span.kind) {

@@ -11,8 +11,10 @@
 namespace parley::webhooks {
 
 struct ByteMark {
-  bool is_literal = false;   // The byte must not act as markup.
-  bool is_attached = false;  // The byte continues a link, code or a mention, so no marker may precede it.
+  bool is_literal = false;  // The byte must not act as markup.
+  // The byte continues a link, code or a mention, so no emphasis marker such as "*" may be inserted before
+  // it.
+  bool is_attached = false;
   Style style;
 };
 
@@ -25,7 +27,7 @@ struct MarkedLine {
     marks.insert(marks.end(), bytes.size(), mark);
   }
 
-  // Both ends of the line count as spaces.
+  // These functions return the byte at or before `index`, or a space if that place is outside the line.
   [[nodiscard]] char at(std::size_t index) const { return index < text.size() ? text[index] : ' '; }
   [[nodiscard]] char before(std::size_t index) const { return index > 0 ? at(index - 1) : ' '; }
 };

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kNoticeSeparator = "\n\n";
 constexpr std::size_t kNoticeBytes = kNoticeSeparator.size() + kCutNotice.size();
-// A cut moves back by at most this much to reach the end of a line or a word.
+// Text that is too long is cut at the end of a line or a word, if that loses at most this many more bytes.
 constexpr std::size_t kLongestRetreatBytes = 500;
 constexpr std::string_view kShortestFence = "```";
 
@@ -48,7 +48,8 @@ std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
 
 std::size_t least_rendered_bytes(const Span& span) { return std::max(span.text.size(), span.url.size()); }
 
-// Links and mentions are never split, because a part of one would lead somewhere else.
+// Returns the beginning of `spans`, with at most `max_bytes` of text. The last span may be cut short. A link
+// or a mention is dropped instead, because a part of one would lead somewhere else.
 std::vector<Span> first_spans(std::span<const Span> spans, std::size_t max_bytes) {
   std::vector<Span> kept;
   for (const Span& span : spans) {
@@ -181,7 +182,8 @@ void MarkdownWriter::add_code_block(std::string_view code, std::string_view lang
   });
 }
 
-// Code blocks are picked out, so that neither a cut nor a missing fence can leave one open.
+// Passes each fenced code block to add_code_block(), which always writes a closing fence. So no block stays
+// open if the message is truncated, or if the input lacks the closing fence.
 void MarkdownWriter::add_markdown(std::string_view markdown) {
   const std::string cleaned = is_full() ? "" : clean_text(markdown);
   if (base::is_blank(cleaned)) {
@@ -211,7 +213,8 @@ void MarkdownWriter::end_line() {
     const std::string prefix = std::exchange(prefix_.first, prefix_.others);
     std::string line = prefix + render_line(line_);
     if (prefix.starts_with('#') && base::trimmed(line).ends_with('#')) {
-      line += kWordJoiner;  // A line that ends with "#" would not count as a heading.
+      // A heading that ends with "#" would not be shown as a heading, so end it with an invisible character.
+      line += kWordJoiner;
     }
     write(line, [&](std::size_t max_bytes) { return shortened_line(prefix, line_, max_bytes); });
   }

@@ -28,8 +28,8 @@ struct LinePrefix {
   std::string others;
 };
 
-// Accepts any bytes as text: it removes control characters, and spells out bytes that are not UTF-8. Blank
-// lines at both ends of the message are dropped.
+// The methods accept any bytes as text. The writer removes control characters, and replaces bytes that are
+// not valid UTF-8 with visible escape sequences. It drops blank lines at both ends of the message.
 class MarkdownWriter {
  public:
   // `max_bytes` must leave space for kCutNotice.
@@ -50,7 +50,8 @@ class MarkdownWriter {
   void end_paragraph();
   // Ends the current line, and sets the prefix of the following lines.
   void set_prefix(LinePrefix prefix);
-  // Sets text that is written directly before the next content, and only if there is any.
+  // Sets text to write directly before the next content, such as an attachment's color marker. If no content
+  // follows, the text is not written.
   void set_lead(std::string_view text) { lead_ = text; }
   // Like set_lead(), but the text is written only between two pieces of content on the current line.
   void set_separator(std::string_view text) { separator_ = text; }

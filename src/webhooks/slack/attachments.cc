@@ -50,7 +50,8 @@ std::string_view nearest_circle(Rgb color) {
       ->second;
 }
 
-// Returns a circle and a space, or nothing if `color` is not a color.
+// Returns the circle emoji that is closest to an attachment's `color`, followed by a space. Returns an empty
+// string if `color` is not valid.
 std::string_view color_marker(std::string_view color) {
   if (color == "good" || color == "warning" || color == "danger") {
     return color == "good" ? "🟢 " : color == "warning" ? "🟡 " : "🔴 ";
@@ -67,7 +68,8 @@ bool is_formatted(const Json& attachment, std::string_view part) {
   });
 }
 
-// Templates often leave blank lines around their text, so each part is trimmed.
+// Writes the attachment's text field `name`. The text is trimmed, because the message templates of senders
+// often leave blank lines around it.
 void write_part(const Conversion& conversion, const Json& attachment, const char* name) {
   conversion.add_mrkdwn(base::trimmed(text_member(attachment, name)), is_formatted(attachment, name));
   conversion.writer.end_line();
@@ -128,7 +130,8 @@ void write_attachment(const Conversion& conversion, const Json& attachment) {
   const auto blocks = list_member(attachment, "blocks");
   const bool is_complete =
       blocks.empty() ? writer.content_count() > count_before : write_blocks(conversion, blocks);
-  // The fallback summarizes the other parts, and is often a copy of the pretext.
+  // The fallback summarizes the other parts, so write it only if they were empty or could not all be
+  // converted. Skip it if it merely repeats the pretext.
   if (!is_complete && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
     write_part(conversion, attachment, "fallback");
   }

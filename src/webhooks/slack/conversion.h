@@ -1,4 +1,5 @@
-// What the converters for the parts of one payload share.
+// A Conversion holds the output writer and the options for converting one Slack payload to Markdown. The
+// converters for the payload's text, blocks and attachments share it.
 #pragma once
 
 #include <string>

@@ -19,7 +19,7 @@ constexpr std::size_t kAbsent = std::string_view::npos;
 constexpr std::string_view kSlackFence = "```";
 constexpr std::string_view kEmphasisMarkers = "*_~";
 
-// What a byte of a line starts.
+// The kind of Slack markup that begins at a given byte of a line, or `none` for plain text.
 enum class Syntax : std::uint8_t { none, emphasis_marker, double_asterisk, code, reference, name };
 
 // Returns the length of the "<…>" at the start of `text`, or 0. The search stops at the next "<", so no byte
@@ -80,7 +80,8 @@ bool is_word_boundary(std::string_view line, std::size_t at) {
                                   });
 }
 
-// Finds the syntax in one line. An emphasis marker counts only once its partner is found.
+// Finds where Slack markup begins in one line. An opening emphasis marker counts as markup only if a matching
+// closing marker follows.
 class LineScanner {
  public:
   LineScanner(std::string_view line, const MrkdwnOptions& options)
@@ -95,7 +96,8 @@ class LineScanner {
   }
 
  private:
-  // Returns the number of bytes that hold no further syntax.
+  // Records the markup that begins at `at`, if any. Returns the number of bytes that the scan can skip from
+  // there, or 0 for a byte of plain text.
   std::size_t scan_at(std::size_t at) {
     const std::string_view rest = line_.substr(at);
     const auto record = [&](Syntax syntax, std::size_t length) {
@@ -136,7 +138,8 @@ class LineScanner {
     }
   }
 
-  // Paths and URLs are excluded, so that a pattern with several asterisks stays as it was typed.
+  // Whether a word starts at `at`, so that emphasis or a mention could begin there. No word starts inside a
+  // URL or after a slash or backslash, so that a file pattern with several asterisks stays as it was typed.
   [[nodiscard]] bool starts_word(std::size_t at) const {
     return !is_in_url_ && (at == 0 || (is_word_boundary(line_, at - 1) && !is_one_of(line_[at - 1], "/\\")));
   }
@@ -149,8 +152,8 @@ class LineScanner {
   bool is_in_url_ = false;
 };
 
-// Removes `count` quote markers from the start of `line`, if it has that many. Senders do not always escape
-// them.
+// Removes `count` quote markers from the start of `line`, if it has that many. A marker is "&gt;", as Slack's
+// format specifies, or a plain ">", because not all senders escape it.
 bool take_quote_markers(std::string_view& line, int count) {
   std::string_view rest = line;
   for (; count > 0; --count) {

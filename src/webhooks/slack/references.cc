@@ -24,7 +24,9 @@ std::string_view take_until(std::string_view& text, char separator) {
   return part;
 }
 
-// Relative forms such as "yesterday" would soon be wrong, so their tokens get an absolute date too.
+// Formats `time` for one placeholder of a Slack date format, such as {date_short}. For the "_pretty"
+// placeholders Slack shows relative forms such as "yesterday". Those would soon be wrong in a stored message,
+// so they get an absolute date here.
 std::optional<std::string> format_date_token(std::string_view token, const std::tm& time) {
   if (token == "date_num") {
     return fmt::format("{:%Y-%m-%d}", time);
@@ -160,7 +162,8 @@ std::optional<Span> parse_reference(std::string_view content, const IdResolver& 
   if (target.starts_with('!')) {
     return parse_special_reference(id, label);
   }
-  // A template whose URL variable is not set produces "<|label>".
+  // Also accept a link without a URL, "<|label>". A sender's message template produces that if its variable
+  // for the URL is not set.
   if (has_url_scheme(target) || (target.empty() && !label.empty())) {
     return Span{.kind = SpanKind::link, .text = label, .url = target};
   }

@@ -24,7 +24,8 @@ struct IdResolver {
 [[nodiscard]] Span user_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span channel_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span group_reference(std::string_view id, std::string_view label);
-// Converts "channel" and "everyone" to @all, and "here" to @here. Returns nullopt for any other range.
+// Converts Slack's mentions of a whole channel: `range` "channel" or "everyone" becomes @all, and "here"
+// becomes @here. Returns nullopt for any other value.
 [[nodiscard]] std::optional<Span> broadcast_reference(std::string_view range);
 
 struct DateReference {
@@ -34,12 +35,12 @@ struct DateReference {
   std::string fallback;
 };
 
-// Slack shows a date in each reader's time zone, but a stored message is the same for everyone, so this uses
-// UTC. It uses the fallback if the time or a token is not valid.
+// Formats the date in UTC. Slack uses each reader's time zone, but a stored message is the same for everyone.
+// Returns the text `date.fallback` if the time, or a token in `date.format`, is not valid.
 [[nodiscard]] Span date_reference(const DateReference& date);
 
-// Converts the text between "<" and ">" in mrkdwn. Returns nullopt if the text is no reference, as in
-// "<nil>".
+// Converts a reference in mrkdwn, given as the text between "<" and ">". Returns nullopt if that text is not
+// in one of Slack's forms of reference, as in "<nil>".
 [[nodiscard]] std::optional<Span> parse_reference(std::string_view content, const IdResolver& resolver);
 
 }  // namespace parley::webhooks

@@ -42,7 +42,8 @@ class DeliverySetup {
     return bot;
   }
 
-  // `hook` needs only its kind, its bot, and the fields that restrict it.
+  // Creates a hook. The caller sets its kind, its bot and any filters, such as `room`. This function fills in
+  // the rest.
   HookId create_hook(CreateHook hook) {
     hook.request = harness_.new_request_key();
     hook.principal = admin_.principal();

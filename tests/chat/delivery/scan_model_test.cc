@@ -60,10 +60,12 @@ class ScanModel {
     }
   }
 
-  // Scans the whole history in scans of the given limits, and returns the number of notices.
+  // Scans the whole history in steps that are bounded by `limits`, and checks that each scan returns the
+  // notices that the model expects. Returns the total number of notices.
   std::size_t compare(const ScanLimits& limits) {
     Reader& reader = harness_.read();
-    // The levels are read from the state, because a Sweep resets a level some time after its member has left.
+    // Copy the notification levels from the state instead of modeling them. A Sweep resets the level of a
+    // member who has left a room, at a time that the model does not predict.
     levels_.clear();
     for (const testing::User& user : users_) {
       const Preferences preferences = reader.preferences(user.id).value();
@@ -363,7 +365,8 @@ TEST(DeliveryScanModel, ScansOfEverySizeMatchTheModel) {
   };
   const std::uint64_t first_seed = setting("PARLEY_SEED", 1);
   const std::uint64_t runs = setting("PARLEY_RUNS", 9);
-  // With the second limits, the activity items for @all are deferred. With the third, almost all items are.
+  // The seeds take turns with these three sets of limits. The second set makes the state machine defer the
+  // activity items for @all, and the third makes it defer almost all activity items.
   constexpr std::array kLimits = {FormatLimits(), FormatLimits{.max_members_notified_at_once = 1},
                                   FormatLimits{.item_budget_per_second = 5, .max_items_outside_budget = 0}};
   std::size_t notices = 0;

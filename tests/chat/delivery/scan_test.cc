@@ -162,7 +162,8 @@ TEST_F(DeliveryQueriesTest, BurstBecomesOnePushThatShowsTheNewestMessage) {
 TEST_F(DeliveryQueriesTest, BadgeCountsUnreadDirectMessagesFromOlderAndNewerAccounts) {
   const MessageId thread = post(cat, {.recipient = "bob"});
   post(cat, {.recipient = "bob", .thread = thread});
-  harness.delete_messages(ann, {write_to_bob()});  // Bob still sees this message.
+  // Ann deletes this message only from her own view, so it still counts as unread for Bob.
+  harness.delete_messages(ann, {write_to_bob()});
   harness.mark_read(bob, {write_to_bob()});
   post(bob, {.recipient = "cat"});
   post(bob, {.recipient = "bob"});
@@ -372,7 +373,8 @@ TEST_F(DeliveryQueriesTest, ScanCostsMessagesPlusMembers) {
       setup.subscribe(members.back());
     }
   };
-  // Sends the messages and scans them. Returns the number of notices, and leaves the cost in the tracer.
+  // Sends `count` messages, scans them, and returns the number of notices. Afterwards `tracer` holds the
+  // scan's SQL statements and its number of SQLite steps.
   const auto scan_new_messages = [&](int count) {
     const ScanRequest request{.after = harness.position(),
                               .known_receivers_version = scan({}).receivers_version};

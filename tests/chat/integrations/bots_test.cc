@@ -314,7 +314,8 @@ TEST_F(Bots, ABotLosesAccessToARoomFromWhichItIsRemoved) {
       post(bob_, {.body = "budget", .files = {upload(bob_)}, .mentions = Mentions{{bot_.name}}});
   expect_done<SaveMessage>(bot_, message);
   SearchIndex index("");
-  // Counts the results of each query that shows `message` to the bot.
+  // Runs each kind of query through which the bot can find `message`, and returns the number of results of
+  // each.
   const auto counts = [&] {
     Reader& reader = harness_.read();
     while (index.advance(reader).value() != SearchIndex::Progress::complete) {

@@ -22,7 +22,8 @@ class IntegrationFixture : public TeamFixture {
     administer<SetBotRoom>(bot_.id, room_);
   }
 
-  // Applies an admin's command as Ann, and retries it. `fields` are the command's fields after its origin.
+  // Applies an admin's command as Ann, and then applies it again to check that a retry has no effect.
+  // `fields` are the command's fields that follow `origin`.
   template <class Kind>
   CommandResult as_admin(auto... fields) {
     return run_as<Kind>(ann_, Origin{.address = "192.0.2.1"}, std::move(fields)...);
@@ -71,7 +72,7 @@ class IntegrationFixture : public TeamFixture {
             .body = body,
             .mentions = Mentions{}};
   }
-  // Returns the reply to the call that `message` caused.
+  // Returns the command that posts the bot's reply after `hook` was called for `message`.
   PostHookMessage hook_reply(HookId hook, MessageId message, const std::string& body = "done") {
     return {.request = harness_.new_request_key(),
             .hook = hook,

@@ -31,8 +31,8 @@ class Alerts(HookTest):
 
     def test_every_alert_arrives_while_leaders_are_killed(self) -> None:
         self.start_chat(3)
-        # Each node has its own Alertmanager and hook. At every kill, one of them loses its node, and two post to nodes
-        # that have no leader.
+        # Each node has its own Alertmanager and hook. Killing the leader thus tests two cases at once: one Alertmanager
+        # posts to a dead node, and the other two post to nodes that have no leader.
         senders = [self.start_alertmanager(self.create_incoming_hook()[1], node) for node in self.nodes.ids]
         fired: list[str] = []
 

@@ -110,7 +110,8 @@ class Push(PushTest):
         def is_queue_empty() -> bool:
             return not any(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids)
         try:
-            # Ask the nodes first, because comparing all pushes takes enough CPU time to delay the remaining ones.
+            # Check the nodes' queue metric first. missing() uses so much CPU time that calling it earlier would delay
+            # the pushes that are still queued.
             wait_until(lambda: is_queue_empty() and not self.missing(), "a push for every due notification", 300)
         except AssertionError as failure:
             missing = self.missing()
@@ -182,7 +183,9 @@ class Push(PushTest):
         return clusters
 
     def bench(self, cluster: Cluster) -> Any:
-        """The benchmark sends between accounts of its own, which have no subscriptions."""
+        """Runs `parley bench send` and returns its report. The benchmark uses its own accounts, which have no
+        subscriptions.
+        """
         report = self.cli("--json", "--servers", cluster.client_addresses(), "bench", "send", "--seconds", 4, "--warmup", 1)
         return json.loads(report.splitlines()[-1])
 

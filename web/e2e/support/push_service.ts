@@ -18,7 +18,8 @@ const kProgram = fileURLToPath(new URL('../../../tests/web_push/push_service.mjs
 
 declare const subscribeAtService: (serverKey: number[]) => Promise<PushSubscriptionJSON>;
 
-// Runs in the page. The subscription is kept in localStorage, so that other pages of the browser find it too.
+// Runs in the page, and replaces the browser's PushManager methods with fakes that subscribe at the test's
+// push service. The subscription is kept in localStorage, so that the browser's other pages find it too.
 function replacePushManager(): void {
   const current = (): Promise<PushSubscription | null> => {
     const stored = JSON.parse(localStorage.getItem('test.subscription') ?? 'null') as {
@@ -47,7 +48,7 @@ function replacePushManager(): void {
 }
 
 export class PushService {
-  private endpoint = ''; // Of the newest subscription.
+  private endpoint = ''; // The URL of the newest subscription.
 
   private constructor(
     private readonly folder: string,

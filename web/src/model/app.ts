@@ -196,7 +196,8 @@ class ParleyApp implements RunningApp {
           this.account.value = session.kind === 'signed_in' ? this.#signIn(store, session.id) : undefined;
         });
       }),
-      // Loading the integrations starts the part of the model that maintains the push subscription.
+      // Once an account has asked for pushes in this browser, load the integrations right away, because they
+      // contain the code that keeps the push subscription up to date.
       effect(() => {
         if (this.settings.pushAccount.value !== '') untracked(() => void this.integrations());
       }),

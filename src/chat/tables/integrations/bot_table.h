@@ -31,8 +31,8 @@ class BotTable {
       : sql_(db, format, StateFormat::seventh), bots_(cache_limit) {}
   void clear_cache() { bots_.clear(); }
 
-  // Also finds a deleted bot. Its row is kept, so that its messages stay marked as a bot's. The result is
-  // cached.
+  // Returns the bot's row, even if the bot is deleted. The row of a deleted bot is kept so that its messages
+  // stay marked as a bot's. The result is cached.
   [[nodiscard]] std::optional<BotRow> find(AccountId account);
   // Returns the bots that are not deleted, in id order.
   [[nodiscard]] std::vector<BotRow> all_alive();

@@ -25,7 +25,8 @@ std::vector<DeliveryQueries::Send> DeliveryQueries::sends(Position after, Positi
       after, until, limit);
 }
 
-// Each edit stores the text that it replaces, under the edit's own position.
+// The edits are found in the edit history (the table `earlier_text`), in which each edit adds a row under its
+// own position.
 std::vector<DeliveryQueries::Edit> DeliveryQueries::edits(Position after, Position until, std::size_t limit) {
   return sql_.all<Edit>(
       "SELECT position, message FROM earlier_text WHERE position > ? AND position <= ? ORDER BY position "
@@ -54,7 +55,8 @@ std::vector<DeliveryQueries::Member> DeliveryQueries::subscribed_members(RoomId 
 }
 
 std::vector<DeliveryQueries::Member> DeliveryQueries::subscribed_members_with_level_all(RoomId room) {
-  // The level is a literal, because SQLite must see that the partial index covers the query.
+  // The query contains `level = 1` instead of a bound parameter, because SQLite uses a partial index only if
+  // it can tell from the SQL text that the index's condition holds.
   static_assert(static_cast<int>(NotificationLevel::all) == 1);
   return sql_.all<Member>(
       "SELECT seat.*, level FROM preference INDEXED BY preference_for_all CROSS JOIN seat ON seat.room = "

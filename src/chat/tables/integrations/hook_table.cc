@@ -3,7 +3,8 @@
 namespace parley::chat {
 namespace {
 
-// More than one, so that the table shrinks again after a burst of posts.
+// How many expired idempotency keys are deleted, at most, whenever a key is inserted. It is more than one, so
+// that the table shrinks again after a burst of posts.
 constexpr int kKeysErasedPerInsert = 4;
 
 }  // namespace

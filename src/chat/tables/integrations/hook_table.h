@@ -31,7 +31,8 @@ class HookTable {
   [[nodiscard]] std::vector<Hook> all();
   // Replaces any hook with the same id.
   void put(const Hook& hook);
-  // Leaves the hook's idempotency keys to expire, because there may be too many to delete in one command.
+  // Deletes the hook, but not its idempotency keys, because there may be too many to delete in one command.
+  // The keys are deleted after they expire.
   void erase(HookId id);
 
   // Returns the request digest of the hook's post with this key, or nullopt if the key is unused or expired.

@@ -136,8 +136,8 @@ export class UserSearch implements PeopleSearch {
     this.byAccount.stop();
   }
 
-  // Every bot's name ends in "-bot", but so may a person's, so the profiles of those accounts decide. If the profiles
-  // cannot be loaded, nobody is marked.
+  // Sets `bot` on the accounts that are bots. Every bot's name ends in "-bot", but so may a person's, so this
+  // loads the profiles of the accounts with such a name. If the profiles cannot be loaded, nobody is marked.
   async #markBots(people: readonly Person[]): Promise<readonly Person[]> {
     const accountIds = people.flatMap(({ name, id }) => (name.endsWith(kBotSuffix) ? id : []));
     if (accountIds.length === 0) return people;

@@ -43,7 +43,9 @@ function workerQueue(): (act: (worker: ServiceWorkerRegistration) => Promise<voi
   };
 }
 
-// The `data` of a notification, which push_notification.ts also writes. Older releases stored only the conversation's id, as a string.
+// The `data` property of a notification. push_notification.ts writes the same fields for the notifications
+// that the service worker shows. In a notification from an older release, `data` is instead just the
+// conversation's id, as a string.
 interface NotificationData {
   readonly conversationId: string;
   readonly messageId: string;
@@ -98,7 +100,8 @@ export function browserNotifications(): NotificationCenter {
         const tag = `${worker.scope}#/${pathOf(peer)}/${ids.conversationId}`;
         const url = isActivity ? `${worker.scope}#/message/${ids.messageId}/activity` : tag;
         const data: NotificationData = { ...ids, url };
-        // A push may have shown a notification for this conversation, which has another tag.
+        // Close any notification that a push has shown for this conversation. It has a different tag, so the
+        // new notification would not replace it.
         for (const shown of await worker.getNotifications())
           if (shown.tag !== tag && messageOf(shown).conversationId === conversationId) shown.close();
         const options = { tag, data, body, silent, renotify: true, ...kPictures };

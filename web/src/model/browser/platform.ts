@@ -32,7 +32,8 @@ export interface Platform {
   isOnline(): boolean;
   onOnlineChange(changed: () => void): () => void;
   transport(origin: string): Transport;
-  // Waits for the service worker. Returns undefined if the browser does not support Web Push.
+  // Returns the service worker's PushManager, once the service worker is ready. Returns undefined if the
+  // browser does not support Web Push.
   pushManager(): Promise<Pick<PushManager, 'getSubscription' | 'subscribe'> | undefined>;
   // Runs `act` while no other tab of this origin holds the lock of that name. It needs HTTPS or localhost.
   withLock(name: string, act: () => Promise<void>): Promise<unknown>;

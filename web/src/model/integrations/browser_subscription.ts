@@ -1,7 +1,8 @@
 // The browser's subscription at its vendor's push service.
 import type { Platform } from '../browser/platform';
 
-// A browser that cannot reach its push service may never settle the promise of `subscribe()`.
+// The time limit for a call of the browser's PushManager. If the browser cannot reach its push service, the
+// promise of `subscribe()` may never settle.
 const kTimeout_ms = 15_000;
 
 const kUnsupported = "This browser doesn't support push notifications.";

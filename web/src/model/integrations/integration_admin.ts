@@ -11,7 +11,8 @@ import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import type { HookSettings, IntegrationAdmin, RateLimit, Secret } from '../contract/integrations';
 
 const kSingleAttemptTimeout_ms = 10_000;
-// A node waits up to 2 seconds for the deliveries of a silent peer, so the first attempt gets more time than usual.
+// The timeout for the first attempt of a ListDeliveries call. It is longer than usual, because the node
+// collects the list from its peers and waits up to 2 seconds for one that does not respond.
 const kDeliveriesAttempt_ms = 5_000;
 const kHookKinds = {
   incoming: api.HookKind.INCOMING,
@@ -28,7 +29,8 @@ async function writeOnce<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   request: MessageInitShape<I>,
 ): Promise<MessageShape<O>> {
-  // This read fails over until a node with a leader responds, and `pick()` then returns that node.
+  // The write gets only one attempt, so first find a working node. This read fails over until a node with a
+  // leader responds, and `pick()` then returns that node.
   await caller.read(methods.getIntegrationSettings, {});
   const attempt = await caller.callOnce(method, request, caller.nodes.pick(), kSingleAttemptTimeout_ms);
   if (attempt.ok) return attempt.value;

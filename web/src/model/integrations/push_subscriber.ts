@@ -15,7 +15,8 @@ import { BrowserPushError, BrowserSubscription } from './browser_subscription';
 // A browser can replace its subscription without notice, and an installed app can stay open for weeks. So a tab
 // registers the subscription again when it reconnects after this time.
 const kRegistrationLifetime_ms = 3_600_000;
-// A node waits up to 10 seconds for the push service. The call gets longer, so that a retry sends no second test.
+// The timeout of the call that sends a test push. It exceeds the 10 seconds for which a node waits for the
+// push service, so that the call does not time out first, which would cause a retry and a second test push.
 const kTestTimeout_ms = 15_000;
 const kTurnedOff = 'An admin has turned off push notifications for this chat.';
 
@@ -28,7 +29,8 @@ export interface PushContext {
   readonly lifetime: AbortSignal;
 }
 
-// What the session and the settings ask for. 'unknown' means that the subscription must be left as it is.
+// The push subscription that this browser should have, according to the session and the user's settings.
+// 'unknown' means that the subscription must be left as it is.
 type Wanted = 'unknown' | 'no_pushes' | 'pushes' | 'pushes_without_text';
 
 function wantedBy({ session, settings, notifications }: PushContext['app']): Wanted {
@@ -37,8 +39,9 @@ function wantedBy({ session, settings, notifications }: PushContext['app']): Wan
     return 'unknown';
   const isChosen = current.kind === 'signed_in' && settings.pushAccount.value === String(current.id);
   if (!isChosen || !settings.notify.value) return 'no_pushes';
-  // A missing permission is no reason to unsubscribe. A tab learns of a permission that was granted in another tab only
-  // when it gets the focus, and the browser itself ends the subscription if the permission is revoked.
+  // Do not unsubscribe just because the permission seems to be missing. It may have been granted in another
+  // tab, which this tab detects only when it gets the focus. If the permission really has been revoked, the
+  // browser ends the subscription by itself.
   if (permission !== 'granted') return 'unknown';
   return settings.hideText.value ? 'pushes_without_text' : 'pushes';
 }
@@ -136,8 +139,9 @@ export class PushSubscriber implements Push {
     }
   }
 
-  // Either of the two steps stops the pushes, so the failure of one step is ignored. The browser's step also works
-  // offline, and after a logout that did not reach the cluster.
+  // Unsubscribes in two steps: first in the browser, and then at the cluster. Either step alone stops the
+  // pushes, so the failure of a step is ignored. The first step also works offline, and after a logout that
+  // did not reach the cluster.
   async #unsubscribe(): Promise<void> {
     const { caller } = this.context;
     const { token } = caller;

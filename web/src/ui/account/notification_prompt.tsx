@@ -4,7 +4,8 @@ import { SmallButton } from '../controls/form_controls';
 import { useView } from '../state/view_state';
 import { needsInstallation } from './installation';
 
-// Turning notifications on also asks for pushes, which the model then subscribes to.
+// Turns notifications on or off. If the browser grants the permission, this also sets `pushAccount`, which
+// makes the model create a push subscription for the account.
 export async function setNotifications(
   { notifications, settings, session }: App,
   on: boolean,

@@ -11,7 +11,8 @@ import { useView } from '../state/view_state';
 // more, and the rest are only counted.
 const kMaxExtraRows = 200;
 
-// Only an admin can add a bot to a room, in the admin dialog, and a group cannot have a bot.
+// The picker offers no bots, because a group cannot have one, and only the admin dialog can add one to a
+// room.
 const withoutBots = (people: readonly Person[]): Person[] => people.filter(({ bot }) => !bot);
 
 function without(people: readonly Person[], removed: readonly Person[]): Person[] {

@@ -4,7 +4,7 @@ import type { Integrations } from '../../model/contract/integrations';
 import { useQuery } from './query_hooks';
 import { useView } from './view_state';
 
-// Returns undefined while the code is being downloaded.
+// Returns the model for Web Push, bots and hooks, or undefined while its code is being downloaded.
 export function useIntegrations(): Outcome<Integrations> | undefined {
   const { app } = useView();
   return useQuery(() => app.integrations(), [app]);
