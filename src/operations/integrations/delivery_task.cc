@@ -128,7 +128,7 @@ std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeSt
   return std::chrono::milliseconds(std::max<std::int64_t>(wait_ms, 1));
 }
 
-void DeliveryTask::report_outcomes(Term& term) {
+void DeliveryTask::report_outcomes(Term& term) const {
   for (const FinishedAttempt& attempt : term.runner.take_finished()) {
     term.dispatcher.on_outcome(attempt.id, attempt.outcome, attempt.retry_after_ms, context_.chat.now());
   }
