@@ -9,8 +9,6 @@
 namespace parley::test {
 namespace {
 
-using ::testing::HasSubstr;
-
 v1::LogInRequest log_in_request(const std::string& name, const std::string& password) {
   v1::LogInRequest request;
   request.set_name(name);
