@@ -24,7 +24,7 @@ class NodeService {
   [[nodiscard]] base::Result<void> enable() const;
   // Returns the id of the node's process, or 0 if it is unknown.
   [[nodiscard]] pid_t process_id() const;
-  // Returns the command or file that shows the node's log.
+  // Returns the command or file that shows the node's log output.
   [[nodiscard]] std::string log_location() const;
 
  private:

@@ -28,8 +28,8 @@ constexpr std::size_t kMaxFinalStoreLabels = 5;
 constexpr std::size_t kMinBurstMessages = 50;
 constexpr std::size_t kMaxBurstLines = 160;
 constexpr Duration kIdleTime{100};  // A longer pause between two events appears as a small gap.
-// Every arrow ends at least this far below its start. The arrows of a broadcast share a starting point, and
-// would lie on top of each other if they were horizontal.
+// The minimum vertical distance from an arrow's start to its end. Replies have their own, smaller minimum.
+// The arrows of a broadcast share a starting point, and would lie on top of each other if they were level.
 constexpr int kMinArrowDrop = 11;
 constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;

@@ -4,7 +4,7 @@
 // acknowledged: its data folder was restored from an old copy, or its disk ignored a sync. Such a member must
 // not vote.
 //
-// The class is a passive, optional companion of a Core. Used only on the core's thread.
+// Core works without this class. The Core's owner may create one beside it. Passive; used on the core thread.
 #pragma once
 
 #include <map>

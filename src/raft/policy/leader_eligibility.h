@@ -6,7 +6,7 @@
 // ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
 // DiskComparison) or if the stall lasts very long.
 //
-// The class is an optional companion of a Core. Used only on the core's thread.
+// Core works without this class. The Core's owner may create one beside it. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // MembershipPolicy decides which nodes are members, which of them vote, and which one leads
-// (docs/protocol.md, rules 11, 12 and 16). It is an optional companion of a Core. On the leader, it
+// (docs/protocol.md, rules 11, 12 and 16). Core works without this class. On the leader, the class
 //   - admits new nodes as learners, and promotes learners that have caught up,
 //   - demotes unresponsive voters to learners,
 //   - moves leadership away from a node that is not eligible to lead, and

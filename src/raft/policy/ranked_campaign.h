@@ -5,7 +5,7 @@
 // whose attempt fails retries with exponential backoff, because the others may not have noticed yet that the
 // leader is gone.
 //
-// The class is a passive, optional companion of a Core: the caller calls Core::campaign(). Used only on the
+// Core works without this class, which is passive: its owner calls Core::campaign(). Used only on the
 // core's thread.
 #pragma once
 
