@@ -1,4 +1,4 @@
-// A span is a piece of one line of a message, described without any markup.
+// A Span is a part of a line with one kind and style, such as a bold word or a link, as data and not markup.
 #pragma once
 
 #include <cstdint>
