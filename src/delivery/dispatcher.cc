@@ -38,6 +38,10 @@ class NoticesByReceiver {
   Index<chat::HookId> by_hook_;
 };
 
+ReceiverGroup group_of(const ReceiverQueue& queue) {
+  return {queue.responsiveness(), queue.receiver().origin};
+}
+
 Limits within_record_size(Limits limits) {
   limits.max_lagging = std::min(limits.max_lagging, Positions::kMaxLagging);
   limits.max_set_aside = std::min(limits.max_set_aside, Positions::kMaxSetAside);
@@ -73,7 +77,8 @@ Dispatcher::Dispatcher(Positions saved, std::uint64_t seed, Limits limits)
       random_(seed),
       saved_(std::move(saved)),
       head_(saved_->shared),
-      applied_(saved_->shared) {
+      applied_(saved_->shared),
+      ready_(limits.max_in_flight) {
   counters_.total_expired = saved_->expired;
   counters_.last_expired_unix_ms = saved_->last_expired_unix_ms;
 }
@@ -190,7 +195,7 @@ void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) 
     if (known == receivers_.end()) {
       add_receiver(receiver, base::Position());
     } else if (Slot& slot = known->second; slot.queue.receiver().version != receiver.version) {
-      slot.queue.set_version(receiver.version);
+      slot.queue.set_receiver(receiver);
       schedule(slot);
     }
   }
@@ -207,7 +212,7 @@ void Dispatcher::unschedule(Slot& slot) {
     waiting_.erase(*key);
   }
   if (const auto key = std::exchange(slot.ready, std::nullopt)) {
-    ready_.erase(*key);
+    ready_.remove(*key);
   }
   if (const auto key = std::exchange(slot.expiring, std::nullopt)) {
     expiring_.erase(*key);
@@ -220,8 +225,8 @@ void Dispatcher::schedule(Slot& slot) {
   const chat::ReceiverId id = queue.receiver().id;
   if (const auto at_ms = queue.next_attempt_ms()) {
     if (*at_ms <= now_.steady_ms) {
-      slot.ready = ReadyKey(queue.failures(), *at_ms, id);
-      ready_.insert(*slot.ready);
+      slot.ready = AttemptScheduler::Candidate{group_of(queue), {queue.failures(), *at_ms, id}};
+      ready_.add(*slot.ready);
     } else {
       slot.waiting = TimeKey(*at_ms, id);
       waiting_.insert(*slot.waiting);
@@ -252,17 +257,6 @@ void Dispatcher::count_expired(chat::ReceiverKind kind, std::uint64_t messages) 
   unsaved_ = Unsaved::finished_notices;
 }
 
-// Receivers whose last attempt failed may use only half of the attempts in flight. Only the first receiver in
-// `ready_` needs to be tested against that limit: `ready_` is sorted by the number of failures, so if the
-// first receiver has failed, all the others have too.
-bool Dispatcher::can_start_attempt() const {
-  if (ready_.empty() || in_flight_.size() >= limits_->max_in_flight) {
-    return false;
-  }
-  const bool has_failed = std::get<0>(*ready_.begin()) > 0;
-  return !has_failed || in_flight_after_failure_ < std::max<std::size_t>(limits_->max_in_flight / 2, 1);
-}
-
 std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
   set_time(now);
   drop_expired();
@@ -270,12 +264,12 @@ std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
     schedule(receivers_.at(waiting_.begin()->second));
   }
   std::vector<Attempt> attempts;
-  while (attempts.size() < max_attempts && can_start_attempt()) {
-    Slot& slot = receivers_.at(std::get<2>(*ready_.begin()));
+  for (auto next = ready_.next(); next && attempts.size() < max_attempts; next = ready_.next()) {
+    Slot& slot = receivers_.at(*next);
     ReceiverQueue& queue = slot.queue;
-    const bool follows_failure = queue.failures() > 0;
-    in_flight_.emplace(++last_attempt_id_, RunningAttempt{queue.receiver().id, follows_failure});
-    in_flight_after_failure_ += follows_failure ? 1U : 0U;
+    ReceiverGroup group = group_of(queue);
+    ready_.on_attempt_started(group);
+    in_flight_.emplace(++last_attempt_id_, RunningAttempt{*next, std::move(group)});
     attempts.push_back({last_attempt_id_, queue.receiver(), queue.begin_attempt(now_.steady_ms)});
     schedule(slot);
   }
@@ -288,7 +282,7 @@ void Dispatcher::on_outcome(std::uint64_t attempt, Outcome outcome, std::int64_t
   if (ended.empty()) {
     return;
   }
-  in_flight_after_failure_ -= ended.mapped().follows_failure ? 1U : 0U;
+  ready_.on_attempt_ended(ended.mapped().group);
   const auto found = receivers_.find(ended.mapped().receiver);
   if (found == receivers_.end()) {
     return;  // The receiver was removed while its attempt was in flight.
@@ -349,7 +343,7 @@ std::optional<Positions> Dispatcher::positions_to_save(Now now) {
 void Dispatcher::on_save_failed() { unsaved_ = Unsaved::finished_notices; }
 
 std::optional<std::int64_t> Dispatcher::next_due_steady_ms() const {
-  if (can_start_attempt()) {
+  if (ready_.next()) {
     return now_.steady_ms;
   }
   std::optional<std::int64_t> earliest_ms = next_save_ms();

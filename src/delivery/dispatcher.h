@@ -14,12 +14,12 @@
 #include <optional>
 #include <random>
 #include <set>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "chat/model/delivery_types.h"
+#include "delivery/attempt_scheduler.h"
 #include "delivery/positions.h"
 #include "delivery/receiver_queue.h"
 #include "delivery/types.h"
@@ -62,19 +62,17 @@ class Dispatcher {
 
  private:
   using TimeKey = std::pair<std::int64_t, chat::ReceiverId>;
-  // The receiver's consecutive failures, the time since which it has been ready, and its id.
-  using ReadyKey = std::tuple<std::uint32_t, std::int64_t, chat::ReceiverId>;
 
-  // A receiver's queue, and the keys under which the receiver is in the three ordered sets below.
+  // A receiver's queue, and the keys under which the receiver is in `waiting_`, `ready_` and `expiring_`.
   struct Slot {
     ReceiverQueue queue;
     std::optional<TimeKey> waiting;
-    std::optional<ReadyKey> ready;
+    std::optional<AttemptScheduler::Candidate> ready;
     std::optional<TimeKey> expiring;
   };
   struct RunningAttempt {
     chat::ReceiverId receiver;
-    bool follows_failure = false;
+    ReceiverGroup group;  // The receiver's group when the attempt began.
   };
   // The most urgent kind of progress that has not been saved yet. Finished notices are saved after
   // `save_interval_ms`, and mere progress of the scan after the longer `idle_save_interval_ms`.
@@ -91,7 +89,6 @@ class Dispatcher {
   [[nodiscard]] bool needs_catch_up(const ReceiverQueue& queue) const;
   void drop_expired();
   void count_expired(chat::ReceiverKind kind, std::uint64_t messages);
-  [[nodiscard]] bool can_start_attempt() const;
   [[nodiscard]] std::size_t count_set_aside() const;
   [[nodiscard]] std::optional<std::int64_t> next_save_ms() const;
 
@@ -117,12 +114,11 @@ class Dispatcher {
 
   // The receivers whose next attempt is not due yet, ordered by its due time on the steady clock.
   std::set<TimeKey> waiting_;
-  // The receivers whose attempt is due, in the order in which their attempts will be started.
-  std::set<ReadyKey> ready_;
+  // The receivers whose attempt is due.
+  AttemptScheduler ready_;
   // The receivers with queued notices, ordered by the send time of the notice that will expire first.
   std::set<TimeKey> expiring_;
   std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
-  std::size_t in_flight_after_failure_ = 0;
   std::uint64_t last_attempt_id_ = 0;
 
   Unsaved unsaved_ = Unsaved::nothing;

@@ -39,8 +39,9 @@ base::Position just_before(base::Position position) { return base::Position(posi
 
 }  // namespace
 
-void ReceiverQueue::set_version(base::Position version) {
-  receiver_.version = version;
+void ReceiverQueue::set_receiver(const chat::Receiver& changed) {
+  receiver_ = changed;
+  was_last_attempt_quick_ = false;
   failures_ = 0;
   backoff_until_ms_ = 0;
   for (Entry& entry : entries_) {
@@ -175,6 +176,7 @@ std::vector<chat::Notice> ReceiverQueue::begin_attempt(std::int64_t now_ms) {
       std::ranges::find_if(entries_, [&](const Entry& entry) { return ready_at_ms(entry) <= now_ms; });
   base::ensure(!attempt_version_ && oldest != entries_.end(), "an attempt must be due before it begins");
   attempt_version_ = receiver_.version;
+  attempt_began_ms_ = now_ms;
   if (!is_push()) {
     Entry& call = choose_call(now_ms);
     call.is_in_flight = true;
@@ -211,6 +213,9 @@ bool ReceiverQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
   const auto sent = std::ranges::find_if(entries_, &Entry::is_in_flight);
   base::ensure(sent != entries_.end(), "an attempt must be in flight before it ends");
   const bool has_receiver_changed = std::exchange(attempt_version_, std::nullopt) != receiver_.version;
+  if (end.outcome != Outcome::skipped && !has_receiver_changed) {
+    was_last_attempt_quick_ = now_ms - attempt_began_ms_ < limits_->slow_attempt_ms;
+  }
   if (end.outcome == Outcome::failed || end.outcome == Outcome::message_refused) {
     for (Entry& entry : entries_) {
       entry.is_in_flight = false;
@@ -255,6 +260,13 @@ bool ReceiverQueue::on_failure(Entry& entry, const AttemptEnd& end, std::int64_t
     backoff_until_ms_ = std::max(backoff_until_ms_, now_ms + backoff_ms(failures_, end.random, *limits_));
   }
   return sets_aside;
+}
+
+Responsiveness ReceiverQueue::responsiveness() const {
+  if (failures_ > 0) {
+    return was_last_attempt_quick_ ? Responsiveness::failing : Responsiveness::hanging;
+  }
+  return was_last_attempt_quick_ ? Responsiveness::responsive : Responsiveness::unproven;
 }
 
 void ReceiverQueue::resume_if_half_empty() {

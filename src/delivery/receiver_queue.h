@@ -7,10 +7,12 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "chat/model/delivery_types.h"
+#include "delivery/attempt_scheduler.h"
 #include "delivery/positions.h"
 #include "delivery/types.h"
 
@@ -28,13 +30,13 @@ class ReceiverQueue {
  public:
   // Creates an empty queue that starts after the position `scanned`. Everything up to that position counts as
   // finished for this receiver. `limits` must outlive the queue.
-  ReceiverQueue(const chat::Receiver& receiver, base::Position scanned, const Limits& limits)
-      : receiver_(receiver), scanned_(scanned), limits_(&limits) {}
+  ReceiverQueue(chat::Receiver receiver, base::Position scanned, const Limits& limits)
+      : receiver_(std::move(receiver)), scanned_(scanned), limits_(&limits) {}
 
   [[nodiscard]] const chat::Receiver& receiver() const { return receiver_; }
   // Records that the subscription or hook has changed. This ends all backoffs, because the change may have
   // corrected the cause of the failures.
-  void set_version(base::Position version);
+  void set_receiver(const chat::Receiver& changed);
   // Adds a call that an earlier leader has set aside.
   void restore(const Positions::SetAside& call);
 
@@ -67,6 +69,7 @@ class ReceiverQueue {
 
   // The number of attempts that have failed since the last delivery.
   [[nodiscard]] std::uint32_t failures() const { return failures_; }
+  [[nodiscard]] Responsiveness responsiveness() const;
   [[nodiscard]] bool is_failing() const { return (failures_ > 0 && size() > 0) || set_aside_count() > 0; }
   // Includes the calls that are set aside.
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
@@ -112,7 +115,10 @@ class ReceiverQueue {
   // The receiver's version when the current attempt began, so that end_attempt() can detect that the receiver
   // has changed meanwhile. Unset if no attempt is in flight.
   std::optional<base::Position> attempt_version_;
+  std::int64_t attempt_began_ms_ = 0;
   bool was_last_attempt_set_aside_ = false;
+  // True if the last attempt that was not skipped took less than `slow_attempt_ms`, whatever its outcome.
+  bool was_last_attempt_quick_ = false;
   std::uint32_t failures_ = 0;
   std::int64_t backoff_until_ms_ = 0;
   // For each conversation with a recent push, the time at which its burst wait ends.

@@ -18,9 +18,10 @@ struct Now {
 };
 
 struct Limits {
-  // The most attempts that may be in flight at once. Receivers whose last attempt failed may use only half of
-  // them, so that receivers that hang cannot hold up the others.
+  // The most attempts that may be in flight at once. AttemptScheduler shares them out among the receivers.
   std::size_t max_in_flight = 2'048;
+  // An attempt that takes this long is slow, which lowers its receiver's claim to the attempts in flight.
+  std::int64_t slow_attempt_ms = 5'000;
 
   // The most notices in the queue of one subscription, and of one hook.
   std::size_t push_queue = 64;

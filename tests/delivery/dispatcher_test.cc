@@ -4,7 +4,9 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <limits>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -30,6 +32,12 @@ class DispatcherTest : public ::testing::Test {
   chat::ReceiverId add_hook(chat::AccountId bot = kBot) {
     return model.add_receiver(chat::ReceiverKind::hook, bot);
   }
+  // If `origin` is empty, each phone gets an origin of its own.
+  void add_phones(int count, const std::string& origin) {
+    for (int i = 0; i < count; ++i) {
+      model.add_receiver(chat::ReceiverKind::push, kAnn, origin);
+    }
+  }
   Position send(chat::AccountId to, std::uint64_t conversation = 1) {
     return model.send({.conversation = chat::ConversationId(conversation),
                        .accounts = {to},
@@ -49,7 +57,7 @@ class DispatcherTest : public ::testing::Test {
     if (const auto request = dispatcher.catch_up_scan()) {
       run_scan(*request);
     }
-    return dispatcher.take_due(now, 100);
+    return dispatcher.take_due(now, std::numeric_limits<std::size_t>::max());
   }
   // Runs a round that must start exactly one attempt, and ends that attempt. Returns its first notice.
   chat::Notice complete(Outcome outcome, std::int64_t retry_after_ms = 0) {
@@ -60,6 +68,11 @@ class DispatcherTest : public ::testing::Test {
     }
     dispatcher.on_outcome(attempts.front().id, outcome, retry_after_ms, now);
     return attempts.front().notices.front();
+  }
+  void end_all(const std::vector<Attempt>& attempts, Outcome outcome) {
+    for (const Attempt& attempt : attempts) {
+      dispatcher.on_outcome(attempt.id, outcome, 0, now);
+    }
   }
   // Lets time pass until exactly one attempt is due, and ends that attempt.
   chat::Notice complete_later(Outcome outcome) {
@@ -183,6 +196,56 @@ TEST_F(DispatcherTest, FailingReceiversUseOnlyHalfOfTheAttempts) {
   EXPECT_GT(dispatcher.next_due_steady_ms(), now.steady_ms) << "the caller must not spin";
   send(kAnn);
   EXPECT_EQ(run_round().at(0).receiver.id, phone);
+}
+
+TEST_F(DispatcherTest, FourHangingPushServicesLeaveAttemptsForAnotherOrigin) {
+  for (const char* origin : {"a", "b", "c", "d"}) {
+    add_phones(5'000, origin);
+  }
+  const chat::ReceiverId hook = add_hook();
+  send(kAnn);
+  EXPECT_EQ(run_round().size(), 1'536U + 3 * 32);
+  EXPECT_GT(dispatcher.next_due_steady_ms(), now.steady_ms) << "the caller must not spin";
+  send(kBot);
+  EXPECT_EQ(run_round().at(0).receiver.id, hook);
+}
+
+TEST_F(DispatcherTest, HangingReceiversAtManyOriginsLeaveAttemptsForResponsiveOnes) {
+  const chat::ReceiverId hook = add_hook();
+  send(kBot);
+  complete(Outcome::delivered);
+  add_phones(3'000, "");
+  send(kAnn);
+  EXPECT_EQ(run_round().size(), 1'792U);
+  send(kBot);
+  EXPECT_EQ(run_round().at(0).receiver.id, hook);
+}
+
+TEST_F(DispatcherTest, FewRetriesGoToAHangingOriginAndItsOtherReceiversDoNotWaitForThem) {
+  add_phones(1'000, "a");
+  const chat::ReceiverId hook = model.add_receiver(chat::ReceiverKind::hook, kBot, "a");
+  send(kAnn);
+  const std::vector<Attempt> first_attempts = run_round();
+  EXPECT_EQ(first_attempts.size(), 1'000U);
+  wait(15'000);
+  end_all(first_attempts, Outcome::failed);
+  wait(1'000);
+  std::vector<Attempt> retries = run_round();
+  EXPECT_EQ(retries.size(), 32U);
+
+  send(kBot);
+  complete(Outcome::failed);
+  wait(1'000);
+  const std::vector<Attempt> hooks_retry = run_round();
+  EXPECT_EQ(hooks_retry.at(0).receiver.id, hook);
+  end_all(hooks_retry, Outcome::delivered);
+
+  // The origin recovers.
+  while (!retries.empty()) {
+    end_all(retries, Outcome::delivered);
+    retries = run_round();
+  }
+  EXPECT_EQ(dispatcher.stats(now).push.queued, 0U);
 }
 
 TEST_F(DispatcherTest, RemovedReceiverKeepsItsPlaceInFlightUntilItsAttemptEnds) {

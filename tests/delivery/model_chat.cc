@@ -20,10 +20,11 @@ void add_push_notice(std::vector<chat::AddressedNotice>& notices, chat::AccountI
 
 }  // namespace
 
-chat::ReceiverId ModelChat::add_receiver(chat::ReceiverKind kind, chat::AccountId account) {
+chat::ReceiverId ModelChat::add_receiver(chat::ReceiverKind kind, chat::AccountId account,
+                                         const std::string& origin) {
   append_other_entry();
   const chat::ReceiverId id(applied_.value());
-  receivers_[id] = {id, applied_, kind, account};
+  receivers_[id] = {id, applied_, kind, account, origin.empty() ? std::to_string(id.value()) : origin};
   receivers_version_ = applied_;
   return id;
 }

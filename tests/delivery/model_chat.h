@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -28,7 +29,9 @@ class ModelChat {
   [[nodiscard]] const std::map<base::Position, ModelMessage>& messages() const { return messages_; }
 
   // Each of the next five functions appends one entry to the log. No account may have both kinds of receiver.
-  chat::ReceiverId add_receiver(chat::ReceiverKind kind, chat::AccountId account);
+  // A receiver for which `origin` is empty gets an origin of its own.
+  chat::ReceiverId add_receiver(chat::ReceiverKind kind, chat::AccountId account,
+                                const std::string& origin = {});
   void change_receiver(chat::ReceiverId id);
   void remove_receiver(chat::ReceiverId id);
   base::Position send(ModelMessage message);

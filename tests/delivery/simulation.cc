@@ -21,6 +21,8 @@ using base::Position;
 constexpr std::uint64_t kPeople = 3;  // The accounts 1 to 3 have subscriptions, and the next two are bots.
 constexpr std::uint64_t kAccounts = 5;
 constexpr std::size_t kMaxReceivers = 8;
+constexpr std::size_t kCrowdSize = 150;
+constexpr std::size_t kMaxInFlightWithCrowd = 128;
 constexpr int kActions = 70;
 constexpr std::int64_t kRound_ms = 5;  // The shortest time between two rounds of a leader.
 constexpr std::int64_t kHealthyResponse_ms = 5;
@@ -50,11 +52,16 @@ struct SimulatedLeader {
 
 class DeliverySimulation {
  public:
-  DeliverySimulation(std::uint64_t seed, PlantedBug bug) : random_(seed), bug_(bug) {
-    has_failovers_ = pick(3) != 0;
-    is_roomy_ = pick(3) == 0;
-    if (pick(12) != 0) {
+  DeliverySimulation(std::uint64_t seed, PlantedBug bug, std::size_t crowd_size)
+      : random_(seed), bug_(bug), crowd_size_(crowd_size) {
+    const bool has_crowd = crowd_size > 0;
+    has_failovers_ = pick(3) != 0 && !has_crowd;
+    is_roomy_ = pick(3) == 0 || has_crowd;
+    if (pick(12) != 0 || has_crowd) {
       choose_short_waits();
+    }
+    if (has_crowd) {
+      limits_.max_in_flight = kMaxInFlightWithCrowd;
     }
     if (!is_roomy_) {
       choose_small_sizes();
@@ -64,6 +71,9 @@ class DeliverySimulation {
 
   SimulationResult run() {
     start_leader();
+    if (crowd_size_ > 0) {
+      add_crowd();
+    }
     for (int i = 0; i < 3; ++i) {
       add_receiver();
     }
@@ -160,13 +170,29 @@ class DeliverySimulation {
     }
   }
 
+  // The crowd hangs either from the start, or after some of its pushes have been delivered.
+  void add_crowd() {
+    for (std::size_t i = 0; i < crowd_size_; ++i) {
+      const chat::ReceiverId id = chat_.add_receiver(chat::ReceiverKind::push, chat::AccountId(1), "crowd");
+      receivers_[id].was_always_healthy = false;
+    }
+    at(pick(2) == 0 ? 0 : between(0, 30 * limits_.save_interval_ms), [this] {
+      for (auto& [id, receiver] : receivers_) {
+        if (chat_.receivers().at(id).origin == "crowd") {
+          receiver.behavior = Behavior::hanging;
+        }
+      }
+    });
+  }
+
   void add_receiver() {
-    if (chat_.receivers().size() == kMaxReceivers) {
+    if (chat_.receivers().size() == crowd_size_ + kMaxReceivers) {
       return;
     }
     const chat::AccountId account(1 + pick(kAccounts));
     const auto kind = account.value() <= kPeople ? chat::ReceiverKind::push : chat::ReceiverKind::hook;
-    choose_behavior(receivers_[chat_.add_receiver(kind, account)]);
+    const bool shares_origin = crowd_size_ == 0 && pick(2) == 0;
+    choose_behavior(receivers_[chat_.add_receiver(kind, account, shares_origin ? "shared" : "")]);
     // The leader should often learn of a receiver and of its first messages in the same scan.
     if (pick(2) == 0) {
       send_message();
@@ -179,11 +205,12 @@ class DeliverySimulation {
   }
 
   void change_receiver(std::uint64_t choice) {
-    if (receivers_.empty()) {
+    if (receivers_.size() == crowd_size_) {
       return;
     }
+    // The crowd has the lowest ids, and is left alone.
     auto chosen = receivers_.begin();
-    std::advance(chosen, pick(receivers_.size()));
+    std::advance(chosen, crowd_size_ + pick(receivers_.size() - crowd_size_));
     if (choice < 69) {
       chat_.remove_receiver(chosen->first);
       receivers_.erase(chosen);
@@ -280,6 +307,11 @@ class DeliverySimulation {
         leader.seen_receivers.insert(result.receivers->back().id).second) {
       result.receivers->pop_back();
       result.receivers_version = Position();
+    }
+    if (bug_ == PlantedBug::ignores_origins && result.receivers) {
+      for (chat::Receiver& receiver : *result.receivers) {
+        receiver.origin.clear();
+      }
     }
     leader.dispatcher.on_scan(result, [](chat::AccountId account) { return is_online(account); }, now());
     return result.through;
@@ -513,8 +545,9 @@ class DeliverySimulation {
 
   std::mt19937_64 random_;
   PlantedBug bug_;
+  std::size_t crowd_size_;
   bool has_failovers_ = false;
-  // Whether the limits on queues and attempts have their default values, which this workload never reaches.
+  // Whether the limits on queues and attempts are so high that only a crowd can reach them.
   bool is_roomy_ = false;
   Limits limits_;
   chat::ScanLimits scan_limits_;
@@ -536,7 +569,11 @@ class DeliverySimulation {
 }  // namespace
 
 SimulationResult simulate_delivery(std::uint64_t seed, PlantedBug bug) {
-  return DeliverySimulation(seed, bug).run();
+  return DeliverySimulation(seed, bug, 0).run();
+}
+
+SimulationResult simulate_hanging_crowd(std::uint64_t seed, PlantedBug bug) {
+  return DeliverySimulation(seed, bug, kCrowdSize).run();
 }
 
 }  // namespace parley::delivery::testing

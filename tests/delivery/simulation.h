@@ -16,6 +16,7 @@ enum class PlantedBug : std::uint8_t {
   ignores_saved_set_aside,
   reports_delivery_before_response,
   hides_new_receiver,  // One scan's result lacks a receiver that has just been created.
+  ignores_origins,     // All receivers seem to have the same origin.
 };
 
 struct SimulationResult {
@@ -33,5 +34,8 @@ struct SimulationResult {
 };
 
 [[nodiscard]] SimulationResult simulate_delivery(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
+// Adds a *crowd*: more subscriptions at one origin than attempts may be in flight, which all begin to hang at
+// the same moment. The run has no failovers, so the delays of the healthy receivers are checked.
+[[nodiscard]] SimulationResult simulate_hanging_crowd(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
 
 }  // namespace parley::delivery::testing

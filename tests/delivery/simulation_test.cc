@@ -41,6 +41,24 @@ TEST(DeliverySimulator, NothingDueIsSkipped) {
   }
 }
 
+TEST(DeliverySimulator, AHangingCrowdDelaysNoOtherOrigin) {
+  const std::uint64_t first = environment_number("PARLEY_SEED", 1);
+  // These runs have many receivers, so there are fewer of them.
+  const std::uint64_t runs = 1 + environment_number("PARLEY_RUNS", kDefaultRuns) / 30;
+  for (std::uint64_t seed = first; seed < first + runs; ++seed) {
+    ASSERT_EQ(simulate_hanging_crowd(seed).violation, "")
+        << "replay with PARLEY_SEED=" << seed << " PARLEY_RUNS=1";
+  }
+}
+
+TEST(DeliverySimulator, ChecksFindAHangingCrowdThatDelaysOthers) {
+  std::string violation;
+  for (std::uint64_t seed = 1; seed <= kDefaultRuns && violation.empty(); ++seed) {
+    violation = simulate_hanging_crowd(seed, PlantedBug::ignores_origins).violation;
+  }
+  EXPECT_TRUE(violation.starts_with("a healthy receiver must not be delayed")) << violation;
+}
+
 TEST(DeliverySimulator, SameSeedGivesTheSameRun) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     const std::uint64_t hash = simulate_delivery(seed).trace_hash;

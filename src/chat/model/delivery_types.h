@@ -24,7 +24,8 @@ struct Receiver {
   ReceiverId id;     // The position that created the receiver. Only later messages are due to it.
   Position version;  // The position of the last change to the subscription or hook.
   ReceiverKind kind{};
-  AccountId account;  // The subscription's account, or the hook's bot.
+  AccountId account;   // The subscription's account, or the hook's bot.
+  std::string origin;  // The start of the receiver's URL, up to its path. It identifies the server.
   bool operator==(const Receiver&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -328,14 +329,19 @@ void collect_notices(Store& store, Position after, const ScanLimits& limits, Sca
   result.notices = collector.finish();
 }
 
+std::string origin_of_url(const std::string& url) {
+  const std::size_t host = url.find_first_not_of('/', url.find('/'));
+  return url.substr(0, url.find_first_of("/?#", host));
+}
+
 // Returns the first `limit` subscriptions and the first `limit` hooks that make calls, in order of id.
 std::vector<Receiver> list_receivers(Store& store, std::size_t limit) {
   std::vector<Receiver> receivers;
   for (const DeliveryQueries::Subscriber& row : store.delivery.subscribers(limit)) {
-    receivers.push_back({row.id, row.version, ReceiverKind::push, row.account});
+    receivers.push_back({row.id, row.version, ReceiverKind::push, row.account, origin_of_url(row.endpoint)});
   }
   for (const Hook& hook : store.delivery.calling_hooks(limit)) {
-    receivers.push_back({hook.id, hook.version, ReceiverKind::hook, hook.bot});
+    receivers.push_back({hook.id, hook.version, ReceiverKind::hook, hook.bot, origin_of_url(hook.url)});
   }
   std::ranges::sort(receivers, {}, &Receiver::id);
   return receivers;

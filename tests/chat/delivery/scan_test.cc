@@ -110,10 +110,12 @@ TEST_F(DeliveryQueriesTest, ReceiversAreListedOnlyWhenTheyHaveChanged) {
   const User bot = setup.create_bot("ci-bot", room);
   const HookId hook = setup.create_hook({.kind = HookKind::outgoing, .bot = bot.id});
   setup.create_hook({.kind = HookKind::incoming, .bot = bot.id, .room = room});
-  const Receiver bobs_phone{phone, Position(phone.value()), ReceiverKind::push, bob.id};
+  const Receiver bobs_phone{phone, Position(phone.value()), ReceiverKind::push, bob.id,
+                            "https://push.example.org"};
+  const Receiver outgoing{hook, Position(hook.value()), ReceiverKind::hook, bot.id,
+                          "https://hooks.example.org"};
   const ScanResult first = scan({});
-  EXPECT_EQ(first.receivers,
-            (std::vector{bobs_phone, Receiver{hook, Position(hook.value()), ReceiverKind::hook, bot.id}}));
+  EXPECT_EQ(first.receivers, (std::vector{bobs_phone, outgoing}));
   EXPECT_FALSE(scan({.known_receivers_version = first.receivers_version}).receivers.has_value());
 
   setup.administer<DeleteBot>(bot.id);

@@ -6,7 +6,7 @@ namespace parley::chat {
 
 std::vector<DeliveryQueries::Subscriber> DeliveryQueries::subscribers(std::size_t limit) {
   return sql_.all<Subscriber>(
-      "SELECT id, version, account FROM subscription WHERE id > 0 ORDER BY id LIMIT ?", limit);
+      "SELECT id, version, account, endpoint FROM subscription WHERE id > 0 ORDER BY id LIMIT ?", limit);
 }
 
 bool DeliveryQueries::has_subscription(AccountId account) {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "chat/model/activity_types.h"
@@ -25,6 +26,7 @@ class DeliveryQueries {
     SubscriptionId id;
     Position version;
     AccountId account;
+    std::string endpoint;
   };
   // A row of the table `message`, without the body.
   struct Send {

@@ -1,0 +1,80 @@
+// AttemptScheduler chooses which of the receivers with a due attempt goes next. It shares out the attempts in
+// flight so that receivers that hang cannot use them all (docs/delivery.md, Sharing the attempts in flight).
+// Private to src/delivery, and used only on the thread that uses the Dispatcher.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "chat/model/delivery_types.h"
+
+namespace parley::delivery {
+
+// What a receiver's last attempt suggests about its next one. Limits::slow_attempt_ms defines "slow".
+enum class Responsiveness : std::uint8_t {
+  responsive,  // The last attempt succeeded, and was not slow.
+  unproven,    // There has been no attempt yet, or the last one succeeded slowly.
+  failing,     // The last attempt failed, and was not slow.
+  hanging,     // The last attempt failed slowly, usually by timing out.
+};
+
+// Receivers that are likely to hang together, because they share a server and have behaved alike so far.
+struct ReceiverGroup {
+  Responsiveness responsiveness{};
+  std::string origin;
+  auto operator<=>(const ReceiverGroup&) const = default;
+};
+
+class AttemptScheduler {
+ public:
+  // Among the receivers that may start an attempt, the one with the lowest rank goes first.
+  struct Rank {
+    std::uint32_t failures = 0;
+    std::int64_t due_since_ms = 0;
+    chat::ReceiverId receiver;
+    auto operator<=>(const Rank&) const = default;
+  };
+  // A receiver whose attempt is due.
+  struct Candidate {
+    ReceiverGroup group;
+    Rank rank;
+  };
+
+  explicit AttemptScheduler(std::size_t max_in_flight) : max_in_flight_(max_in_flight) {}
+
+  void add(const Candidate& candidate);
+  void remove(const Candidate& candidate);
+  // Returns the candidate whose attempt should start now, or nullopt if the limits allow none.
+  [[nodiscard]] std::optional<chat::ReceiverId> next() const;
+
+  // Both calls for one attempt must name the same group.
+  void on_attempt_started(const ReceiverGroup& group);
+  void on_attempt_ended(const ReceiverGroup& group);
+
+ private:
+  struct GroupState {
+    std::set<Rank> candidates;
+    std::size_t in_flight = 0;
+  };
+  // For all groups of one responsiveness: the first candidate of each group, with the number of attempts that
+  // its group has in flight.
+  using FirstCandidates = std::map<Rank, std::size_t>;
+
+  // Calls `change` with the group's state, and updates `first_candidates_`.
+  void change_group(const ReceiverGroup& group, const auto& change);
+  [[nodiscard]] bool has_space_for(Responsiveness responsiveness) const;
+  [[nodiscard]] bool has_space_in_group(Responsiveness responsiveness, std::size_t group_in_flight) const;
+
+  std::size_t max_in_flight_;
+  std::map<ReceiverGroup, GroupState> groups_;  // Only the groups with candidates or attempts in flight.
+  std::map<Responsiveness, FirstCandidates> first_candidates_;
+  std::size_t in_flight_ = 0;
+  std::size_t retries_in_flight_ = 0;
+};
+
+}  // namespace parley::delivery
