@@ -165,6 +165,24 @@ TEST_F(DeliveryTaskTest, AHangingReceiverCausesNoRoundsBetweenThePolls) {
   EXPECT_EQ(first.wake_count, 1);
 }
 
+TEST_F(DeliveryTaskTest, ABusyChatIsScannedLessOftenWhileNothingIsDue) {
+  const auto count_scans_in_six_polls = [this] {
+    script.scan_count = 0;
+    for (int poll = 0; poll < 6; ++poll) {
+      for (int i = 0; i < 20; ++i) {
+        script.send("one");
+      }
+      run(std::chrono::milliseconds(200));
+    }
+    return script.scan_count;
+  };
+  script.add_hook();
+  script.is_nothing_due = true;
+  EXPECT_EQ(count_scans_in_six_polls(), 2);
+  script.is_nothing_due = false;
+  EXPECT_EQ(count_scans_in_six_polls(), 6);
+}
+
 TEST_F(DeliveryTaskTest, WhatIsUndeliveredAfterADayIsDroppedAndCounted) {
   script.add_hook();
   script.send("one");

@@ -60,6 +60,7 @@ class ScriptedChat final : public ChatAccess {
   [[nodiscard]] bool is_online(chat::AccountId /*account*/) const override { return false; }
 
   [[nodiscard]] base::Result<chat::ScanResult> scan(const chat::ScanRequest& request) override {
+    ++scan_count;
     const base::Position applied(cluster_.node(1).status().applied_index);
     chat::ScanResult result{.after = request.after,
                             .through = request.until.value_or(applied),
@@ -70,6 +71,9 @@ class ScriptedChat final : public ChatAccess {
       const base::Position position(message.id.value());
       if (position > result.after && position <= result.through) {
         ++result.message_count;
+        if (is_nothing_due) {
+          continue;
+        }
         result.notices.push_back({.account = subscription.account,
                                   .hook = hook.id,
                                   .notice = {.conversation = message.conversation,
@@ -115,6 +119,8 @@ class ScriptedChat final : public ChatAccess {
   chat::Receiver receiver;
   chat::Hook hook;
   chat::PushSubscription subscription;
+  int scan_count = 0;
+  bool is_nothing_due = false;  // Makes the scans find no notices.
   bool is_everything_read = false;
   bool is_state_unreadable = false;
   std::deque<Reply> replies;  // The writes that wait for the test to give them a result.

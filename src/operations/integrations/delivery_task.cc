@@ -15,15 +15,28 @@ namespace {
 // How often the task checks whether this node leads, and whether new entries have been applied.
 constexpr std::chrono::milliseconds kDeliveryPoll{200};
 constexpr std::chrono::milliseconds kRehearsalPoll{1'000};
-// Each read makes the apply thread commit its transaction early, which slows down sends. So new messages are
-// scanned at most this often, and less often while nobody could receive them.
-constexpr std::int64_t kScanInterval_ms = 200;
-constexpr std::int64_t kScanIntervalWithoutReceivers_ms = 1'000;
+// Every scan forces an SQLite commit, so one scan should reach the newest message even in a very busy chat.
+constexpr std::size_t kMaxMessagesPerLiveScan = 10'000;
 constexpr std::int64_t kScanRetry_ms = 1'000;
 constexpr std::int64_t kStatsInterval_ms = 500;
 // Before a round starts its attempts, one read snapshot checks that their notices are still due. This limit
 // keeps that snapshot short.
 constexpr std::size_t kMaxAttemptsPerRound = 100;
+
+// Returns the time from a live scan to the next one. Each read makes the apply thread commit its transaction
+// early, which slows down sends. So the scans are rarer while they are unlikely to find anything.
+std::int64_t scan_interval_ms(const chat::ScanResult& last, bool has_receivers) {
+  constexpr std::int64_t kUsualInterval_ms = 200;
+  // This interval must leave time to send a push within a second of its message.
+  constexpr std::int64_t kIntervalWhileNothingIsDue_ms = 600;
+  constexpr std::int64_t kIntervalWithoutReceivers_ms = 1'000;
+  constexpr std::size_t kManyMessages = 20;
+  if (!has_receivers) {
+    return kIntervalWithoutReceivers_ms;
+  }
+  return last.message_count >= kManyMessages && last.notices.empty() ? kIntervalWhileNothingIsDue_ms
+                                                                     : kUsualInterval_ms;
+}
 
 }  // namespace
 
@@ -140,11 +153,12 @@ bool DeliveryTask::run_scans(Term& term, const node::NodeStatus& status) {
   const bool has_new_entries = !term.scanned_through || term.scanned_through->value() < status.applied_index;
   if (has_new_entries && now_ms >= term.next_live_scan_ms) {
     term.next_live_scan_ms = now_ms + kScanRetry_ms;
-    if (const auto result = scan(term, term.dispatcher.live_scan())) {
+    chat::ScanRequest live = term.dispatcher.live_scan();
+    live.limits.max_messages = kMaxMessagesPerLiveScan;
+    if (const auto result = scan(term, live)) {
       term.scanned_through = result->through;
       has_more = result->through < result->applied;
-      const std::int64_t interval_ms =
-          term.dispatcher.has_receivers() ? kScanInterval_ms : kScanIntervalWithoutReceivers_ms;
+      const std::int64_t interval_ms = scan_interval_ms(*result, term.dispatcher.has_receivers());
       term.next_live_scan_ms = has_more ? now_ms : now_ms + interval_ms;
     }
   }
