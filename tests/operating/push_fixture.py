@@ -9,6 +9,7 @@ import os
 import re
 import ssl
 import subprocess
+import threading
 import urllib.parse
 from typing import Any
 
@@ -31,16 +32,18 @@ def message_id_of(push: Any) -> int:
 
 
 class PushService:
-    """A connection to the push service. Use it from one thread."""
+    """A connection to the push service. Threads that use it take turns."""
 
     def __init__(self, origin: str, tls: ssl.SSLContext) -> None:
         self.connection = http.client.HTTPSConnection(urllib.parse.urlsplit(origin).netloc, timeout=TIMEOUT_S, context=tls)
+        self.lock = threading.Lock()
 
     def request(self, path: str, body: object = None) -> Any:
         """Sends a POST if there is a body, and otherwise a GET."""
-        self.connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body))
-        response = self.connection.getresponse()
-        content = json.load(response)
+        with self.lock:
+            self.connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body))
+            response = self.connection.getresponse()
+            content = json.load(response)
         assert response.status == 200, content
         return content
 

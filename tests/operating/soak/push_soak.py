@@ -7,15 +7,17 @@ failover: sends 10,000 notifying messages while the leader is killed 20 times. F
 latency: measures the time from a send to its push without faults. Fails if p99 is a second or more.
 cost: measures a send's CPU time without subscriptions, beside idle ones, and beside hanging ones. Fails if a send costs
 5% more than the baseline. The baseline is the build in the folder PARLEY_BASELINE, or else this build without
-subscriptions.
+subscriptions. Each condition has a cluster of its own. All clusters are loaded at the same time, so that changes in the
+machine's speed affect them alike, and at the same rate, so that their batches have the same size.
 
 Without an argument, all three parts run.
 """
-import json
+import ctypes
 import math
 import os
 import random
 import statistics
+import subprocess
 import sys
 import time
 import unittest
@@ -25,8 +27,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from contention import cpu_seconds
-from fixtures import PASSWORD, Cluster, wait_until
+from fixtures import BUILD, PASSWORD, Cluster, wait_until
 from push_fixture import ACCEPTED, NO_RESPONSE, PushTest, message_id_of, notification_of
 from room_workload import User, create_room, start_with_users
 
@@ -36,7 +37,10 @@ MESSAGES = SUBSCRIBERS * SENDERS
 KILLS = 20
 ANNOUNCEMENTS = 5  # Additional messages that notify all subscribers at once.
 SENDS_PER_S = 100
-COST_ROUNDS = 9
+COST_ROUNDS = 5
+COST_ROUND_S = 7  # All rounds together cover two timeouts of a push, which take 15 seconds each.
+COST_SENDS_PER_S = 1_000  # For each cluster. Two cores must be able to serve all clusters at this rate.
+COST_WARMUP_SENDS = 5_000
 ALLOWED_COST_RATIO = 1.05
 
 # Identifies one conversation on one device, by the device's endpoint and the tag of the conversation's notifications.
@@ -45,6 +49,21 @@ Stream = tuple[str, str]
 
 def percentile(values: list[float], fraction: float) -> float:
     return sorted(values)[math.ceil(len(values) * fraction) - 1]
+
+
+def process_cpu_s(pid: int) -> float:
+    """Returns a process's CPU time from its precise clock, which also counts the threads that have ended."""
+    clock = ctypes.c_int()
+    assert ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) == 0
+    return time.clock_gettime(clock.value)
+
+
+def cpu_s(cluster: Cluster) -> float:
+    return sum(process_cpu_s(process.pid) for process in cluster.running.values())
+
+
+def acknowledged_writes(cluster: Cluster) -> float:
+    return sum(cluster.metric(node, "parley_acknowledged_writes_total") for node in cluster.ids)
 
 
 def at_steady_rate(jobs: list[Callable[[], Any]]) -> None:
@@ -72,9 +91,14 @@ class Push(PushTest):
         users = start_with_users(cluster, SENDERS + SUBSCRIBERS)
         self.senders, self.subscribers = users[:SENDERS], users[SENDERS:]
 
-    def subscribe_everyone(self, **service_options: int) -> None:
+    def enable_push(self) -> None:
         self.wait_for_newest_format(self.call("AccountService/LogIn", name="ann", password=PASSWORD)["token"])
-        self.endpoints = {user: self.subscribe(user.token, **service_options).endpoint for user in self.subscribers}
+
+    def subscribe_everyone(self, **service_options: int) -> None:
+        self.enable_push()
+        with ThreadPoolExecutor(16) as pool:
+            endpoints = pool.map(lambda user: self.subscribe(user.token, **service_options).endpoint, self.subscribers)
+            self.endpoints = dict(zip(self.subscribers, endpoints))
 
     def notify(self, sender: User, notified: list[User], body: str, **destination: object) -> None:
         """Sends a message, and records that it is due to the devices of `notified`."""
@@ -157,15 +181,12 @@ class Push(PushTest):
 
         announce = self.announcement()
         self.due.clear()
-        cpu_before_s = self.cpu_s()
+        cpu_before_s = cpu_s(self.nodes)
         announce()
         self.wait_for_all_pushes()
         print(f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
-              f"service's own work; at most {1e6 * (self.cpu_s() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
+              f"service's own work; at most {1e6 * (cpu_s(self.nodes) - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
         self.assertLess(percentile(delays_s, 0.99), 1)
-
-    def cpu_s(self) -> float:
-        return sum(cpu_seconds(process.pid) for process in self.nodes.running.values())
 
     def start_clusters_to_compare(self) -> dict[str, Cluster]:
         """Starts one cluster for each condition, all with the same accounts. The first one is the baseline."""
@@ -177,37 +198,54 @@ class Push(PushTest):
         for name, status in (("no subscriptions", None), ("idle subscriptions", ACCEPTED), ("hanging subscriptions", NO_RESPONSE)):
             clusters[name] = self.sending_cluster(3, name=name.split()[0], tls=False)
             self.start_with_accounts(clusters[name])
-            if status is not None:
+            if status is None:
+                self.enable_push()
+            else:
                 self.subscribe_everyone(status=status)
-        self.announcement()()  # Gives every subscription of the last cluster a push that never gets a response.
+        # A restart empties SQLite's WAL. Otherwise the writes of the setup would decide which clusters have to pay for a
+        # checkpoint during the measurement.
+        for cluster in clusters.values():
+            cluster.stop()
+            cluster.start()
         return clusters
 
-    def bench(self, cluster: Cluster) -> Any:
-        """Runs `parley bench send` and returns its report. The benchmark uses its own accounts, which have no
+    def start_sending(self, cluster: Cluster) -> None:
+        """Runs `parley bench send` until the test ends. The benchmark uses its own accounts, which have no
         subscriptions.
         """
-        report = self.cli("--json", "--servers", cluster.client_addresses(), "bench", "send", "--seconds", 4, "--warmup", 1)
-        return json.loads(report.splitlines()[-1])
+        bench = self.enterContext(subprocess.Popen(
+            [BUILD / "parley", "--servers", cluster.client_addresses(), "--timeout", "60", "bench", "send", "--seconds", "3600",
+             "--rate", str(COST_SENDS_PER_S)],
+            stdout=subprocess.DEVNULL, env={"HOME": str(self.folder)}))
+        self.addCleanup(bench.kill)
+
+    def measure_round(self, clusters: list[Cluster]) -> list[tuple[float, float]]:
+        """Returns each cluster's CPU time in seconds and its number of sends, during one round."""
+        before = [(cpu_s(cluster), acknowledged_writes(cluster)) for cluster in clusters]
+        time.sleep(COST_ROUND_S)
+        return [(cpu_s(cluster) - cpu, acknowledged_writes(cluster) - sends) for cluster, (cpu, sends) in zip(clusters, before)]
 
     def test_a_send_costs_no_more_than_without_push(self) -> None:
         clusters = self.start_clusters_to_compare()
-        reports: dict[str, list[Any]] = {name: [] for name in clusters}
-        for _ in range(COST_ROUNDS):
-            for name in random.sample(list(clusters), len(clusters)):
-                reports[name].append(self.bench(clusters[name]))
-        wait_until(lambda: max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids) == SUBSCRIBERS,
-                   "the pushes to the hanging subscriptions are still queued")
+        self.announcement()()  # Gives every subscription of the last cluster a push that never gets a response.
+        wait_until(lambda: len(self.service.pushes(SUBSCRIBERS - 1)) > 0, "the pushes have reached the service")
+        for cluster in clusters.values():
+            self.start_sending(cluster)
+        wait_until(lambda: min(map(acknowledged_writes, clusters.values())) > COST_WARMUP_SENDS, "all benchmarks are sending")
+        rounds = [self.measure_round(list(clusters.values())) for _ in range(COST_ROUNDS)]
+        self.assertEqual(max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids), SUBSCRIBERS)
 
-        baseline, *others = reports
-        print(f"\nrelative to the cluster with {baseline}, as the median and range of {COST_ROUNDS} rounds:")
-        costs = {}
-        for name in others:
-            cpu, throughput = ([own[key] / base[key] for own, base in zip(reports[name], reports[baseline])]
-                               for key in ("cpu_us_per_ack", "acknowledged_per_s"))
-            costs[name] = statistics.median(cpu)
-            print(f"{name}: CPU per send {costs[name]:.3f} ({min(cpu):.2f} to {max(cpu):.2f}), "
-                  f"throughput {statistics.median(throughput):.3f} ({min(throughput):.2f} to {max(throughput):.2f})")
-        self.assertLessEqual(max(costs.values()), ALLOWED_COST_RATIO, costs)
+        # The verdict uses the totals, because a median could leave out the rounds in which the pushes time out.
+        print(f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):")
+        costs_us = {}
+        baseline = next(iter(clusters))
+        for index, name in enumerate(clusters):
+            cpu, sends = map(sum, zip(*(each[index] for each in rounds)))
+            costs_us[name] = 1e6 * cpu / sends
+            ratios = [(each[index][0] / each[index][1]) / (each[0][0] / each[0][1]) for each in rounds]
+            print(f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, {costs_us[name] / costs_us[baseline]:.3f}; "
+                  f"{statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})")
+        self.assertLessEqual(max(costs_us.values()) / costs_us[baseline], ALLOWED_COST_RATIO, costs_us)
 
 
 PARTS = {"failover": Push.test_no_notification_is_missing_after_failovers, "latency": Push.test_pushes_leave_within_a_second,
