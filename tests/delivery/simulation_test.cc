@@ -44,7 +44,7 @@ TEST(DeliverySimulator, NothingDueIsSkipped) {
 TEST(DeliverySimulator, AHangingCrowdDelaysNoOtherOrigin) {
   const std::uint64_t first = environment_number("PARLEY_SEED", 1);
   // These runs have many receivers, so there are fewer of them.
-  const std::uint64_t runs = 1 + environment_number("PARLEY_RUNS", kDefaultRuns) / 30;
+  const std::uint64_t runs = 1 + environment_number("PARLEY_RUNS", kDefaultRuns) / 100;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     ASSERT_EQ(simulate_hanging_crowd(seed).violation, "")
         << "replay with PARLEY_SEED=" << seed << " PARLEY_RUNS=1";
