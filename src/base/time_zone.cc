@@ -3,16 +3,37 @@
 #include <absl/time/civil_time.h>
 #include <absl/time/time.h>
 
+#include <cstdlib>
+#include <filesystem>
 #include <string_view>
+#include <system_error>
 
 namespace parley::base {
+namespace {
+
+// Returns the folder from which Abseil loads time zones.
+std::filesystem::path time_zone_folder() {
+  const char* const folder = std::getenv("TZDIR");
+  return folder != nullptr && *folder != '\0' ? folder : "/usr/share/zoneinfo";
+}
+
+// Users choose the name, so only the plain name of a file in the database may reach Abseil. Abseil would open
+// any other path too. It also keeps every name that it was given until the process ends, with about 50 KB of
+// data for each spelling of a zone, such as "Europe//Berlin".
+bool is_in_time_zone_database(const std::string& zone) {
+  const bool is_plain_name = !zone.starts_with('/') && !zone.contains("//") &&
+                             zone.find_first_of(std::string_view(".:\0", 3)) == std::string::npos;
+  std::error_code ignored;
+  // Abseil knows UTC even if the database is not installed.
+  return zone == "UTC" ||
+         (is_plain_name && std::filesystem::is_regular_file(time_zone_folder() / zone, ignored));
+}
+
+}  // namespace
 
 std::optional<std::uint32_t> minute_of_day(const std::string& zone, std::int64_t unix_s) {
-  // Users choose the name. Reject one that looks like a path, because Abseil would open that file.
-  const bool is_path =
-      zone.starts_with('/') || zone.find_first_of(std::string_view(".:\0", 3)) != std::string::npos;
   absl::TimeZone loaded;
-  if (zone.empty() || is_path || !absl::LoadTimeZone(zone, &loaded)) {
+  if (!is_in_time_zone_database(zone) || !absl::LoadTimeZone(zone, &loaded)) {
     return std::nullopt;
   }
   const absl::CivilMinute local = absl::ToCivilMinute(absl::FromUnixSeconds(unix_s), loaded);
