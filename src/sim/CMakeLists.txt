@@ -6,8 +6,8 @@ parley_library(parley_simulator
     command_line.cc
     checkers/consensus_checker.cc checkers/history_checker.cc checkers/log_checker.cc
     checkers/state_hash_reader.cc
-    cluster/activity_client.cc cluster/file_checker.cc cluster/simulated_clients.cc cluster/simulated_cluster.cc
-    cluster/simulated_operator.cc cluster/uploader.cc
+    cluster/activity_client.cc cluster/file_checker.cc cluster/integration_client.cc cluster/sequential_client.cc
+    cluster/simulated_clients.cc cluster/simulated_cluster.cc cluster/simulated_operator.cc cluster/uploader.cc
     environment/scheduler.cc environment/simulated_network.cc environment/sqlite_disk.cc
     faults/nemesis.cc faults/old_copy_restorer.cc
     node/blob_runner.cc node/process_run.cc node/simulated_node.cc

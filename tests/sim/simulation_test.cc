@@ -62,6 +62,25 @@ TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   }
 }
 
+// Only some seeds include the integration client, so this test selects them. It runs extra seeds until each
+// of the client's checks has occurred.
+TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
+  std::vector<std::string_view> kinds = {"integration_command_repeated",
+                                         "integration_compared_after_snapshot", "subscribed_session_ended"};
+  std::uint64_t runs = 0;
+  for (std::uint64_t seed = 1; runs < (kinds.empty() ? kSeeds / 15 : kSeeds) && !HasFailure(); ++seed) {
+    if (checks_integrations(seed)) {
+      const SeedRange one{.mixes_sizes = true, .first = seed, .last = seed};
+      const RunTotals total = run_seed_range(one);
+      expect_no_failure(total, one);
+      kinds = kinds_not_seen(kinds, total.faults);
+      ++runs;
+    }
+  }
+  EXPECT_TRUE(kinds.empty() || !kRequiresEveryFault)
+      << fmt::format("never happened: {}", fmt::join(kinds, ", "));
+}
+
 TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
   for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
     const SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};

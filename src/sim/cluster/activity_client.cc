@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <cstring>
 #include <utility>
 
 #include "base/limits.h"
@@ -11,13 +10,6 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kLongestActivityPause{40'000};
-constexpr Duration kActivityRetryPause{30'000};
-constexpr Duration kActivityAttemptTimeout{500'000};  // The deadline that the node gets for one attempt.
-// The client retries after this time without a response, because a crashed node never responds.
-constexpr Duration kActivityClientTimeout{600'000};
-constexpr std::uint64_t kRepeatedWritesPercent = 25;
-constexpr std::uint64_t kComparisonsPercent = 30;
 constexpr const char* kReaderName = "reader";
 constexpr const char* kActivityRecordName = "simulated";
 
@@ -29,45 +21,11 @@ bool toggle(bool& flag) {
 
 }  // namespace
 
-void ActivityClient::start() {
-  is_running_ = true;
-  begin_later();
-}
-
-void ActivityClient::retry_after(Duration delay, std::function<void()> retry) {
-  cluster_.scheduler.after(delay, [this, attempt = ++attempt_, retry = std::move(retry)] {
-    if (attempt == attempt_) {
-      retry();
-    }
-  });
-}
-
-void ActivityClient::begin_later() {
-  retry_after(rng_.between(Duration(0), kLongestActivityPause), [this] { begin(); });
-}
-
-void ActivityClient::begin() {
-  if (continue_setup()) {
-    return;
-  }
-  if (is_stopping_ || rng_.chance(kComparisonsPercent)) {
-    compare_state();
-  } else if (!completed_.empty() && rng_.chance(kRepeatedWritesPercent)) {
-    repeat_earlier_write();
-  } else {
-    constexpr std::array kChanges = {&ActivityClient::change_mentions, &ActivityClient::change_thread,
-                                     &ActivityClient::change_settings, &ActivityClient::change_rooms,
-                                     &ActivityClient::change_record};
-    (this->*kChanges.at(rng_.below(kChanges.size())))();
-  }
-}
-
-chat::RequestKey ActivityClient::new_request() {
-  const std::uint64_t number = rng_.next();
-  std::array<std::uint8_t, 10> random{};
-  std::memcpy(random.data() + 2, &number, sizeof number);
-  return {.id = base::make_request_id(cluster_.context.wall_clock().count(), random),
-          .content_digest = number};
+void ActivityClient::change_state() {
+  constexpr std::array kChanges = {&ActivityClient::change_mentions, &ActivityClient::change_thread,
+                                   &ActivityClient::change_settings, &ActivityClient::change_rooms,
+                                   &ActivityClient::change_record};
+  (this->*kChanges.at(rng_.below(kChanges.size())))();
 }
 
 bool ActivityClient::continue_setup() {
@@ -85,8 +43,7 @@ bool ActivityClient::continue_setup() {
   } else if (thread_.is_none()) {
     write(new_message(), [this](const chat::CommandResult& result) {
       thread_ = result.message.id;
-      // Forget the setup's commands, so that repeat_earlier_write() picks only later ones.
-      completed_.clear();
+      forget_completed_writes();
     });
   } else {
     return false;
@@ -94,20 +51,10 @@ bool ActivityClient::continue_setup() {
   return true;
 }
 
-void ActivityClient::create_account(chat::Principal& principal, const std::string& name) {
-  const std::uint64_t secret = rng_.next();
-  std::memcpy(principal.session.bytes.data(), &secret, sizeof secret);
-  write(chat::CreateAccount{.request = new_request(),
-                            .name = name,
-                            .password_hash = "$argon2id$fake",
-                            .session = principal.session},
-        [&principal](const chat::CommandResult& result) { principal.account = result.account; });
-}
-
 chat::SendMessage ActivityClient::new_message() {
   return {.request = new_request(),
           .principal = writer_,
-          .body = fmt::format("activity {}", attempt_),
+          .body = fmt::format("activity {}", operation_number()),
           .room = room_,
           .mentions = chat::Mentions()};
 }
@@ -164,7 +111,7 @@ void ActivityClient::change_settings() {
       write(chat::SetQuietHours{new_request(), reader_, expected_.quiet_hours});
       break;
     default:
-      expected_.chat_name = fmt::format("chat {}", attempt_);
+      expected_.chat_name = fmt::format("chat {}", operation_number());
       write(chat::SetChatName{.request = new_request(), .name = expected_.chat_name});
   }
 }
@@ -187,7 +134,7 @@ void ActivityClient::change_rooms() {
 }
 
 void ActivityClient::change_record() {
-  const std::string value = fmt::format("record {}", attempt_);
+  const std::string value = fmt::format("record {}", operation_number());
   const base::Position version = expected_.record ? expected_.record->version : base::Position();
   write(chat::WriteRecord{new_request(), kActivityRecordName, value, version},
         [this, value](const chat::CommandResult& result) {
@@ -196,81 +143,12 @@ void ActivityClient::change_record() {
         });
 }
 
-void ActivityClient::write(const chat::Command& command, OnResult on_done) {
-  send_until_answered(
-      command, [this, command, on_done = std::move(on_done)](const chat::CommandResult& result) {
-        const std::size_t number = command.index() + 1;
-        if (result.verdict != chat::Verdict::done) {
-          cluster_.history.report_violation(
-              fmt::format("the activity client's command {} was refused with verdict {}", number,
-                          static_cast<int>(result.verdict)));
-        }
-        cluster_.trace.record("the activity client's command {} is acknowledged at position {}", number,
-                              result.position.value());
-        completed_.push_back({command, result});
-        if (on_done) {
-          on_done(result);
-        }
-      });
-}
-
-void ActivityClient::repeat_earlier_write() {
-  const CompletedWrite earlier = rng_.pick(completed_);
-  send_until_answered(earlier.command, [this, first = earlier.result](const chat::CommandResult& result) {
-    cluster_.history.count_event("activity_command_repeated");
-    if (result.verdict != first.verdict || result.position != first.position || result.room != first.room) {
-      cluster_.history.report_violation(
-          fmt::format("the activity client's command at position {} had another result when it was retried",
-                      first.position.value()));
-    }
-  });
-}
-
-void ActivityClient::send_until_answered(const chat::Command& command, const OnResult& on_result) {
-  const auto retry = [this, command, on_result] { send_until_answered(command, on_result); };
-  retry_after(kActivityClientTimeout, retry);
-  rng_.pick(cluster_.nodes)
-      ->write(command, kActivityAttemptTimeout,
-              [this, attempt = attempt_, retry, on_result](const base::Result<chat::CommandResult>& result) {
-                if (attempt != attempt_) {
-                  return;
-                }
-                if (result) {
-                  on_result(*result);
-                  begin_later();
-                } else {
-                  retry_after(kActivityRetryPause, retry);
-                }
-              });
-}
-
-void ActivityClient::compare_state() {
-  const auto retry = [this] { compare_state(); };
-  retry_after(kActivityClientTimeout, retry);
-  rng_.pick(cluster_.nodes)
-      ->read(kActivityAttemptTimeout,
-             [this, attempt = attempt_, retry](base::Result<chat::Reader*> reader, const node::AsOf&) {
-               if (attempt != attempt_) {
-                 return;
-               }
-               const auto view = reader ? read_view(**reader) : std::unexpected(reader.error());
-               if (!view && (!reader || view.error().code == base::Code::unavailable)) {
-                 retry_after(kActivityRetryPause, retry);
-                 return;
-               }
-               cluster_.history.count_event("activity_compared");
-               if (view != expected_) {
-                 cluster_.history.report_violation(fmt::format(
-                     "at position {}, the activity client's commands have not taken effect exactly once",
-                     (*reader)->applied().value()));
-               }
-               if (is_stopping_) {
-                 ++attempt_;
-                 is_running_ = false;
-               } else {
-                 begin_later();
-               }
-             });
+base::Result<bool> ActivityClient::has_expected_state(chat::Reader& reader, const SimulatedNode& /*node*/) {
+  const auto view = read_view(reader);
+  if (!view) {
+    return std::unexpected(view.error());
+  }
+  return *view == expected_;
 }
 
 base::Result<ActivityClient::View> ActivityClient::read_view(chat::Reader& reader) const {

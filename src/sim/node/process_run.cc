@@ -374,6 +374,7 @@ void SimulatedNode::ProcessRun::run_applier() {
       context_.history.count_event("snapshot_taken");
       context_.log_checker.on_snapshot_installed(self_, batch.change->position);
       owner_.state_file_ = batch.change->file;
+      owner_.snapshot_position_ = batch.change->position;
       applier_.switch_state(*batch.change, context_.now());
     }
     for (const node::ApplyItem& item : batch.items) {

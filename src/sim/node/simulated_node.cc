@@ -151,6 +151,7 @@ void SimulatedNode::start() {
                             folder->state ? "" : " and is unusable");
   context_.log_checker.on_opened({id_, folder->recovered.incarnation}, log, folder->applied());
   state_file_ = folder->state_options.path.substr(folder_.size() + 1);
+  snapshot_position_ = {};
   ++process_runs_;
   process_ = std::make_unique<ProcessRun>(*this, std::move(*folder));
   process_->begin();

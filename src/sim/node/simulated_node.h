@@ -86,6 +86,8 @@ class SimulatedNode {
   [[nodiscard]] base::NodeId id() const { return id_; }
   // Returns how often the node has started.
   [[nodiscard]] std::uint64_t process_runs() const { return process_runs_; }
+  // Returns the position of the last snapshot that the node has installed since it started, or none.
+  [[nodiscard]] base::Position snapshot_position() const { return snapshot_position_; }
   [[nodiscard]] bool is_running() const { return process_ != nullptr; }
   // Returns the status that the process last published. The node must be running.
   [[nodiscard]] const node::NodeStatus& status() const;
@@ -141,6 +143,7 @@ class SimulatedNode {
   std::unique_ptr<FaultyFileSystem> disk_;
   std::unique_ptr<SqliteDisk> sqlite_disk_;
   std::string state_file_;
+  base::Position snapshot_position_;
   std::chrono::milliseconds wall_offset_{0};
   Time disk_stalled_until_{0};
   bool is_removed_ = false;

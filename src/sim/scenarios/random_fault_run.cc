@@ -17,6 +17,7 @@
 #include "base/ensure.h"
 #include "sim/cluster/activity_client.h"
 #include "sim/cluster/file_checker.h"
+#include "sim/cluster/integration_client.h"
 #include "sim/cluster/simulated_cluster.h"
 #include "sim/cluster/simulated_operator.h"
 #include "sim/cluster/uploader.h"
@@ -85,6 +86,7 @@ class RandomFaultRun {
   Nemesis nemesis_;
   Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
   ActivityClient activity_client_{cluster_, Rng(~options_.seed).fork()};
+  IntegrationClient integration_client_{cluster_, Rng(~options_.seed).fork().fork()};
 };
 
 // Some seeds get tiny flow limits, to exercise paths that the defaults rarely reach: waiting, splitting
@@ -195,11 +197,12 @@ void RandomFaultRun::require_equal_states() {
   cluster_.clients->stop();
   uploader_.stop();
   activity_client_.stop();
+  integration_client_.stop();
   nemesis_.cancel_pending_crashes();
   // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
   Time next_check{0};
   const auto are_equal = [this, &next_check] {
-    if (!cluster_.clients->are_idle() || !activity_client_.is_idle() ||
+    if (!cluster_.clients->are_idle() || !activity_client_.is_idle() || !integration_client_.is_idle() ||
         cluster_.scheduler.now() < next_check) {
       return false;
     }
@@ -242,6 +245,13 @@ void RandomFaultRun::run_fault_phase() {
   }
   if (checks_activity(options_.seed)) {
     activity_client_.start();
+  }
+  if (checks_integrations(options_.seed)) {
+    // The setup finishes before the faults begin, so that the run's snapshots contain its rows.
+    integration_client_.start();
+    if (!cluster_.run_until([this] { return integration_client_.is_set_up(); }, kProgressTimeout)) {
+      cluster_.history.report_violation("the new cluster did not complete the integration client's setup");
+    }
   }
   nemesis_.start();
   // In a quarter of the runs, the clients start to use additional kinds of commands during the fault phase.
@@ -326,6 +336,10 @@ RunResult RandomFaultRun::run() {
 }
 
 }  // namespace
+
+// The first 1,000 seeds are left out because each planted bug in tests/sim/plants must be found by one of
+// them, and another client would change their runs. No seed in tests/sim/seeds.txt has this remainder.
+bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
 
 RunResult run_seed(const RunOptions& options, TraceListener listener) {
   return RandomFaultRun(options, std::move(listener)).run();

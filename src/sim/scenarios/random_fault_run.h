@@ -39,6 +39,9 @@ struct RunResult {
   Duration virtual_time{0};
 };
 
+// Returns true if the run of this seed includes the IntegrationClient, which uses bots, hooks and push.
+[[nodiscard]] bool checks_integrations(std::uint64_t seed);
+
 // Runs one seed. `listener` receives the trace, and does not influence the run.
 [[nodiscard]] RunResult run_seed(const RunOptions& options, TraceListener listener = {});
 
