@@ -21,6 +21,17 @@ from fixtures import ROOT, TIMEOUT_S, free_port, retry_while_unavailable, wait_u
 from integration_fixture import IntegrationTest
 
 NO_RESPONSE = 0
+VERIFY_WITH_STANDARD_WEBHOOKS = """
+const { Webhook } = require('standardwebhooks');
+const results = JSON.parse(require('node:fs').readFileSync(0)).map(([secret, body, headers]) => {
+  try {
+    return new Webhook(secret).verify(body, headers).type;
+  } catch (error) {
+    return error.name;
+  }
+});
+console.log(JSON.stringify(results));
+"""
 
 
 def alertmanager_program(folder: Path) -> tuple[Path, Path]:
@@ -176,6 +187,11 @@ class HookTest(IntegrationTest):
             status, _, answer = retry_while_unavailable(lambda: self.nodes.request(self.any_node(), "POST", f"/hooks/{token}", body, named))
             return None if answer == b"service_unavailable" else (status, answer.decode())
         return wait_until(attempt, "the hook is available")
+
+    def verify(self, *checks: tuple[str, Call]) -> list[str]:
+        """Verifies each call with its secret. Returns the type of each call, or the name of the library's error."""
+        request = json.dumps([[secret, call.body, call.headers] for secret, call in checks])
+        return list(json.loads(self.run_client("node", "-e", VERIFY_WITH_STANDARD_WEBHOOKS, stdin=request)))
 
     def start_alertmanager(self, token: str, node: int) -> Alertmanager:
         url = f"https://127.0.0.1:{self.nodes.http[node]}/hooks/{token}"

@@ -11,22 +11,11 @@ import urllib.parse
 from typing import Any
 
 from fixtures import BUILD, Refused, register, wait_until
-from hooks_fixture import NO_RESPONSE, Call, HookTest, Receiver
+from hooks_fixture import NO_RESPONSE, HookTest, Receiver
 
 SEND_WITH_SLACK_LIBRARY = """
 const { IncomingWebhook } = require('@slack/webhook');
 new IncomingWebhook(process.argv[1]).send(JSON.parse(process.argv[2])).then((result) => console.log(result.text));
-"""
-VERIFY_WITH_STANDARD_WEBHOOKS = """
-const { Webhook } = require('standardwebhooks');
-const results = JSON.parse(require('node:fs').readFileSync(0)).map(([secret, body, headers]) => {
-  try {
-    return new Webhook(secret).verify(body, headers).type;
-  } catch (error) {
-    return error.name;
-  }
-});
-console.log(JSON.stringify(results));
 """
 OK = (200, "ok")
 
@@ -127,11 +116,6 @@ class Outgoing(HookTest):
     def create_deploy_command(self) -> tuple[str, str]:
         return self.create_hook("command", "/deploy", f"{self.receiver.origin}/deploy", "--bot", "deploy", "--room", "ops",
                                 "--description", "Deploys a service")
-
-    def verify(self, *checks: tuple[str, Call]) -> list[str]:
-        """Verifies each call with its secret. Returns the type of each call, or the name of the library's error."""
-        request = json.dumps([[secret, call.body, call.headers] for secret, call in checks])
-        return list(json.loads(self.run_client("node", "-e", VERIFY_WITH_STANDARD_WEBHOOKS, stdin=request)))
 
     def replies(self) -> list[Any]:
         return [message for message in self.messages(conversationId=self.ops) if message["sender"] != "ann"]

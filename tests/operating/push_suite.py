@@ -10,6 +10,7 @@ import time
 import unittest
 
 from fixtures import BUILD, PASSWORD, TIMEOUT_S, Refused, register, wait_until
+from hooks_fixture import HookTest, Receiver
 from push_fixture import ACCEPTED, APP_URL, NO_RESPONSE, Device, PushTest, message_id_of, notification_of
 
 
@@ -175,45 +176,66 @@ class Faults(BobsDevices):
         tablet.wait_for(*messages)
 
 
-class Restores(BobsDevices):
-    def back_up_with_undelivered_push(self) -> int:
-        """Writes the backup `file` and stops the cluster. Returns the id of a message whose push has failed so far."""
+class Restores(BobsDevices, HookTest):
+    """Restores a chat that has a push subscription, a bot's token, an incoming hook and an outgoing hook."""
+
+    def back_up_with_failed_deliveries(self) -> int:
+        """Writes the backup `file` and stops the cluster. Returns the id of a message whose push and call have failed so far."""
+        self.receiver = self.enterContext(Receiver(self.receiver_pem))
+        self.push_key = self.call("PushService/GetPushKey", self.bob)["serverKey"]
+        self.bot_token = self.cli("admin", "bot", "create", "deploy", "--room", "ops")
+        _, self.hook_token = self.create_incoming_hook()
+        _, self.signing_secret = self.create_hook("outgoing", f"{self.receiver.origin}/calls", "--bot", "deploy", "--room", "ops")
+        self.assertEqual(self.post(self.hook_token, {"text": "build 7 passed"}, idempotency_key="build 7"), (200, "ok"))
+        self.write("RoomService/JoinRoom", self.bob, roomId=self.ops)
         self.phone.fail_with(503)
-        message = self.send_to_bob("before the backup")
+        self.receiver.responses["/calls"] = (503, None)
+        message = self.send(self.ann, "@bob before the backup", roomId=self.ops)
+        self.receiver.wait_for("/calls", message)
         self.cli("cluster", "backup", "file", "--data", "n1")
         self.nodes.stop()
         self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file")
         self.phone.recover()
+        self.receiver.responses.clear()
+        self.receiver.calls.clear()
         return message
 
     def assert_delivered_only_after_confirmation(self, undelivered: int) -> None:
-        """Checks that a restored cluster sends pushes, with the original VAPID key, only once the restore is confirmed."""
+        """Checks that the tokens work at once in a restored cluster. It must send pushes and calls, with the original
+        keys, only once the restore is confirmed.
+        """
         self.nodes.start()
-        rehearsed = self.mention_bob_in_new_room("ops")
+        self.assertEqual(self.call("PushService/GetPushKey", self.bob)["serverKey"], self.push_key)
+        for build in (7, 8):
+            self.assertEqual(self.post(self.hook_token, {"text": f"build {build} passed"}, idempotency_key=f"build {build}"), (200, "ok"))
+        self.send(self.bot_token, "deployed", roomId=self.ops)
+        self.assertEqual(self.bodies(self.ops), ["build 7 passed", "@bob before the backup", "build 8 passed", "deployed"])
+        rehearsed = self.mention_bob_in_new_room("news")
         with self.assertRaises(Refused) as refusal:
             self.call("PushService/SendTestPush", self.bob)
         self.assertEqual(refusal.exception.code, "failed_precondition")
         wait_until(lambda: self.doctor_warns_about("push"), "the doctor reports that the rehearsal sends no pushes")
-        self.assertEqual(self.phone.accepted(), [])
+        self.assertEqual((self.phone.accepted(), self.receiver.calls), ([], []))
         self.cli("cluster", "confirm-restore", "--data", "new/n1")
         self.phone.wait_for(undelivered, rehearsed)
+        self.assertEqual(self.verify((self.signing_secret, self.receiver.wait_for("/calls", undelivered))), ["message.created"])
 
-    def test_subscriptions_survive_a_restore_with_the_same_ca(self) -> None:
+    def test_push_and_hooks_survive_a_restore_with_the_same_ca(self) -> None:
         self.start_chat(1)
         original, restored = self.nodes, self.cluster(1, "new")
         restored.flags, restored.tls = original.flags, original.tls
-        undelivered = self.back_up_with_undelivered_push()
+        undelivered = self.back_up_with_failed_deliveries()
         self.nodes = restored
         self.assert_delivered_only_after_confirmation(undelivered)
 
-    def test_subscriptions_survive_a_restore_with_a_new_ca_and_the_backup_key(self) -> None:
+    def test_push_and_hooks_survive_a_restore_with_a_new_ca_and_the_backup_key(self) -> None:
         (self.folder / "key").write_text("correct horse battery staple\n")
         backups = ("--backup-to", self.folder / "backups", "--backup-key-file", self.folder / "key")
         self.start_chat(1, *backups)
         wait_until(lambda: self.call("OperationsService/GetHealth", self.ann).get("backups", {}).get("lastGoodName"), "the first scheduled backup")
         wait_until(lambda: self.data_folders_contain(b"integrations/for-restore"), "the leader stores a copy of the keys for restores")
         restored = self.sending_cluster(1, *backups, name="new")
-        undelivered = self.back_up_with_undelivered_push()
+        undelivered = self.back_up_with_failed_deliveries()
         self.nodes = restored
         self.assert_delivered_only_after_confirmation(undelivered)
 

@@ -2,8 +2,10 @@
 // state, must receive a snapshot from another node.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 
 #include "tests/node/support/test_cluster.h"
 #include "tests/support/wait_until.h"
@@ -79,6 +81,55 @@ TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
   send(10);
   cluster_.start(offline);
   expect_messages_at(offline);
+}
+
+// The offline node has never seen the state format of bots and hooks, so the snapshot also raises its format.
+TEST_F(Snapshots, CarryBotsHooksAndPushSubscriptions) {
+  const std::uint32_t offline = cluster_.other_than(cluster_.wait_for_leader());
+  cluster_.stop(offline);
+  const auto write = [&](const chat::Command& command) {
+    const WriteResult result = cluster_.write_with_retries(cluster_.wait_for_leader(), command);
+    EXPECT_TRUE(result && result->verdict == chat::Verdict::done) << "command " << command.index() + 1;
+    return result ? result->position.value() : 0;
+  };
+  const chat::Principal anna{anna_.account, anna_.session};
+  const chat::SessionHash token = make_session_hash(1'000'000);
+  const chat::LinkHash secret = chat::hash_link_code("secret");
+  const chat::PushTarget target{.endpoint = "https://push.invalid/anna"};
+  const chat::RoomId room(write(chat::CreateRoom{cluster_.new_request(), anna, {"ops", "ops"}}));
+  const chat::AccountId bot(write(chat::CreateBot{.request = cluster_.new_request(), .name = "ci-bot"}));
+  write(chat::SetBotRoom{.request = cluster_.new_request(), .bot = bot, .room = room});
+  write(chat::SetBotToken{.request = cluster_.new_request(), .bot = bot, .hash = token});
+  write(chat::SetRateLimits{.request = cluster_.new_request(), .bots = chat::RateLimit{1, 2}});
+  write(chat::SubscribePush{cluster_.new_request(), anna, target});
+  const chat::HookId hook(write(chat::CreateHook{.request = cluster_.new_request(),
+                                                 .kind = chat::HookKind::incoming,
+                                                 .bot = bot,
+                                                 .room = room,
+                                                 .secret = secret}));
+  chat::PostHookMessage post{cluster_.new_request(), hook, secret, chat::hash_idempotency_key("key"),
+                             "first"};
+  write(post);
+  send_until_compacted(cluster_.wait_for_leader());
+  cluster_.start(offline);
+  expect_messages_at(offline);
+  ASSERT_TRUE(has_installed_snapshot(offline));
+
+  // The node decides these commands with the rows from the snapshot. The first repeats the idempotency key.
+  post.request.id = cluster_.new_request().id;
+  write(post);
+  write(chat::SendMessage{
+      .request = cluster_.new_request(), .principal = {bot, token}, .body = "second", .room = room});
+  write(chat::PostHookMessage{
+      .request = cluster_.new_request(), .hook = hook, .secret = secret, .body = "third"});
+  std::vector<std::string> in_room;
+  EXPECT_TRUE(cluster_.read(offline, ReadMode::linearizable, [&](chat::Reader& reader) {
+    const chat::MessagePage page = reader.messages(anna.account, {.conversation = room}).value();
+    std::ranges::transform(page.items, std::back_inserter(in_room), &chat::Message::body);
+    EXPECT_EQ(reader.push_devices(anna.account).value().at(0).subscription.target, target);
+    EXPECT_EQ(reader.integration_settings().value().bots, (chat::RateLimit{1, 2}));
+  }));
+  EXPECT_EQ(in_room, (std::vector<std::string>{"first", "second", "third"}));
 }
 
 TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
