@@ -1,11 +1,14 @@
 // Tests POST /hooks/TOKEN: the responses that docs/webhooks.md lists, and the retries during an election.
 #include <fmt/format.h>
 
+#include <atomic>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <string>
 
 #include "gateway/server/https_redirect.h"
+#include "gateway/web/incoming_hooks.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"
 #include "tests/service/room_fixture.h"
@@ -224,6 +227,92 @@ TEST_F(HookUrlWithOneWaitingPost, RefusesFurtherPostsAtOnce) {
   EXPECT_EQ(
       first.read_reply().value_or(HttpReply()).status + second.read_reply().value_or(HttpReply()).status,
       200 + 503);
+  EXPECT_EQ(message_count(), 1);
+}
+
+// An Exchange without a connection, which records the status of its response.
+class StatusRecordingExchange final : public gateway::Exchange {
+ public:
+  [[nodiscard]] gateway::ClientId client() const override { return gateway::ClientId(1); }
+  [[nodiscard]] bool is_operator() const override { return false; }
+  [[nodiscard]] std::string remote_host() const override { return "127.0.0.1"; }
+  void respond(gateway::Response response) override { status = response.status; }
+  void begin_stream(gateway::StreamStart /*start*/) override {}
+  void set_stream_handle(std::unique_ptr<service::StreamHandle> /*handle*/) override {}
+  void wake() override {}
+
+  std::atomic<unsigned> status = 0;  // Zero until there is a response.
+};
+
+// Runs an IncomingHooks outside the gateway, so that a test can fill the queue of its workers.
+class HookUrlWithOwnWorkers : public HookUrl {
+ public:
+  void SetUp() override { loop_->start(); }
+  void TearDown() override {
+    release_worker();
+    loop_->run_and_wait([this] { hooks_->shut_down(); });
+    workers_->stop();
+    loop_->stop();
+    api_.node.adjust_status({});
+  }
+
+  [[nodiscard]] std::shared_ptr<StatusRecordingExchange> start_post() {
+    auto exchange = std::make_shared<StatusRecordingExchange>();
+    loop_->run_and_wait([&] {
+      hooks_->start(exchange, {.verb = gateway::Verb::post, .path = path, .body = std::string(kPayload)});
+    });
+    return exchange;
+  }
+
+  // Occupies the worker for small jobs, and fills its queue, until release_worker() is called.
+  void fill_workers() {
+    workers_->submit(kOtherClient, 1, [this] {
+      is_worker_held_ = true;
+      is_worker_held_.wait(true);
+    });
+    ASSERT_TRUE(wait_until([this] { return is_worker_held_.load(); }));
+    ASSERT_TRUE(workers_->try_submit(kOtherClient, 1, limits_.max_worker_bytes, [] {}));
+  }
+
+  void release_worker() {
+    is_worker_held_ = false;
+    is_worker_held_.notify_all();
+  }
+
+  // Makes the node report a leader, and counts how often the waiting posts are retried from then on. Each
+  // retry begins by reading the node's status.
+  void elect_leader_and_count_retries() {
+    api_.node.adjust_status([this](node::NodeStatus&) { retries += loop_->is_loop_thread() ? 1 : 0; });
+  }
+
+  std::atomic<int> retries = 0;
+
+ private:
+  static constexpr gateway::ClientId kOtherClient{2};
+
+  std::atomic<bool> is_worker_held_ = false;
+  const gateway::GatewayLimits limits_{.hook_timeout = std::chrono::seconds(50)};
+  const std::shared_ptr<gateway::EventLoop> loop_ = std::make_shared<gateway::EventLoop>();
+  const std::shared_ptr<gateway::WorkerPool> workers_ = std::make_shared<gateway::WorkerPool>(limits_);
+  const std::shared_ptr<gateway::IncomingHooks> hooks_ =
+      std::make_shared<gateway::IncomingHooks>(*api_.service, api_.node, loop_, workers_, limits_);
+};
+
+// A 503 makes the sender post again. That is harmless only if no attempt can have posted the message.
+TEST_F(HookUrlWithOwnWorkers, FullWorkersRefuseANewPostButNotOneThatMayHaveBeenPosted) {
+  api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
+  api_.node.lose_next_reply();
+  const auto uncertain = start_post();
+  ASSERT_TRUE(wait_until([this] { return !api_.integrations.posts().empty(); }));
+  ASSERT_NO_FATAL_FAILURE(fill_workers());
+  EXPECT_EQ(start_post()->status, 503U);
+
+  elect_leader_and_count_retries();
+  ASSERT_TRUE(wait_until([&] { return retries >= 3 || uncertain->status != 0; }));
+  EXPECT_EQ(uncertain->status, 0U);
+  release_worker();
+  ASSERT_TRUE(wait_until([&] { return uncertain->status != 0; }));
+  EXPECT_EQ(uncertain->status, 200U);
   EXPECT_EQ(message_count(), 1);
 }
 
