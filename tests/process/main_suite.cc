@@ -1,5 +1,6 @@
 // Runs the API test cases against five real nodes. Each case runs through the leader and through a follower,
 // over gRPC, Connect with JSON, and Connect with protobuf.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -8,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "client/watch.h"
 #include "tests/process/api_cases/api_cases.h"
@@ -37,7 +39,9 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, Entry
   }
   // The first account of a chat is its admin, so that account is created before any case runs.
   static void SetUpTestSuite() {
-    cluster() = std::make_shared<Cluster>(5);
+    // The flag allows a push subscription whose endpoint is on loopback.
+    const auto flags = [](int) { return std::vector<std::string>{"--outgoing-allow", "127.0.0.1"}; };
+    cluster() = std::make_shared<Cluster>(ClusterOptions{.nodes = 5, .extra_flags = flags});
     const auto api = grpc_api(*cluster(), {});
     const CaseContext context{.api = api.get()};
     PARLEY_ASSERT_OK(TestUser(context, kAdminName).sign_up());
@@ -134,6 +138,105 @@ TEST_P(MainSuite, ChatNameAndDefaultRooms) {
   calls.expect(admin, "ListAuditLog", "admins_only: true page_size: 3",
                "^entries . position: $removed .*REMOVED_DEFAULT_ROOM .* room: .$prefixlobby. .*"
                "position: $added .*ADDED_DEFAULT_ROOM .* position: $named .*SET_CHAT_NAME actor: .admin");
+}
+
+// Waits until the nodes have agreed on the state format of bots, hooks and push. Returns the cluster's public
+// VAPID key.
+std::string wait_for_push_key(ApiUnderTest& api, const TestUser& user) {
+  v1::GetPushKeyResponse response;
+  EXPECT_TRUE(wait_until(
+      [&] { return api.call("GetPushKey", user.token(), v1::GetPushKeyRequest(), response).has_value(); }));
+  return response.server_key();
+}
+
+// Tests a bot and its token. The methods that return a secret have no request id, so this test and the next
+// one call them without ScriptedCalls, which would send them twice.
+TEST_P(MainSuite, BotsAndTokens) {
+  TestUser admin(context_, kAdminName);
+  PARLEY_ASSERT_OK(admin.log_in());
+  wait_for_push_key(*api_, admin);
+  ScriptedCalls calls(context_, prefix_);
+  const std::string room = calls.expect(admin, "CreateRoom", R"(name: "$prefixbuilds")");
+  const std::string bot = calls.expect(admin, "CreateBot", R"(name: "$prefixci")", "name: .$prefixci-bot");
+  calls.define("$room", room);
+  calls.define("$bot", bot);
+  calls.expect(admin, "UpdateBot", R"(bot_id: $bot about: "Builds")");
+  calls.expect(admin, "SetBotRoom", "bot_id: $bot room_id: $room");
+
+  v1::CreateBotTokenRequest create;
+  create.set_bot_id(std::stoull(bot));
+  v1::CreateBotTokenResponse token;
+  PARLEY_ASSERT_OK(api_->call("CreateBotToken", admin.token(), create, token));
+  calls.define("$token", std::to_string(token.position()));
+  calls.expect(admin, "ListBots", "", "id: $bot .*Builds. rooms . id: $room .* tokens . id: $token ");
+  v1::SendMessageRequest message;
+  message.set_room_id(std::stoull(room));
+  message.set_body("passed");
+  v1::SendMessageResponse sent;
+  PARLEY_ASSERT_OK(api_->call("SendMessage", token.token(), message, sent));
+  calls.expect(admin, "ListMessages", "conversation_id: $room", "$prefixci-bot.*passed.*from_bot: true");
+  calls.expect(admin, "RevokeBotToken", "bot_id: $bot token_id: $token");
+  const auto refused = api_->call("SendMessage", token.token(), message, sent);
+  EXPECT_TRUE(!refused && refused.error().code == base::Code::unauthenticated);
+  calls.expect(admin, "DeleteBot", "bot_id: $bot");
+  calls.expect(admin, "UpdateBot", R"(bot_id: $bot about: "Gone")", "BOT_NOT_FOUND");
+}
+
+TEST_P(MainSuite, HooksAndRateLimits) {
+  TestUser admin(context_, kAdminName);
+  PARLEY_ASSERT_OK(admin.log_in());
+  wait_for_push_key(*api_, admin);
+  const TestUser sender(context_, "");  // A post to a hook needs no session.
+  ScriptedCalls calls(context_, prefix_);
+  const std::string room = calls.expect(admin, "CreateRoom", R"(name: "$prefixalerts")");
+  const std::string bot = calls.expect(admin, "CreateBot", R"(name: "$prefixalerts")");
+  calls.define("$room", room);
+  calls.expect(admin, "SetBotRoom", "room_id: $room bot_id: " + bot);
+
+  v1::CreateHookRequest create;
+  create.set_kind(v1::HOOK_KIND_INCOMING);
+  create.set_bot_id(std::stoull(bot));
+  create.set_room_id(std::stoull(room));
+  v1::CreateHookResponse hook;
+  PARLEY_ASSERT_OK(api_->call("CreateHook", admin.token(), create, hook));
+  calls.define("$hook", std::to_string(hook.position()));
+  calls.define("$post", fmt::format(R"(token: "{}" payload: '{{"text": "disk full"}}')", hook.secret()));
+  calls.define("$first", calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")"));
+  calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")");
+  // The hook's id serves as a burst that differs from the one that any earlier run of this test has set.
+  calls.expect(admin, "SetRateLimits", "bots { per_minute: 700 burst: $hook }");
+  calls.expect(admin, "GetIntegrationSettings", "", "bots . per_minute: 700 burst: $hook ");
+  calls.expect(admin, "UpdateHook", "hook_id: $hook enabled: false");
+  calls.expect(sender, "PostToHook", "$post", "HOOK_DISABLED");
+  calls.expect(admin, "DeleteHook", "hook_id: $hook");
+  calls.expect(sender, "PostToHook", "$post", "HOOK_NOT_FOUND");
+  calls.expect(admin, "ListMessages", "conversation_id: $room newest_first: true",
+               "^messages . id: $first .*disk full");
+}
+
+// Nobody sends a message to the subscriber, so the nodes never request the endpoint. The suites in
+// tests/operating cover the delivery of pushes, and the command EndReceiver, which only a delivery proposes.
+TEST_P(MainSuite, PushSubscriptions) {
+  TestUser admin(context_, kAdminName);
+  TestUser ann(context_, prefix_ + "push.ann");
+  PARLEY_ASSERT_OK(admin.log_in());
+  PARLEY_ASSERT_OK(ann.sign_up());
+  ScriptedCalls calls(context_, prefix_);
+  // The browser's keys are those of the example in RFC 8291.
+  calls.define(
+      "$subscription",
+      fmt::format(
+          R"(endpoint: "https://127.0.0.1:{}/push" server_key: "{}" app_url: "https://chat.invalid/" )"
+          R"(auth: "BTBZMqHH6r4Tts7J_aSIgg" p256dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcx)"
+          R"(aOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4")",
+          cluster()->http_address(node_).port, wait_for_push_key(*api_, ann)));
+  calls.define("$device", calls.expect(ann, "SubscribePush", "$subscription"));
+  calls.expect(ann, "ListPushDevices", "", "^devices . id: $device .* current: true . push_enabled: true");
+  calls.expect(admin, "SetPushEnabled", "enabled: false");
+  calls.expect(ann, "SubscribePush", "$subscription", "PUSH_DISABLED");
+  calls.expect(ann, "UnsubscribePush", "");
+  calls.expect(admin, "SetPushEnabled", "enabled: true");
+  calls.expect(ann, "ListPushDevices", "", "^push_enabled: true");
 }
 
 // Remembers the conversation and the account of the last typing event.
