@@ -63,6 +63,11 @@ def seed_inputs() -> dict[str, list[bytes]]:
                      + contact + b"\nAnn\nhttps://example.org/#7\nroom-7\n" + 'ä"👍'.encode() * 150
                      for contact in (b"mailto:ann@example.org", b"https://example.org")],
         "delivery_positions": [b"\x01" + bytes(8) + (b"\x01" + bytes(19)) * 2 + bytes(24)],
+        "delivery_keys": [bytes(32) + subprocess.run(["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"],
+                                                     capture_output=True, check=True).stdout],
+        "hook_url": [b"https://ann:secret@hook.example.org:8443/a?b#c", b"https://[::ffff:10.0.0.1%25eth0]/", b"https://0x7f.1/"],
+        "slash_command": ["deploy\n/Deploy \t web 会\r\n".encode()],
+        "time_zone": [b"America/Argentina/Buenos_Aires", b"Etc/GMT+5"],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
         "plain_text": ["## **a *会*** _b_ ~~c~~ `d` \\* [e](https://f/(g))\r\n> h\u2060*\n```sh\ni\n```\n|---|\n- @j".encode()],

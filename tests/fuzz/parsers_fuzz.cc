@@ -28,7 +28,7 @@
 #include "chat/query/page_token.h"
 #include "chat/search/search_query.h"
 #include "chat/search/search_words.h"
-#include "delivery/positions.h"
+#include "delivery_fuzz.h"
 #include "gateway/http/client_address.h"
 #include "gateway/http/http1_parser.h"
 #include "gateway/http/origin_policy.h"
@@ -44,7 +44,6 @@
 #include "parleyd/options.h"
 #include "service/auth/download_tickets.h"
 #include "service/handlers/media_types.h"
-#include "service/markdown/plain_text.h"
 #include "service/sessions/call_origin.h"
 #include "wal/record_format.h"
 #include "web_push_fuzz.h"
@@ -102,6 +101,7 @@ void fuzz_http(std::string_view bytes) {
     progress = reader.feed(bytes);
     bytes.remove_prefix(progress.consumed_bytes);
   } while (!progress.rejection && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
+  std::ignore = reader.path();  // A connection also reads the path of a request that it rejects.
   if (!progress.is_done || progress.rejection) {
     return;
   }
@@ -249,12 +249,6 @@ void fuzz_page_token(std::string_view bytes) {
                "a cursor survives a round trip");
 }
 
-void fuzz_delivery_positions(std::string_view bytes) {
-  if (const auto positions = delivery::decode_positions(bytes); positions && !bytes.empty()) {
-    base::ensure(delivery::encode(*positions) == bytes, "the delivery positions survive a round trip");
-  }
-}
-
 // The input holds the pattern on its first line, followed by the name to match.
 void fuzz_glob(std::string_view bytes) {
   if (const auto pattern = chat::Glob::parse(take_line(bytes)); pattern && pattern->matches(bytes)) {
@@ -280,15 +274,6 @@ void fuzz_text(std::string_view bytes) {
         !name || chat::check_well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),
         "the log accepts every name");
   }
-}
-
-void fuzz_plain_text(std::string_view bytes) {
-  if (!chat::is_utf8(bytes)) {
-    return;
-  }
-  const std::string text = service::plain_text(bytes);
-  base::ensure(chat::is_utf8(text), "the plain text is valid UTF-8");
-  base::ensure(text.find_first_of("\r\n") == std::string::npos, "the plain text has no line break");
 }
 
 void fuzz_lab_trace(std::string_view bytes) {
@@ -324,6 +309,10 @@ auto select_parser() {
       {"repository", fuzz_backup_repository},
       {"config", fuzz_config},
       {"delivery_positions", fuzz_delivery_positions},
+      {"delivery_keys", fuzz_delivery_keys},
+      {"hook_url", fuzz_hook_url},
+      {"slash_command", fuzz_slash_command},
+      {"time_zone", fuzz_time_zone},
       {"page_token", fuzz_page_token},
       {"acme", fuzz_acme},
       {"web_push", fuzz_web_push},
