@@ -9,6 +9,12 @@ parley_library(parley_base
     threads/parker.cc)
 target_link_libraries(parley_base PRIVATE fmt::fmt)
 
+# Base64 is a library of its own, because src/raft must also build in projects that do not have libsodium.
+if(TARGET PkgConfig::sodium)
+  parley_library(parley_base64 SOURCES base64.cc)
+  target_link_libraries(parley_base64 PRIVATE PkgConfig::sodium)
+endif()
+
 # Time zones are a library of their own, because src/raft must also build in projects that do not have Abseil.
 if(TARGET absl::time)
   parley_library(parley_time_zone SOURCES time_zone.cc)

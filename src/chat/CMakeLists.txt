@@ -37,4 +37,4 @@ parley_library(parley_chat
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)
 # Debian ships no pkg-config file for the Snowball stemmers, which search uses.
 find_library(stemmer_library stemmer REQUIRED)
-target_link_libraries(parley_chat PRIVATE ${stemmer_library})
+target_link_libraries(parley_chat PRIVATE ${stemmer_library} parley_base64)

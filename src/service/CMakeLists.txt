@@ -20,4 +20,4 @@ parley_library(parley_service
     markdown/plain_text.cc
     sessions/call_origin.cc sessions/session_renewer.cc
   DEPENDS parley_node parley_chat parley_proto parley_web_push parley_webhooks
-    PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})
+    parley_base64 PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/base64.h"
 #include "base/ensure.h"
 
 namespace parley::service {
@@ -35,14 +36,6 @@ struct Argon2id {
   std::array<unsigned char, kArgon2Output_bytes> hash{};
 };
 
-template <std::size_t Size>
-bool from_base64(std::string_view text, std::array<unsigned char, Size>& bytes) {
-  std::size_t size_bytes = 0;
-  return sodium_base642bin(bytes.data(), bytes.size(), text.data(), text.size(), nullptr, &size_bytes,
-                           nullptr, sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0 &&
-         size_bytes == Size;
-}
-
 std::optional<Argon2id> parse_argon2id(const std::string& text) {
   Argon2id parts;
   unsigned long long memory_kib = 0;
@@ -54,8 +47,10 @@ std::optional<Argon2id> parse_argon2id(const std::string& text) {
   }
   const std::string_view rest = std::string_view(text).substr(static_cast<std::size_t>(end));
   const std::size_t split = rest.find('$');
-  if (split == std::string_view::npos || !from_base64(rest.substr(0, split), parts.salt) ||
-      !from_base64(rest.substr(split + 1), parts.hash)) {
+  constexpr auto kVariant = base::Base64Variant::standard_unpadded;
+  if (split == std::string_view::npos ||
+      !base::from_base64_into(parts.salt, rest.substr(0, split), kVariant) ||
+      !base::from_base64_into(parts.hash, rest.substr(split + 1), kVariant)) {
     return std::nullopt;
   }
   parts.cost = {.passes = passes, .memory_size_bytes = static_cast<std::size_t>(memory_kib) * 1024};

@@ -18,6 +18,7 @@
 #include "chat/model/glob.h"
 #include "chat/model/request_validation.h"
 #include "chat/model/session_token.h"
+#include "chat/query/page_token.h"
 #include "parley/internal/v1/command.pb.h"
 
 namespace parley::chat {
@@ -159,6 +160,21 @@ TEST(Tokens, OnlyUnmodifiedTokensOfThisClusterAreAccepted) {
   EXPECT_FALSE(check_token(key, std::string(1'000'000, 'A')).has_value());
   random.fill(43);
   EXPECT_NE(make_token(key, random).hash, token.hash);
+}
+
+// A lenient decoder would read the changed byte as "_", and accept the token.
+TEST(Tokens, AByteOutsideAsciiIsNotADigit) {
+  const auto with_high_byte = [](std::string token) { return token.replace(token.find('_'), 1, "\xc3"); };
+  const TokenKey key = derive_token_key("seed");
+  std::array<std::uint8_t, 32> random{};
+  random.fill(0xff);
+  const std::string session_token = make_token(key, random).text;
+  EXPECT_TRUE(check_token(key, session_token).has_value());
+  EXPECT_FALSE(check_token(key, with_high_byte(session_token)).has_value());
+
+  const std::string page_token = make_id_page_token({}, UINT64_MAX);
+  EXPECT_EQ(decode_id_page_token({}, page_token), UINT64_MAX);
+  EXPECT_FALSE(decode_id_page_token({}, with_high_byte(page_token)).has_value());
 }
 
 RequestKey some_key() {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/base64.h"
 #include "base/ensure.h"
 
 namespace parley::chat {
@@ -58,20 +59,14 @@ NewToken make_token(const TokenKey& key, const std::array<std::uint8_t, 32>& ran
   std::copy(tag.begin(), tag.end(), bytes.begin() + kSecretBytes);
   NewToken token;
   token.hash = hash_secret(random.data());
-  std::array<char, sodium_base64_ENCODED_LEN(kTokenBytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING)> text{};
-  sodium_bin2base64(text.data(), text.size(), bytes.data(), bytes.size(),
-                    sodium_base64_VARIANT_URLSAFE_NO_PADDING);
-  token.text = text.data();
+  token.text = base::to_base64({reinterpret_cast<const char*>(bytes.data()), bytes.size()},
+                               base::Base64Variant::url_unpadded);
   return token;
 }
 
 std::optional<SessionHash> check_token(const TokenKey& key, std::string_view text) {
   TokenBytes bytes{};
-  std::size_t size_bytes = 0;
-  const char* end = nullptr;
-  const int failed = sodium_base642bin(bytes.data(), bytes.size(), text.data(), text.size(), nullptr,
-                                       &size_bytes, &end, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
-  if (failed != 0 || size_bytes != bytes.size() || end != text.data() + text.size()) {
+  if (!base::from_base64_into(bytes, text, base::Base64Variant::url_unpadded)) {
     return std::nullopt;
   }
   const auto tag = compute_token_tag(key, bytes.data());

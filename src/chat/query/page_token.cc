@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "base/base64.h"
 #include "base/ensure.h"
 #include "base/little_endian.h"
 
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::size_t kPageTokenTagBytes = 8;
 constexpr std::size_t kMaxTokenChars = 512;
-constexpr int kBase64Variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+constexpr auto kBase64Variant = base::Base64Variant::url_unpadded;
 
 std::string compute_tag(const PageScope& scope, std::string_view cursor) {
   std::string input(reinterpret_cast<const char*>(scope.cluster_id.bytes.data()),
@@ -30,31 +31,20 @@ std::string compute_tag(const PageScope& scope, std::string_view cursor) {
 }  // namespace
 
 std::string make_page_token(const PageScope& scope, std::string_view cursor) {
-  const std::string bytes = compute_tag(scope, cursor) + std::string(cursor);
-  std::string text(sodium_base64_encoded_len(bytes.size(), kBase64Variant), '\0');
-  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
-                    bytes.size(), kBase64Variant);
-  text.pop_back();  // libsodium's terminating NUL.
-  return text;
+  return base::to_base64(compute_tag(scope, cursor) + std::string(cursor), kBase64Variant);
 }
 
 std::optional<std::string> decode_page_token(const PageScope& scope, std::string_view token) {
   if (token.size() > kMaxTokenChars) {
     return std::nullopt;
   }
-  std::string bytes(token.size(), '\0');
-  std::size_t size_bytes = 0;
-  const char* end = nullptr;
-  const int failed =
-      sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), token.data(),
-                        token.size(), nullptr, &size_bytes, &end, kBase64Variant);
-  if (failed != 0 || size_bytes < kPageTokenTagBytes || end != token.data() + token.size()) {
+  const auto bytes = base::from_base64(token, kBase64Variant);
+  if (!bytes || bytes->size() < kPageTokenTagBytes) {
     return std::nullopt;
   }
-  bytes.resize(size_bytes);
-  std::string cursor = bytes.substr(kPageTokenTagBytes);
+  std::string cursor = bytes->substr(kPageTokenTagBytes);
   const std::string tag = compute_tag(scope, cursor);
-  if (sodium_memcmp(tag.data(), bytes.data(), kPageTokenTagBytes) != 0) {
+  if (sodium_memcmp(tag.data(), bytes->data(), kPageTokenTagBytes) != 0) {
     return std::nullopt;
   }
   return cursor;
