@@ -5,5 +5,5 @@ set(mention_sources chat/model/account_names.cc service/markdown/chat_dialect.cc
 list(TRANSFORM mention_sources PREPEND ${PROJECT_SOURCE_DIR}/src/)
 
 parley_test(webhooks_test
-  SOURCES incoming_test.cc markdown_test.cc mrkdwn_test.cc outgoing_test.cc ${mention_sources}
+  SOURCES emoji_test.cc incoming_test.cc markdown_test.cc mrkdwn_test.cc outgoing_test.cc ${mention_sources}
   DEPENDS parley_webhooks PkgConfig::md4c)

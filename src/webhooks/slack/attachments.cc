@@ -81,16 +81,16 @@ void write_linked_part(const Conversion& conversion, const std::string& text, co
   if (const std::string_view label = base::trimmed(text); url.empty() || label.empty()) {
     conversion.add_mrkdwn(label, false, style);
   } else {
-    conversion.add_link(label, url, style);
+    conversion.add_link(decode_text(label), url, style);
   }
   conversion.writer.end_line();
 }
 
 void write_field(const Conversion& conversion, const Json& field, bool has_formatting) {
-  const std::string title(base::trimmed(text_member(field, "title")));
+  const std::string title = decode_text(base::trimmed(text_member(field, "title")));
   const std::string value(base::trimmed(text_member(field, "value")));
   const bool needs_colon = !title.empty() && !value.empty() && !title.ends_with(':');
-  conversion.writer.add_literal(decode_entities(title) + (needs_colon ? ":" : ""), kBoldStyle);
+  conversion.writer.add_literal(title + (needs_colon ? ":" : ""), kBoldStyle);
   if (value.contains('\n')) {
     conversion.writer.end_line();
   }
@@ -105,7 +105,7 @@ void write_attachment_links(const Conversion& conversion, const Json& attachment
   }
   conversion.add_in_one_line(list_member(attachment, "actions"), [&](const Json& action) {
     if (const std::string url = text_member(action, "url"); !url.empty()) {
-      conversion.add_link(text_member(action, "text"), url);
+      conversion.add_link(decode_text(text_member(action, "text")), url);
     }
   });
 }

@@ -3,15 +3,22 @@
 #include <fmt/format.h>
 
 #include "base/text/terminal_escaping.h"
+#include "webhooks/slack/emoji.h"
 #include "webhooks/slack/rich_text.h"
 
 namespace parley::webhooks {
 namespace {
 
-// Returns the text of a member that should be a text object, but may be a bare string.
+// Returns the decoded text of a `plain_text` object. Its member `emoji` can turn shortcodes off.
+std::string plain_text_of(const Json& object) {
+  const std::string text = text_member(object, "text");
+  return flag_member(object, "emoji", true) ? decode_text(text) : decode_entities(text);
+}
+
+// Returns the decoded text of a member that should be a text object, but may be a bare string.
 std::string label_member(const Json& object, const char* name) {
   const Json& value = member(object, name);
-  return value.is_object() ? text_member(value, "text") : text_member(object, name);
+  return value.is_object() ? plain_text_of(value) : decode_text(text_member(object, name));
 }
 
 void write_text_object(const Conversion& conversion, const Json& object) {
@@ -20,14 +27,14 @@ void write_text_object(const Conversion& conversion, const Json& object) {
   } else if (text_member(object, "type") == "mrkdwn") {
     conversion.add_mrkdwn(text_member(object, "text"));
   } else {
-    conversion.writer.add_literal(decode_entities(text_member(object, "text")));
+    conversion.writer.add_literal(plain_text_of(object));
   }
 }
 
 // Parley loads no images from other sites, so an image or a video becomes a link.
 void write_media_link(const Conversion& conversion, const Json& media, const char* url_name) {
   std::string label = label_member(media, "title");
-  label = label.empty() ? text_member(media, "alt_text") : label;
+  label = label.empty() ? label_member(media, "alt_text") : label;
   const std::string url = text_member(media, url_name);
   conversion.add_link(label, url.empty() ? text_member(member(media, "slack_file"), "url") : url);
 }
@@ -70,7 +77,7 @@ bool write_block(const Conversion& conversion, const Json& block) {
   const std::string type = text_member(block, "type");
   if (type == "header") {
     writer.set_prefix({"## ", "## "});
-    writer.add_literal(decode_entities(label_member(block, "text")));
+    writer.add_literal(label_member(block, "text"));
     writer.set_prefix({});
   } else if (type == "section") {
     write_section(conversion, block);
@@ -84,7 +91,7 @@ bool write_block(const Conversion& conversion, const Json& block) {
   } else if (type == "rich_text") {
     write_rich_text(conversion, block);
   } else if (type == "markdown") {
-    writer.add_markdown(text_member(block, "text"));
+    writer.add_markdown(replace_shortcodes_in_markdown(text_member(block, "text")));
   } else if (!type.empty()) {
     constexpr std::size_t kLongestTypeChars = 40;
     writer.add_literal(fmt::format("(A block of the type \"{}\" cannot be shown.)",

@@ -21,9 +21,9 @@ struct Conversion {
                  {.has_formatting = has_formatting, .links_names = links_names, .style = style});
   }
 
-  // `label` is plain text with Slack's entities. Without a URL, only the label is added.
+  // `label` is plain text that has been decoded already. Without a URL, only the label is added.
   void add_link(std::string_view label, const std::string& url, Style style = {}) const {
-    writer.add({.kind = SpanKind::link, .text = decode_entities(label), .url = url, .style = style});
+    writer.add({.kind = SpanKind::link, .text = std::string(label), .url = url, .style = style});
   }
 
   // Calls `write_item` for each of `items`, and separates those that have content.

@@ -218,7 +218,7 @@ class MrkdwnConverter {
       while (end < line.size() && syntax[end] == Syntax::none) {
         ++end;
       }
-      add({.text = decode_entities(line.substr(at, end - at))});
+      add({.text = decode_text(line.substr(at, end - at))});
       at = end < line.size() ? end + write_syntax(syntax[end], line.substr(end)) : end;
     }
   }

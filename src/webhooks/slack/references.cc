@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "webhooks/markdown/characters.h"
+#include "webhooks/slack/emoji.h"
 
 namespace parley::webhooks {
 namespace {
@@ -117,6 +118,8 @@ std::string decode_entities(std::string_view text) {
   return decoded;
 }
 
+std::string decode_text(std::string_view text) { return replace_shortcodes(decode_entities(text)); }
+
 Span user_reference(std::string_view id, std::string_view label, const IdResolver& resolver) {
   if (auto name = resolver.account_name ? resolver.account_name(id) : std::nullopt) {
     return {.kind = SpanKind::mention, .text = std::move(*name)};
@@ -150,7 +153,7 @@ Span date_reference(const DateReference& date) {
 
 std::optional<Span> parse_reference(std::string_view content, const IdResolver& resolver) {
   const std::string target = decode_entities(take_until(content, '|'));
-  const std::string label = decode_entities(content);
+  const std::string label = decode_text(content);
   const std::string_view id = std::string_view(target).substr(target.empty() ? 0 : 1);
   const bool is_id = !id.empty() && std::ranges::all_of(id, is_name_character);
   if (target.starts_with('@') && is_id) {

@@ -9,6 +9,8 @@
 #include <optional>
 #include <utility>
 
+#include "webhooks/slack/emoji.h"
+
 namespace parley::webhooks {
 namespace {
 
@@ -27,6 +29,17 @@ std::optional<std::string> decode_emoji(std::string_view code_points) {
     emoji.append(bytes.begin(), bytes.begin() + utf8proc_encode_char(code_point, bytes.data()));
   } while (!code_points.empty());
   return emoji;
+}
+
+// Slack's own messages give an emoji's code points, but most senders give only its name.
+std::string emoji_of(const Json& element) {
+  if (auto emoji = decode_emoji(text_member(element, "unicode"))) {
+    return *std::move(emoji);
+  }
+  const std::string name = text_member(element, "name");
+  const auto with_tone = find_emoji(name + "::skin-tone-" + text_member(element, "skin_tone"));
+  const auto emoji = with_tone ? with_tone : find_emoji(name);
+  return emoji ? std::string(*emoji) : ":" + name + ":";
 }
 
 Span unstyled_span_of(const Json& element, const IdResolver& resolver) {
@@ -48,9 +61,7 @@ Span unstyled_span_of(const Json& element, const IdResolver& resolver) {
     return broadcast_reference(range).value_or(group_reference(range, ""));
   }
   if (type == "emoji") {
-    return {
-        .text =
-            decode_emoji(text_member(element, "unicode")).value_or(":" + text_member(element, "name") + ":")};
+    return {.text = emoji_of(element)};
   }
   if (type == "date") {
     return date_reference({.unix_s = text_member(element, "timestamp"),

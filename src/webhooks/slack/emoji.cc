@@ -1,0 +1,104 @@
+#include "webhooks/slack/emoji.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "webhooks/markdown/characters.h"
+#include "webhooks/slack/emoji_table.h"
+
+namespace parley::webhooks {
+namespace {
+
+constexpr std::string_view kSkinTonePrefix = ":skin-tone-";
+
+std::optional<std::string_view> find_in_emoji_table(std::string_view name) {
+  const auto table = emoji_table();
+  const auto found = std::ranges::lower_bound(table, name, {}, &NamedEmoji::name);
+  return found != table.end() && found->name == name ? std::optional(found->emoji) : std::nullopt;
+}
+
+// Returns the length of the ":name:" at the start of `text`, whether or not the name is known, or 0.
+std::size_t shortcode_length(std::string_view text) {
+  std::size_t end = 1;
+  while (end < text.size() && (is_alphanumeric(text[end]) || is_one_of(text[end], "_+-"))) {
+    ++end;
+  }
+  return end > 1 && text.substr(end).starts_with(':') ? end + 1 : 0;
+}
+
+// Converts the shortcode at the start of `text`, together with a skin tone that follows it, and appends the
+// result to `out`. Returns the number of bytes consumed, or 0 if `text` does not start with a shortcode.
+std::size_t append_shortcode(std::string_view text, std::string& out) {
+  std::size_t length = shortcode_length(text);
+  if (length == 0) {
+    return 0;
+  }
+  if (text.substr(length).starts_with(kSkinTonePrefix)) {
+    length += shortcode_length(text.substr(length));
+  }
+  out += find_emoji(text.substr(1, length - 2)).value_or(text.substr(0, length));
+  return length;
+}
+
+std::size_t backtick_count(std::string_view text) {
+  return std::min(text.find_first_not_of('`'), text.size());
+}
+
+// Returns the length of the Markdown code that the backticks at the start of `text` open. A code span that is
+// not closed extends to the end of its line, and a code block to the end of the text.
+std::size_t markdown_code_length(std::string_view text) {
+  constexpr std::size_t kFenceBackticks = 3;
+  const std::size_t opener = backtick_count(text);
+  const bool is_block = opener >= kFenceBackticks;
+  std::size_t at = opener;
+  while (at < text.size() && (is_block || text[at] != '\n')) {
+    const std::size_t closer = backtick_count(text.substr(at));
+    at += std::max<std::size_t>(closer, 1);
+    if (is_block ? closer >= opener : closer == opener) {
+      break;
+    }
+  }
+  return at;
+}
+
+}  // namespace
+
+std::optional<std::string_view> find_emoji(std::string_view name) {
+  if (const auto emoji = find_in_emoji_table(name)) {
+    return emoji;
+  }
+  // The table also lists each skin tone under its own name.
+  const std::size_t split = name.find("::skin-tone-");
+  const bool has_valid_tone = split != std::string_view::npos && find_in_emoji_table(name.substr(split + 2));
+  return has_valid_tone ? find_in_emoji_table(name.substr(0, split)) : std::nullopt;
+}
+
+std::string replace_shortcodes(std::string_view text) {
+  std::string replaced;
+  bool may_start_shortcode = true;
+  while (!text.empty()) {
+    std::size_t length = may_start_shortcode && text.front() == ':' ? append_shortcode(text, replaced) : 0;
+    if (length == 0) {
+      // Copy one byte, or the whole rest of a URL.
+      length = text.starts_with("://") ? std::min(text.find_first_of(" \t\n"), text.size()) : 1;
+      replaced += text.substr(0, length);
+      may_start_shortcode = !is_alphanumeric(text.front()) && text.front() != ':';
+    }
+    text.remove_prefix(length);
+  }
+  return replaced;
+}
+
+std::string replace_shortcodes_in_markdown(std::string_view markdown) {
+  std::string replaced;
+  while (!markdown.empty()) {
+    const bool is_code = markdown.starts_with('`');
+    const std::string_view part =
+        markdown.substr(0, is_code ? markdown_code_length(markdown) : markdown.find('`'));
+    replaced += is_code ? std::string(part) : replace_shortcodes(part);
+    markdown.remove_prefix(part.size());
+  }
+  return replaced;
+}
+
+}  // namespace parley::webhooks
