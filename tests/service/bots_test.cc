@@ -100,6 +100,14 @@ TEST_F(Bots, InvalidFieldsAreNamed) {
   EXPECT_EQ(invalid_field("SetRateLimits", "people { per_minute: 1 burst: 1000001 }"), "people.burst");
 }
 
+TEST_F(Bots, ASendWithoutAValidRecipientPointsToRoomId) {
+  for (const std::string fields : {"", "recipient: '#general'", "recipient_id: 12"}) {
+    const base::Error error = refusal(bot, "SendMessage", fields + " body: 'hello'");
+    EXPECT_EQ(error.reason, "INVALID_NAME");
+    EXPECT_TRUE(error.message.contains("room_id (roomId in JSON)")) << error.message;
+  }
+}
+
 TEST_F(Bots, OnlyAdminsMayCallTheIntegrationService) {
   const std::string token_fields = bot_field + fmt::format("token_id: {}", token_id);
   const std::map<std::string, std::string> requests = {

@@ -64,6 +64,16 @@ base::Result<void> check_content(const v1::SendMessageRequest& request, const st
   return chat::check_body(request.body(), prefix + "body");
 }
 
+// The JSON decoder ignores unknown fields, so a request that names its room in the wrong field looks like a
+// direct message without a valid recipient. The error therefore also says how to name a room.
+base::Result<std::string> check_recipient(const v1::SendMessageRequest& request, const std::string& prefix) {
+  auto name = chat::check_name(request.recipient(), prefix + "recipient");
+  if (!name) {
+    name.error().message += "; to send to a room, put its id in room_id (roomId in JSON)";
+  }
+  return name;
+}
+
 void propose_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call,
                      chat::SendMessage&& message) {
   write_session_command(call, call->request().request_id(), std::move(message),
@@ -101,7 +111,7 @@ base::Result<std::optional<std::int64_t>> check_start_time(const v1::ListMessage
 base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest& request,
                                                    const std::string& prefix) {
   const bool is_direct = request.room_id() == 0;
-  auto recipient = is_direct ? chat::check_name(request.recipient(), prefix + "recipient") : std::string();
+  auto recipient = is_direct ? check_recipient(request, prefix) : std::string();
   const bool has_both = !is_direct && (!request.recipient().empty() || request.recipient_id() != 0);
   if (auto error = first_error(recipient, check_content(request, prefix),
                                check_field(!has_both, prefix + "recipient", "empty when room_id is set"),
