@@ -1,6 +1,7 @@
 // The subcommands of `admin hook`, which manage incoming hooks, outgoing hooks and slash commands.
 #include <fmt/format.h>
 
+#include <chrono>
 #include <memory>
 #include <optional>
 
@@ -102,8 +103,44 @@ ExitCode create_hook(RpcHelper& rpc, const HookArgs& args, v1::HookKind kind) {
       });
 }
 
+// Prints a line if the hook's newest delivery has failed. Returns false if the deliveries cannot be read.
+bool print_last_failure(RpcHelper& rpc, const v1::Hook& hook) {
+  v1::ListDeliveriesRequest request;
+  request.set_hook_id(hook.id());
+  const auto response = rpc.read<v1::ListDeliveriesResponse>(request, "cannot read the deliveries: ");
+  if (response && !response->deliveries().empty() && !response->deliveries(0).succeeded()) {
+    print_line(format_last_failure(response->deliveries(0)));
+  }
+  return response.has_value();
+}
+
 ExitCode list_hooks(RpcHelper& rpc, const HookArgs&) {
-  return rpc.list(v1::ListHooksRequest(), &v1::ListHooksResponse::hooks, format_hook);
+  if (rpc.context().json()) {
+    return rpc.list(v1::ListHooksRequest(), &v1::ListHooksResponse::hooks, format_hook);
+  }
+  const auto response = rpc.read<v1::ListHooksResponse>(v1::ListHooksRequest());
+  if (!response) {
+    return response.error();
+  }
+  // Each hook's deliveries take one call, which can last 2 seconds while a node does not respond. The
+  // deadline keeps a long list from taking minutes.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  int unchecked = 0;
+  for (const v1::Hook& hook : response->hooks()) {
+    print_line(format_hook(hook));
+    if (unchecked > 0 || std::chrono::steady_clock::now() > deadline || !print_last_failure(rpc, hook)) {
+      ++unchecked;
+    }
+  }
+  if (rpc.context().interrupt_signal() != 0) {
+    return ExitCode::unavailable;
+  }
+  if (unchecked > 0) {
+    print_diagnostic(fmt::format(
+        "the last {} of these hooks could not be checked for failures; see parley admin hook deliveries",
+        unchecked));
+  }
+  return ExitCode::done;
 }
 
 std::expected<v1::HookKind, ExitCode> find_hook_kind(RpcHelper& rpc, std::uint64_t hook_id) {

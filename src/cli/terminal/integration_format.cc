@@ -72,6 +72,11 @@ std::string format_hook(const v1::Hook& hook) {
                      base::escape_line(hook.bot()), format_hook_route(hook), description);
 }
 
+std::string format_last_failure(const v1::Delivery& delivery) {
+  return fmt::format("{:>6}  the last delivery failed at {}{}{}", "", local_time(delivery.at()),
+                     delivery.problem().empty() ? "" : ": ", base::escape_line(delivery.problem()));
+}
+
 std::string format_push_device(const v1::PushDevice& device) {
   return fmt::format("{:>6}  session {}  {}, through {}{}", device.id(),
                      base::escape_line(device.session_id()),
