@@ -148,10 +148,18 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
     const url = await page.evaluate(() => navigator.clipboard.readText());
     expect(await (await fetch(url, { method: 'POST', body: '{"text": "disk full"}' })).text()).toBe('ok');
     await fetch(url, { method: 'POST', body: '{}' });
-    await manage.getByRole('button', { name: /^Incoming hook for #ops/ }).click();
+    await manage.getByRole('button', { name: /^Incoming hook \d+ for #ops/ }).click();
     await expect(manage.locator('.entry-failed')).toContainText('nothing to show');
     await expect(manage).toContainText('Delivered');
     expect(await audit(page)).toEqual([]);
+
+    await press(manage, 'Dismiss');
+    await expect(manage.getByRole('group', { name: /^URL for hook/ })).toBeHidden();
+    await expect(manage.getByRole('button', { name: 'New hook…' })).toBeFocused();
+    await press(manage, 'Edit');
+    await manage.getByLabel('Description').fill('Disk alerts');
+    await press(manage, 'Save');
+    await expect(manage.getByRole('button', { name: /^Disk alerts Incoming hook \d+/ })).toBeVisible();
 
     await press(manage, 'Rotate URL…');
     await press(page, 'Rotate');

@@ -92,7 +92,12 @@ function BotsView({ admin }: AdminProps) {
         <p>A bot is an account that a program uses. To post alerts from other software, a hook is enough.</p>
         <NewBot admin={admin} reload={reload} created={setOpenId} />
         {shown && (
-          <SecretBox title={`Token for ${shown.bot.name}`} noun="token" secret={shown.token.value}>
+          <SecretBox
+            title={`Token for ${shown.bot.name}`}
+            noun="token"
+            secret={shown.token.value}
+            dismiss={() => setShown(undefined)}
+          >
             <p>
               This token is shown only once. Anyone who has it can act as the bot. A program sends it in the
               header "Authorization: Bearer TOKEN".

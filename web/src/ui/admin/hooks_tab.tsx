@@ -15,7 +15,7 @@ import {
   WithIntegrations,
   type AdminProps,
 } from './integration_controls';
-import { hookTitle, kMaxDescriptionChars, urlProblem } from './integration_text';
+import { hookLabels, kMaxDescriptionChars, urlProblem } from './integration_text';
 import { NewHookForm } from './new_hook_form';
 
 interface ShownSecret {
@@ -23,11 +23,11 @@ interface ShownSecret {
   readonly secret: Secret;
 }
 
-function HookSecret({ hook, secret }: ShownSecret) {
+function HookSecret({ hook, secret, dismiss }: ShownSecret & { readonly dismiss: () => void }) {
   const owner = `hook ${String(secret.id)} of ${botNameOf(hook.bot)}`;
   if (hook.kind !== 'incoming')
     return (
-      <SecretBox title={`Signing secret for ${owner}`} noun="secret" secret={secret.value}>
+      <SecretBox title={`Signing secret for ${owner}`} noun="secret" secret={secret.value} dismiss={dismiss}>
         <p>
           This secret is shown only once. Your receiver can verify each call with it and a library for
           Standard Webhooks.
@@ -36,7 +36,7 @@ function HookSecret({ hook, secret }: ShownSecret) {
     );
   const url = new URL(`hooks/${secret.value}`, appUrl()).href;
   return (
-    <SecretBox title={`URL for ${owner}`} noun="URL" secret={url}>
+    <SecretBox title={`URL for ${owner}`} noun="URL" secret={url} dismiss={dismiss}>
       <p>
         This URL is shown only once. Anyone who has it can post into the room.
         {isThisMachine() && ` It points to ${location.hostname}, so it works only on this computer.`} To try
@@ -152,17 +152,16 @@ function HookDetails(props: HookProps) {
 
 function HookRow(props: HookProps) {
   const { hook } = props;
+  const { title, details } = hookLabels(hook);
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
       <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <div>
-          <b>{hookTitle(hook)}</b>
-          <p>
-            {`Hook ${String(hook.id)} · ${hook.bot}`}
-            {hook.description !== '' && ' · '}
-            <bdi>{hook.description}</bdi>
-          </p>
+          <b>
+            <bdi>{title}</bdi>
+          </b>
+          <p>{details}</p>
         </div>
         {!hook.enabled && <span class="tag">Disabled</span>}
         <BackIcon />
@@ -209,7 +208,7 @@ function HooksView({ admin }: AdminProps) {
             }}
           />
         )}
-        {shown && <HookSecret {...shown} />}
+        {shown && <HookSecret {...shown} dismiss={() => setShown(undefined)} />}
       </section>
       <section class="section">
         <h3>Hooks</h3>

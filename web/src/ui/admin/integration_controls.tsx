@@ -31,11 +31,12 @@ interface SecretBoxProps {
   readonly title: string;
   readonly noun: string; // Names the secret in the button's label, as in "Copy token".
   readonly secret: string;
+  readonly dismiss: () => void;
   readonly children: ComponentChildren;
 }
 
 // Shows a new secret. The copy button takes the focus, which also scrolls the secret into view.
-export function SecretBox({ title, noun, secret, children }: SecretBoxProps) {
+export function SecretBox({ title, noun, secret, dismiss, children }: SecretBoxProps) {
   const [copyStatus, setCopyStatus] = useState('');
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => {
@@ -44,6 +45,11 @@ export function SecretBox({ title, noun, secret, children }: SecretBoxProps) {
   }, [secret]);
   const copy = async (): Promise<void> => {
     setCopyStatus((await copyText(secret)) ? 'Copied.' : `Select the ${noun} and copy it.`);
+  };
+  // The focused button disappears with the box, so the focus moves to the first button of the section.
+  const close = (): void => {
+    button.current?.closest('section')?.querySelector('button')?.focus();
+    dismiss();
   };
   return (
     <div class="created-link" role="group" aria-label={title}>
@@ -58,6 +64,7 @@ export function SecretBox({ title, noun, secret, children }: SecretBoxProps) {
         >
           Copy {noun}
         </button>
+        <SmallButton click={close}>Dismiss</SmallButton>
         <p role="status">{copyStatus}</p>
       </div>
       {children}

@@ -1,6 +1,6 @@
 // The texts and the input checks of the admin's forms for bots, hooks and rate limits.
 import { botNameOf } from '../../model/common/names';
-import type { BotRoom, Delivery, HookSettings, RateLimit } from '../../model/contract/integrations';
+import type { BotRoom, Delivery, Hook, HookSettings, RateLimit } from '../../model/contract/integrations';
 import { dateTimeLabel, durationLabel } from '../text/time_format';
 
 export const kMaxDescriptionChars = 250;
@@ -8,10 +8,21 @@ const kMaxRateLimit = 1_000_000;
 
 export const roomLabel = ({ name }: BotRoom): string => (name === '' ? 'a private room' : `#${name}`);
 
-export function hookTitle({ kind, room, command }: HookSettings): string {
+// Returns the title of a hook's entry in the list, and the details below it. A room can have several hooks,
+// so the title is the description, or else contains the id. A slash command's name is unique by itself.
+export function hookLabels({ id, kind, room, command, bot, description }: Hook): {
+  title: string;
+  details: string;
+} {
   const place = room ? roomLabel(room) : 'all conversations of its bot';
-  if (kind === 'incoming') return `Incoming hook for ${place}`;
-  return kind === 'outgoing' ? `Outgoing hook for ${place}` : `/${command} in ${place}`;
+  if (kind === 'command') {
+    const details = [`Hook ${String(id)}`, bot, description].filter(Boolean).join(' · ');
+    return { title: `/${command} in ${place}`, details };
+  }
+  const summary = `${kind === 'incoming' ? 'Incoming' : 'Outgoing'} hook ${String(id)} for ${place}`;
+  return description === ''
+    ? { title: summary, details: bot }
+    : { title: description, details: `${summary} · ${bot}` };
 }
 
 export function deliveryTitle({ succeeded, problem }: Delivery): string {
