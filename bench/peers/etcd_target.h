@@ -1,4 +1,5 @@
-// The Target for etcd. An operation is a Put, and each client writes to its own key.
+// The Target for etcd. A write is a Put to the client's own key, and a read is a Range over the client's own
+// keys.
 #pragma once
 
 #include "peers/target.h"

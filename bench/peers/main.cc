@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <expected>
 #include <fstream>
 #include <functional>
@@ -36,6 +37,8 @@ struct LoadSpec {
   std::size_t clients = 0;
   std::size_t servers = 0;  // How many of the --servers to use, starting with the first.
   std::size_t writes_per_call = 1;
+  Operation operation = Operation::write;
+  GrpcClient grpc_client = GrpcClient::lean;
 };
 
 struct Flags {
@@ -51,7 +54,7 @@ struct Flags {
 using TargetFactory = std::function<TargetOrError(const TargetOptions&)>;
 
 // Does the set-up that all loads share, such as creating accounts. Returns a factory for targets: the objects
-// through which the load's clients write to the chosen product.
+// through which the load's clients use the chosen product.
 std::expected<TargetFactory, std::string> prepare(const Flags& flags) {
   if (flags.product == "etcd") {
     return make_etcd_target;
@@ -101,6 +104,9 @@ double cpu_us(const std::vector<pid_t>& processes) {
   return static_cast<double>(ticks) * 1e6 / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
+// Returns the CPU time of this process in microseconds. Clock ticks would be too coarse for the lean client.
+double own_cpu_us() { return static_cast<double>(std::clock()) * 1e6 / CLOCKS_PER_SEC; }
+
 // Runs one load and prints its result. Returns an error message on failure.
 std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load,
                                         const TargetFactory& make_target) {
@@ -109,17 +115,19 @@ std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load
       make_target({.servers = {first_server, first_server + static_cast<std::ptrdiff_t>(load.servers)},
                    .clients = load.clients,
                    .body_size_bytes = flags.body_size_bytes,
-                   .writes_per_call = load.writes_per_call});
+                   .writes_per_call = load.writes_per_call,
+                   .operation = load.operation,
+                   .grpc_client = load.grpc_client});
   if (!target) {
     return target.error();
   }
   ClosedLoop loop(**target, load.clients);
   (void)loop.run(std::chrono::seconds(flags.warmup_seconds));
   const double before_us = cpu_us(flags.processes);
-  const double own_before_us = cpu_us({::getpid()});
+  const double own_before_us = own_cpu_us();
   RunResult result = loop.run(std::chrono::seconds(flags.seconds));
   const double after_us = cpu_us(flags.processes);
-  const double own_us = cpu_us({::getpid()}) - own_before_us;
+  const double own_us = own_cpu_us() - own_before_us;
   if (before_us < 0 || after_us < 0) {
     return "a node exited under load";
   }
@@ -133,7 +141,7 @@ std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load
   }
   const auto operations = static_cast<double>(result.latencies.size() * load.writes_per_call);
   fmt::print(R"({{"operations_per_s": {:.1f}, "p50_ms": {:.3f}, "p99_ms": {:.3f}, "cpu_us": {:.1f}, )"
-             R"("clients_cpu_us": {:.1f}, "failed": {}}})"
+             R"("clients_cpu_us": {:.2f}, "failed": {}}})"
              "\n",
              operations / std::chrono::duration<double>(result.length).count(), result.quantile_ms(0.5),
              result.quantile_ms(0.99), (after_us - before_us) / operations, own_us / operations,
@@ -142,16 +150,28 @@ std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load
   return std::nullopt;
 }
 
-// Parses a line of the form "CLIENTS SERVERS WRITES". Returns nullopt if it is malformed or out of range.
+// Parses a line of the form "CLIENTS SERVERS WRITES [read] [stock]". Returns nullopt if it is malformed or
+// out of range.
 std::optional<LoadSpec> parse_load(const std::string& text, const Flags& flags) {
   std::istringstream words(text);
   LoadSpec load;
   words >> load.clients >> load.servers >> load.writes_per_call;
-  const bool is_complete = words && words.eof();
+  if (!words) {
+    return std::nullopt;
+  }
+  for (std::string word; words >> word;) {
+    if (word == "read" && load.writes_per_call == 1 && flags.product != "rabbitmq") {
+      load.operation = Operation::read;
+    } else if (word == "stock") {
+      load.grpc_client = GrpcClient::stock;
+    } else {
+      return std::nullopt;
+    }
+  }
   const bool is_in_range = load.clients >= 1 && load.clients <= kMaxClients && load.servers >= 1 &&
                            load.servers <= flags.servers.size() && load.writes_per_call >= 1 &&
                            (load.writes_per_call == 1 || flags.product == "parley");
-  return is_complete && is_in_range ? std::optional(load) : std::nullopt;
+  return is_in_range ? std::optional(load) : std::nullopt;
 }
 
 // Runs loads until stdin ends. Returns an error message on failure.
@@ -167,8 +187,9 @@ std::optional<std::string> run(const Flags& flags) {
     const auto load = parse_load(line, flags);
     if (!load) {
       return fmt::format(
-          "invalid load '{}': expected CLIENTS SERVERS WRITES, with at most {} servers and {} clients", line,
-          flags.servers.size(), kMaxClients);
+          "invalid load '{}': expected CLIENTS SERVERS WRITES [read] [stock], with at most {} servers and "
+          "{} clients",
+          line, flags.servers.size(), kMaxClients);
     }
     if (auto error = measure_load(flags, *load, *make_target)) {
       return error;
@@ -178,45 +199,48 @@ std::optional<std::string> run(const Flags& flags) {
 }
 
 args::Command describe_program(Flags& flags) {
-  return {.name = "peer_load",
-          .help = "Generates load on a running cluster of Parley or a comparable product; see peers.py.",
-          .footer =
-              "Each input line describes one load as CLIENTS SERVERS WRITES: the number of clients,\nthe "
-              "number of servers that they use, and the number of writes per call.",
-          .options = {{.name = "--product",
-                       .value_name = "NAME",
-                       .help = "The product that the servers run: parley, etcd or rabbitmq (required)",
-                       .parse = args::choice_into(flags.product, {"parley", "etcd", "rabbitmq"}),
-                       .is_required = true},
-                      {.name = "--servers",
-                       .value_name = "HOST:PORT,...",
-                       .help = "Addresses of the nodes (required)",
-                       .parse = args::list_of(args::words_into(flags.servers)),
-                       .is_repeatable = true,
-                       .arity = args::Arity::many,
-                       .is_required = true},
-                      {.name = "--processes",
-                       .value_name = "PID,...",
-                       .help = "Process ids of the nodes, to measure their CPU time",
-                       .parse = args::integers_into(flags.processes, 1),
-                       .is_repeatable = true,
-                       .arity = args::Arity::many},
-                      {.name = "--accounts",
-                       .value_name = "N",
-                       .help = "Number of Parley accounts that the clients share, up to 10000",
-                       .parse = args::integer_into(flags.accounts, 1, 10'000)},
-                      {.name = "--body-bytes",
-                       .value_name = "N",
-                       .help = "Payload size of each operation, from 1 to 16384",
-                       .parse = args::integer_into(flags.body_size_bytes, 1, 16'384)},
-                      {.name = "--seconds",
-                       .value_name = "N",
-                       .help = "Time to measure each load",
-                       .parse = args::integer_into(flags.seconds, 1, 86'400)},
-                      {.name = "--warmup-seconds",
-                       .value_name = "N",
-                       .help = "Warm-up time per load",
-                       .parse = args::integer_into(flags.warmup_seconds, 0, 86'400)}}};
+  return {
+      .name = "peer_load",
+      .help = "Generates load on a running cluster of Parley or a comparable product; see peers.py.",
+      .footer =
+          "Each input line describes one load as CLIENTS SERVERS WRITES: the number of clients,\nthe "
+          "number of servers that they use, and the number of writes per call.\nThe word 'read' after them "
+          "selects linearizable reads of 20 values instead of writes.\nThe word 'stock' selects "
+          "gRPC's own C++ client instead of the lean one.",
+      .options = {{.name = "--product",
+                   .value_name = "NAME",
+                   .help = "The product that the servers run: parley, etcd or rabbitmq (required)",
+                   .parse = args::choice_into(flags.product, {"parley", "etcd", "rabbitmq"}),
+                   .is_required = true},
+                  {.name = "--servers",
+                   .value_name = "HOST:PORT,...",
+                   .help = "Addresses of the nodes (required)",
+                   .parse = args::list_of(args::words_into(flags.servers)),
+                   .is_repeatable = true,
+                   .arity = args::Arity::many,
+                   .is_required = true},
+                  {.name = "--processes",
+                   .value_name = "PID,...",
+                   .help = "Process ids of the nodes, to measure their CPU time",
+                   .parse = args::integers_into(flags.processes, 1),
+                   .is_repeatable = true,
+                   .arity = args::Arity::many},
+                  {.name = "--accounts",
+                   .value_name = "N",
+                   .help = "Number of Parley accounts that the clients share, up to 10000",
+                   .parse = args::integer_into(flags.accounts, 1, 10'000)},
+                  {.name = "--body-bytes",
+                   .value_name = "N",
+                   .help = "Payload size of each operation, from 1 to 16384",
+                   .parse = args::integer_into(flags.body_size_bytes, 1, 16'384)},
+                  {.name = "--seconds",
+                   .value_name = "N",
+                   .help = "Time to measure each load",
+                   .parse = args::integer_into(flags.seconds, 1, 86'400)},
+                  {.name = "--warmup-seconds",
+                   .value_name = "N",
+                   .help = "Warm-up time per load",
+                   .parse = args::integer_into(flags.warmup_seconds, 0, 86'400)}}};
 }
 
 }  // namespace

@@ -1,19 +1,21 @@
 #include "peers/parley_target.h"
 
 #include <fmt/format.h>
+#include <grpcpp/grpcpp.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <future>
 #include <iterator>
+#include <memory>
 #include <random>
-#include <type_traits>
+#include <string_view>
 #include <utility>
 
 #include "base/request_id.h"
 #include "parley/v1/api.grpc.pb.h"
-#include "peers/grpc_target.h"
+#include "peers/workload.h"
 
 namespace parley::bench {
 namespace {
@@ -52,7 +54,8 @@ std::expected<Account, std::string> register_account(api::AccountService::Stub& 
   api::CreateAccountResponse response;
   const grpc::Status status = stub.CreateAccount(&context, request, &response);
   if (!status.ok()) {
-    return std::unexpected("CreateAccount: " + describe(status));
+    return std::unexpected(
+        fmt::format("CreateAccount: {} {}", static_cast<int>(status.error_code()), status.error_message()));
   }
   return Account{.name = std::move(name), .token = response.token()};
 }
@@ -72,55 +75,101 @@ std::expected<std::vector<Account>, std::string> register_at(const std::string& 
   return accounts;
 }
 
-template <class Request, class Response>
-class ParleyTarget final : public GrpcTarget<Request, Response> {
+// The base class of Parley's workloads. Client i uses account i, modulo the number of accounts.
+class AccountWorkload : public Workload {
  public:
-  ParleyTarget(const TargetOptions& options, const std::vector<Account>& accounts)
-      : GrpcTarget<Request, Response>(options.clients), accounts_(accounts), options_(options) {
-    for (const auto& channel : make_client_channels(options)) {
-      stubs_.push_back(api::MessageService::NewStub(channel));
-    }
+  AccountWorkload(const TargetOptions& options, std::vector<Account> accounts)
+      : accounts_(std::move(accounts)), body_size_bytes_(options.body_size_bytes) {}
+
+  [[nodiscard]] std::string authorization(std::size_t client) const final {
+    return "Bearer " + accounts_[client % accounts_.size()].token;
+  }
+
+ protected:
+  [[nodiscard]] const std::string& next_account(std::size_t client) const {
+    return accounts_[(client + 1) % accounts_.size()].name;
+  }
+  [[nodiscard]] const std::string& random_account() { return accounts_[ids_.below(accounts_.size())].name; }
+  void fill(api::SendMessageRequest& request, std::size_t client, const std::string& recipient) {
+    request.set_recipient(recipient);
+    request.mutable_body()->assign(body_size_bytes_, static_cast<char>('a' + client % 26));
+    request.set_request_id(ids_.new_request_id());
   }
 
  private:
-  static constexpr bool kIsBatch = std::is_same_v<Request, api::SendMessagesRequest>;
+  std::vector<Account> accounts_;
+  std::size_t body_size_bytes_;
+  RandomIds ids_;
+};
 
-  [[nodiscard]] GrpcTarget<Request, Response>::Reader start_call(std::size_t client,
-                                                                 grpc::ClientContext& context,
-                                                                 Request& request,
-                                                                 grpc::CompletionQueue& queue) override {
-    context.AddMetadata("authorization", "Bearer " + accounts_[client % accounts_.size()].token);
-    if constexpr (kIsBatch) {
-      request.clear_messages();
-      for (std::size_t i = 0; i < options_.writes_per_call; ++i) {
-        fill(*request.add_messages(), client);
-      }
-      return stubs_[client]->AsyncSendMessages(&context, request, &queue);
-    } else {
-      fill(request, client);
-      return stubs_[client]->AsyncSendMessage(&context, request, &queue);
+class SingleSends final : public AccountWorkload {
+ public:
+  SingleSends(const TargetOptions& options, std::vector<Account> accounts)
+      : AccountWorkload(options, std::move(accounts)),
+        prepares_reads_(options.operation == Operation::read) {}
+
+  [[nodiscard]] std::string method() const override { return "/parley.v1.MessageService/SendMessage"; }
+  [[nodiscard]] const google::protobuf::MessageLite& next_request(std::size_t client) override {
+    fill(request_, client, prepares_reads_ ? next_account(client) : random_account());
+    return request_;
+  }
+
+ private:
+  bool prepares_reads_;
+  api::SendMessageRequest request_;
+};
+
+class BatchSends final : public AccountWorkload {
+ public:
+  BatchSends(const TargetOptions& options, std::vector<Account> accounts)
+      : AccountWorkload(options, std::move(accounts)) {
+    for (std::size_t i = 0; i < options.writes_per_call; ++i) {
+      request_.add_messages();
     }
   }
-  [[nodiscard]] std::string embedded_error(const Response& response) const override {
-    if constexpr (kIsBatch) {
-      for (const api::SendResult& result : response.results()) {
-        if (result.has_failure()) {
-          return "a message in the batch failed: " + result.failure().message();
-        }
+
+  [[nodiscard]] std::string method() const override { return "/parley.v1.MessageService/SendMessages"; }
+  [[nodiscard]] const google::protobuf::MessageLite& next_request(std::size_t client) override {
+    for (api::SendMessageRequest& message : *request_.mutable_messages()) {
+      fill(message, client, random_account());
+    }
+    return request_;
+  }
+  [[nodiscard]] std::string check_response(std::string_view response) override {
+    if (!response_.ParseFromArray(response.data(), static_cast<int>(response.size())) ||
+        response_.results_size() != request_.messages_size()) {
+      return "the response does not have a result for each message";
+    }
+    for (const api::SendResult& result : response_.results()) {
+      if (result.has_failure()) {
+        return "a message in the batch failed: " + result.failure().message();
       }
     }
     return "";
   }
-  void fill(api::SendMessageRequest& request, std::size_t client) {
-    request.set_recipient(accounts_[ids_.below(accounts_.size())].name);
-    request.set_body(std::string(options_.body_size_bytes, static_cast<char>('a' + client % 26)));
-    request.set_request_id(ids_.new_request_id());
+
+ private:
+  api::SendMessagesRequest request_;
+  api::SendMessagesResponse response_;
+};
+
+class NewestMessageReads final : public AccountWorkload {
+ public:
+  using AccountWorkload::AccountWorkload;
+
+  [[nodiscard]] std::string method() const override { return "/parley.v1.MessageService/ListMessages"; }
+  [[nodiscard]] const google::protobuf::MessageLite& next_request(std::size_t client) override {
+    request_.set_peer(next_account(client));
+    request_.set_newest_first(true);
+    request_.set_page_size(kValuesPerRead);
+    return request_;
+  }
+  [[nodiscard]] std::string check_response(std::string_view response) override {
+    return check_value_count(response, api::ListMessagesResponse::kMessagesFieldNumber);
   }
 
-  std::vector<Account> accounts_;                                  // Shared by the clients.
-  std::vector<std::unique_ptr<api::MessageService::Stub>> stubs_;  // Indexed by client.
-  RandomIds ids_;
-  TargetOptions options_;
+ private:
+  api::ListMessagesRequest request_;
 };
 
 }  // namespace
@@ -145,10 +194,16 @@ std::expected<std::vector<Account>, std::string> register_accounts(const std::ve
 
 TargetOrError make_parley_target(const TargetOptions& options, const std::vector<Account>& accounts) {
   if (options.writes_per_call > 1) {
-    return std::make_unique<ParleyTarget<api::SendMessagesRequest, api::SendMessagesResponse>>(options,
-                                                                                               accounts);
+    return make_grpc_target(options, std::make_unique<BatchSends>(options, accounts));
   }
-  return std::make_unique<ParleyTarget<api::SendMessageRequest, api::SendMessageResponse>>(options, accounts);
+  auto sends = std::make_unique<SingleSends>(options, accounts);
+  if (options.operation == Operation::write) {
+    return make_grpc_target(options, std::move(sends));
+  }
+  if (auto error = write_values_to_read(options, std::move(sends))) {
+    return std::unexpected(std::move(*error));
+  }
+  return make_grpc_target(options, std::make_unique<NewestMessageReads>(options, accounts));
 }
 
 }  // namespace parley::bench

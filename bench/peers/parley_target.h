@@ -1,5 +1,5 @@
-// The Target for Parley. An operation is a SendMessage or SendMessages call from the client's account to
-// random accounts.
+// The Target for Parley. A write is a SendMessage or SendMessages call from the client's account to random
+// accounts. A read lists the newest messages of the client's conversation with the next account.
 #pragma once
 
 #include <cstddef>

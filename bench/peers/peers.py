@@ -1,15 +1,23 @@
 #!/usr/bin/env python3
 """Compares Parley with etcd and RabbitMQ on this machine, with durable writes of 200 bytes from the same clients.
 
-    peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many] [--json FILE]
+    peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many,read] [--json FILE]
 
 All clusters run the whole time, and each round loads one after the other. Every second round uses the reverse order, so
 that no cluster is always first.
 
 The output has each system's medians over the rounds. It also has the median, minimum and maximum of the ratios between
 systems within a round. On a noisy machine, rely on the ratios, and use more and shorter rounds. "CPU" is the time that
-all nodes spend on one write. The clients' CPU time is shown too, because they share the machine. plots.py draws the
+all nodes spend on one operation. The clients' CPU time is shown too, because they share the machine. plots.py draws the
 figures that --json writes.
+
+The loads "read" and "read-spread" are linearizable reads of 20 such values: Parley lists a conversation's newest
+messages, and etcd reads a range of keys. If the matching load of writes ("leader" or "spread") runs too, the output also
+has each system's ratio of reads to writes.
+
+Each load runs with two gRPC clients, and Parley and etcd always get the same one. The "lean" client is built directly
+on libnghttp2, and leaves most of the CPU time to the nodes. The "stock" client is gRPC's own for C++. In the JSON,
+"loads_by_grpc_client" has the figures for each client, and "loads" repeats those for the first.
 
 To compare two builds of Parley, name both. The ratio is that of the later build to the first:
 
@@ -25,7 +33,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Self
@@ -35,12 +43,15 @@ import prefilled_cluster
 
 ROOT = Path(__file__).resolve().parents[2]
 PEERS = {"etcd": clusters.etcd, "rabbitmq": clusters.rabbitmq}
+GRPC_CLIENTS = ["lean", "stock"]
 COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
            "clients_cpu_us": "clients' CPU, µs"}
-DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 0, "clients_cpu_us": 0}
+DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1}
 
 # The keys are those of COLUMNS, and keys such as "cpu_us/leader/apply" for the CPU time by role and thread.
 Figures = dict[str, float]
+Rounds = dict[str, list[Figures]]  # The figures of one load, by contestant and round.
+LoadKey = tuple[str, str]  # The names of a gRPC client and of a load.
 
 
 @dataclass(frozen=True)
@@ -57,13 +68,17 @@ class Load:
     clients: int
     spread: bool  # Whether the clients are spread over all nodes, or all use the leader.
     writes_per_call: int = 1  # Only Parley batches writes. The other systems get this many times more clients instead.
+    reads_beside: str = ""  # For a load of reads, the name of the load of writes that it is compared with.
+    grpc_client: str = "lean"
 
 
 def loads(clients: int) -> dict[str, Load]:
     return {"leader": Load(f"{clients} clients at the leader", clients, False),
             "spread": Load(f"{clients} clients spread over the nodes", clients, True),
             "single": Load("1 client at the leader", 1, False),
-            "many": Load("1,024 at once; Parley: 128 a call", 8, False, 128)} | {
+            "many": Load("1,024 at once; Parley: 128 a call", 8, False, 128),
+            "read": Load(f"{clients} readers at the leader", clients, False, reads_beside="leader"),
+            "read-spread": Load(f"{clients} readers spread over the nodes", clients, True, reads_beside="spread")} | {
             str(count): Load(f"{count} clients at the leader", count, False) for count in (4, 16, 256, 1024)}
 
 
@@ -105,11 +120,15 @@ class LoadGenerator:
             return line
         raise ChildProcessError(f"the load on {self.name} exited with code {self.process.wait()}")
 
+    def supports(self, load: Load) -> bool:
+        return self.product != "rabbitmq" or not load.reads_beside
+
     def measure(self, load: Load, nodes: int) -> Figures:
         assert self.process.stdin
         writes = load.writes_per_call if self.product == "parley" else 1
         before = self.cluster.cpu_by_thread()
-        self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}\n")
+        options = (" read" if load.reads_beside else "") + (" stock" if load.grpc_client == "stock" else "")
+        self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}{options}\n")
         self.process.stdin.flush()
         figures: Figures = json.loads(self.read_line())
         spent = self.cluster.cpu_by_thread() - before
@@ -125,37 +144,39 @@ def pairs(everyone: list[Contestant]) -> list[tuple[str, str]]:
     return [(one, parleys[0]) for one in parleys[1:]] + [(one, peer) for peer in peers for one in parleys]
 
 
-def ratios(rounds: dict[str, list[Figures]], one: str, other: str) -> dict[str, list[float]]:
+def ratios(one: list[Figures], other: list[Figures]) -> dict[str, list[float]]:
     """Returns the ratio of each figure in each round."""
-    return {key: [a[key] / b[key] for a, b in zip(rounds[one], rounds[other], strict=True)] for key in COLUMNS}
+    return {key: [a[key] / b[key] for a, b in zip(one, other, strict=True)] for key in COLUMNS}
 
 
 def describe(values: list[float]) -> str:
     return f"{statistics.median(values):.2f} ({min(values):.2f}-{max(values):.2f})"
 
 
-def report_load(load: Load, rounds: dict[str, list[Figures]], compared: list[tuple[str, str]]) -> dict[str, object]:
-    """Prints the results of one load, and returns them."""
-    print(f"\n{load.title:34}" + "".join(f"{heading:>20}" for heading in COLUMNS.values()))
+def report_load(load: Load, rounds: Rounds, writes: Rounds, compared: list[tuple[str, str]]) -> dict[str, object]:
+    """Prints the results of one load, and returns them. For a load of reads, `writes` may hold the matching writes."""
+    print(f"\n{load.title}, with the {load.grpc_client} client\n{'':34}" + "".join(f"{heading:>20}" for heading in COLUMNS.values()))
     medians = {name: {key: statistics.median(figures[key] for figures in own) for key in COLUMNS}
                for name, own in rounds.items()}
     for name, of_name in medians.items():
         print(f"  {name:32}" + "".join(f"{of_name[key]:20,.{digits}f}" for key, digits in DIGITS.items()))
-    quotients = {f"{one} / {other}": ratios(rounds, one, other) for one, other in compared}
+    quotients = {f"{one} / {other}": ratios(rounds[one], rounds[other]) for one, other in compared if {one, other} <= set(rounds)}
+    quotients |= {f"{name} reads / writes": ratios(own, writes[name]) for name, own in rounds.items() if writes}
     for name, of_pair in quotients.items():
         print(f"  {name:32}" + "".join(f"{describe(values):>20}" for values in of_pair.values()))
     return {"clients": load.clients, "spread": load.spread, "rounds": rounds, "medians": medians, "ratios": quotients}
 
 
-def measure(generators: list[LoadGenerator], chosen: list[Load], arguments: argparse.Namespace) -> list[dict[str, list[Figures]]]:
+def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], arguments: argparse.Namespace) -> dict[LoadKey, Rounds]:
     """Returns the figures by load, contestant and round. The contestants alternate, so that noise affects all alike."""
-    found: list[dict[str, list[Figures]]] = [{generator.name: [] for generator in generators} for _ in chosen]
+    found: dict[LoadKey, Rounds] = {key: {} for key in chosen}
     for number in range(arguments.rounds):
-        for load, rounds in zip(chosen, found, strict=True):
+        for load, rounds in zip(chosen.values(), found.values(), strict=True):
             for generator in generators if number % 2 == 0 else reversed(generators):
-                rounds[generator.name].append(generator.measure(load, arguments.nodes))
+                if generator.supports(load):
+                    rounds.setdefault(generator.name, []).append(generator.measure(load, arguments.nodes))
             rates = (f"{name} {own[-1]['operations_per_s']:,.0f}/s" for name, own in rounds.items())
-            print(f"round {number + 1} of {arguments.rounds}, {load.title}: {', '.join(rates)}", flush=True)
+            print(f"round {number + 1} of {arguments.rounds}, {load.title}, {load.grpc_client} client: {', '.join(rates)}", flush=True)
     return found
 
 
@@ -165,7 +186,8 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     everyone = contestants(arguments.parleyd or [arguments.build / "parleyd"], arguments.peers, folder)
     if arguments.filled:
         everyone.append(Contestant("filled", "parley", everyone[0].program, partial(prefilled_cluster.parley, folder / "build-1")))
-    chosen = [loads(arguments.clients)[name] for name in arguments.loads]
+    chosen = {(client, name): replace(loads(arguments.clients)[name], grpc_client=client)
+              for client in arguments.grpc_clients for name in arguments.loads}
     with ExitStack() as running:
         generators = []
         for number, one in enumerate(everyone):
@@ -174,10 +196,11 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
             cluster = running.enter_context(one.start(data, arguments.nodes))
             generators.append(running.enter_context(LoadGenerator(program, one, cluster, arguments)))
         found = measure(generators, chosen, arguments)
-    compared = pairs(everyone)
+    reports: dict[str, dict[str, object]] = {client: {} for client in arguments.grpc_clients}
+    for (client, name), load in chosen.items():
+        reports[client][name] = report_load(load, found[client, name], found.get((client, load.reads_beside), {}), pairs(everyone))
     return {"nodes": arguments.nodes, "seconds": arguments.seconds, "contestants": {one.name: one.program for one in everyone},
-            "loads": {name: report_load(load, rounds, compared)
-                      for name, load, rounds in zip(arguments.loads, chosen, found, strict=True)}}
+            "loads": reports[arguments.grpc_clients[0]], "loads_by_grpc_client": reports}
 
 
 def exit_on_signal(number: int, _: object) -> None:
@@ -206,6 +229,8 @@ def parse_arguments() -> argparse.Namespace:
                         help="the number of clients, each with one operation in flight (default 64)")
     parser.add_argument("--loads", type=lambda text: text.split(","), default=list(loads(1))[:4], metavar="LOAD,...",
                         help=f"the loads to run, out of {','.join(loads(1))} (default: the first four)")
+    parser.add_argument("--grpc-clients", type=lambda text: text.split(","), default=GRPC_CLIENTS, metavar="CLIENT,...",
+                        help=f"the gRPC clients to run each load with, out of {','.join(GRPC_CLIENTS)} (default: both)")
     parser.add_argument("--rounds", type=positive, default=5, metavar="N", help="the number of rounds (default 5)")
     parser.add_argument("--seconds", type=positive, default=8, metavar="S", help="the duration of each measurement (default 8)")
     parser.add_argument("--warmup-seconds", type=positive, default=2, metavar="S", help="the uncounted load before each measurement (default 2)")
@@ -213,6 +238,8 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(loads(1)):
         parser.error(f"unknown load: {', '.join(sorted(unknown))}")
+    if unknown := set(arguments.grpc_clients) - set(GRPC_CLIENTS):
+        parser.error(f"unknown gRPC client: {', '.join(sorted(unknown))}")
     arguments.peers = [peer for peer in PEERS if arguments.only in (None, peer)]
     if instructions := [text for peer in arguments.peers if (text := clusters.install_instructions(peer))]:
         parser.error("\n".join(instructions))

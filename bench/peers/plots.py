@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Draws latency against throughput, and the CPU time of a send by component.
 
-    peers.py --only etcd --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
+    peers.py --only etcd --grpc-clients lean --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
     plots.py FIGURES docs/images/sends.svg
 """
 import argparse
@@ -30,7 +30,7 @@ def text(x: float, y: float, content: str, attributes: str = "") -> str:
 
 
 def curves(loads: Loads, left: int) -> list[str]:
-    steps = sorted((load for name, load in loads.items() if name not in ("spread", "many")), key=lambda load: load["clients"])
+    steps = sorted((load for name, load in loads.items() if name not in ("spread", "many", "read", "read-spread")), key=lambda load: load["clients"])
     max_rate = max(figures["operations_per_s"] for load in steps for figures in load["medians"].values())
     grid = math.ceil(max_rate / 4_000) * 1_000
 

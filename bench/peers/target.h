@@ -1,10 +1,11 @@
 // Target is the interface to a product under test: Parley, or a product that it is compared with. A target
-// holds the connections and defines the operation that is measured, which is always a durable write. Targets
-// are not thread-safe.
+// holds the connections and defines the operation that is measured: a durable write or a linearizable read.
+// Targets are not thread-safe.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <memory>
 #include <optional>
@@ -32,11 +33,21 @@ class Target {
       std::chrono::steady_clock::time_point until) = 0;
 };
 
+enum class Operation : std::uint8_t { write, read };
+
+// The implementation of gRPC that the clients of Parley and etcd use.
+enum class GrpcClient : std::uint8_t { lean, stock };
+
+// The number of messages, or of keys, that one read returns.
+constexpr std::size_t kValuesPerRead = 20;
+
 struct TargetOptions {
   std::vector<std::string> servers;  // Each is HOST:PORT. Client i uses servers[i % servers.size()].
   std::size_t clients = 0;
   std::size_t body_size_bytes = 0;
-  std::size_t writes_per_call = 1;  // Only Parley supports more than one.
+  std::size_t writes_per_call = 1;         // Only Parley supports more than one.
+  Operation operation = Operation::write;  // RabbitMQ supports only writes.
+  GrpcClient grpc_client = GrpcClient::lean;
 };
 
 // A target that is ready for its first operation, or an error message.
