@@ -31,6 +31,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import dataclass, replace
@@ -44,6 +45,9 @@ import prefilled_cluster
 ROOT = Path(__file__).resolve().parents[2]
 PEERS = {"etcd": clusters.etcd, "rabbitmq": clusters.rabbitmq}
 GRPC_CLIENTS = ["lean", "stock"]
+# For this long after another session's single call, a Parley node proposes the messages of bulk sends only about 32 at
+# a time (src/service/limits/recent_callers.h). A load of bulk sends waits, so that an earlier load does not slow it.
+BULK_THROTTLE_S = 10
 COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
            "clients_cpu_us": "clients' CPU, µs"}
 DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1}
@@ -100,6 +104,7 @@ class LoadGenerator:
         self.name = contestant.name
         self.product = contestant.product
         self.cluster = cluster
+        self.bulk_throttled_until = 0.0
         self.process = subprocess.Popen(
             [program, "--product", contestant.product, "--servers", ",".join(cluster.servers),
              "--processes", ",".join(map(str, cluster.processes)), "--accounts", str(arguments.clients),
@@ -126,11 +131,15 @@ class LoadGenerator:
     def measure(self, load: Load, nodes: int) -> Figures:
         assert self.process.stdin
         writes = load.writes_per_call if self.product == "parley" else 1
+        if writes > 1:
+            time.sleep(max(0, self.bulk_throttled_until - time.monotonic()))
         before = self.cluster.cpu_by_thread()
         options = (" read" if load.reads_beside else "") + (" stock" if load.grpc_client == "stock" else "")
         self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}{options}\n")
         self.process.stdin.flush()
         figures: Figures = json.loads(self.read_line())
+        if writes == 1:
+            self.bulk_throttled_until = time.monotonic() + BULK_THROTTLE_S
         spent = self.cluster.cpu_by_thread() - before
         return figures | {f"cpu_us/{part}": figures["cpu_us"] * ticks / spent.total() for part, ticks in spent.items()}
 
