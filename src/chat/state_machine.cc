@@ -18,6 +18,7 @@
 #include "chat/sqlite/checksum_vfs.h"
 #include "chat/sqlite/sqlite.h"
 #include "chat/sqlite/state_copy.h"
+#include "chat/tables/change_recorder.h"
 #include "chat/tables/schema.h"
 #include "chat/tables/store.h"
 
@@ -43,7 +44,8 @@ struct StateMachine::State {
         db(std::move(opened)),
         limits(format_limits),
         store(*db, kWriterCacheRows),
-        hasher(*db, store.hints) {
+        recorder(db->getHandle(), options.journal),
+        hasher(*db, store.hints, recorder) {
     sqlite3_wal_hook(
         db->getHandle(),
         [](void* self, sqlite3*, const char*, int frames) {
@@ -150,6 +152,7 @@ struct StateMachine::State {
 
   void reload() {
     store.reload();
+    recorder.reset(store.state_row.applied);
     hasher.reset(store.state_row, store.state_row_table.load_hash());
   }
 
@@ -196,6 +199,7 @@ struct StateMachine::State {
     begin_transaction();
     store.flush_pending_rows();
     store.state_row_table.store(store.state_row, hasher.state_hash(store.state_row).value_or(StateHash{}));
+    recorder.publish(store.state_row.applied);
     db->exec("COMMIT");
     in_transaction = false;
     uncommitted = 0;
@@ -283,6 +287,7 @@ struct StateMachine::State {
   std::unique_ptr<SQLite::Database> db;
   FormatLimits limits;
   Store store;
+  ChangeRecorder recorder;
   StateHasher hasher;
   // An error after which the state file must be reopened. It is set when a sync or a rollback fails, and when
   // a query in query_or_defer_error() fails.
@@ -498,6 +503,7 @@ StateResult<void> StateMachine::mark_diverged() {
     state.begin_transaction();
     state.store.flush_pending_rows();
     state.store.state_row_table.store(state.store.state_row, {.version = kDivergedHashVersion});
+    state.recorder.publish(state.store.state_row.applied);
     state.db->exec("COMMIT");
     state.in_transaction = false;
     state.uncommitted = 0;

@@ -27,6 +27,8 @@ void ReplicaApplierPorts::skip_to(base::Position applied) { parts_.hub.skip_to(a
 
 void ReplicaApplierPorts::submit_read(PendingRead read) { parts_.readers.submit(std::move(read)); }
 
+void ReplicaApplierPorts::submit_reads(std::vector<PendingRead> batch) { parts_.readers.submit_all(batch); }
+
 void ReplicaApplierPorts::report_apply_health(const ApplyHealth& health) {
   parts_.inbox.post(ApplyHealthChanged{health});
 }

@@ -44,6 +44,7 @@ class ReplicaApplierPorts final : public ApplierPorts {
   void publish(base::Position applied, std::vector<chat::SharedEvent> events) override;
   void skip_to(base::Position applied) override;
   void submit_read(PendingRead read) override;
+  void submit_reads(std::vector<PendingRead> batch) override;
   void report_apply_health(const ApplyHealth& health) override;
   void on_state_copied(const StateCopied& copy) override;
   [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const override;

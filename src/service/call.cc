@@ -168,7 +168,13 @@ void CallBase::forward_to_leader() {
   });
 }
 
-void CallBase::reply(const google::protobuf::Message& response) { complete(response.SerializeAsString()); }
+void CallBase::reply(const google::protobuf::Message& response, std::string_view encoded_fields) {
+  std::string bytes = response.SerializeAsString();
+  if (!encoded_fields.empty()) {
+    bytes.insert(0, encoded_fields);
+  }
+  complete(std::move(bytes));
+}
 
 void CallBase::post(std::move_only_function<void()> task) {
   if (context_.executor) {

@@ -76,7 +76,8 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   void post(std::move_only_function<void()> task);
 
  protected:
-  void reply(const google::protobuf::Message& response);
+  // Sends `encoded_fields`, followed by the fields of `response`.
+  void reply(const google::protobuf::Message& response, std::string_view encoded_fields = {});
   [[nodiscard]] google::protobuf::Arena& arena() { return arena_; }
   // The request, serialized again for forwarding. `has_request_id` is true if the write is safe to repeat.
   struct ReencodedRequest {
@@ -120,9 +121,10 @@ class Call : public CallBase {
   // Ends the call by sending response().
   void succeed() { reply(*response_); }
   // Ends a read by sending response(), with `as_of` as the position and age of its data.
-  void succeed(const node::AsOf& as_of) {
+  // `encoded_fields` may hold further fields of the response, which are serialized already.
+  void succeed(const node::AsOf& as_of, std::string_view encoded_fields = {}) {
     convert(as_of, *response_->mutable_as_of());
-    succeed();
+    reply(*response_, encoded_fields);
   }
 
   [[nodiscard]] base::Error error_for_verdict(const chat::CommandResult& result) const override {

@@ -17,6 +17,9 @@ parley_test(chat_test
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
   DEPENDS chat_test_harness fmt::fmt)
+parley_test(chat_reader_cache_test
+  SOURCES reader_cache_test.cc
+  DEPENDS chat_test_harness)
 parley_test(chat_state_test
   SOURCES
     checksum_vfs_test.cc cluster_records_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc

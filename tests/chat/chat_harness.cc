@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "chat/model/change_journal.h"
 
 namespace parley::chat::testing {
 
@@ -45,7 +46,10 @@ std::string dump(const std::string& path, const std::vector<std::string>& exclud
 }
 
 ChatHarness::ChatHarness(FormatLimits limits, std::string vfs)
-    : options_{.path = folder_.path() + "/state.db", .vfs = std::move(vfs)}, limits_(limits) {
+    : options_{.path = folder_.path() + "/state.db",
+               .vfs = std::move(vfs),
+               .journal = std::make_shared<ChangeJournal>()},
+      limits_(limits) {
   open();
   const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
   log_.push_back({});
@@ -212,7 +216,10 @@ std::string ChatHarness::dump_state(const std::vector<std::string>& excluded_tab
 Reader& ChatHarness::read() {
   EXPECT_TRUE(machine_->commit().has_value());
   if (!reader_) {
-    auto opened = Reader::open_for_test(options_, limits_);
+    // Without the journal, the reader caches nothing between snapshots, so it shows what SQLite holds.
+    StateOptions uncached = options_;
+    uncached.journal = nullptr;
+    auto opened = Reader::open_for_test(uncached, limits_);
     if (!opened) {
       ADD_FAILURE() << opened.error().what;
       std::abort();

@@ -1,5 +1,6 @@
-// Limits the allocations, system calls and frames that one send may cost. Unlike timings, these counts do not
-// depend on how busy the machine is, so they reliably reveal a change that makes sends more expensive.
+// Limits the allocations, system calls and frames that a send or a read may cost. Unlike timings, these
+// counts do not depend on how busy the machine is, so they reliably reveal a change that makes a call more
+// expensive.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -132,6 +133,44 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
     EXPECT_LT(per_send.frames, node == leader ? 9 : 3);
     EXPECT_GT(counted.totals().frames, 0);
   }
+}
+
+// A page of recently listed messages comes from the readers' caches, so its cost hardly depends on its size.
+TEST(CostSuite, ListOfRecentMessagesAllocatesNothingPerMessage) {
+  const CountedNode counted;
+  Cluster cluster({.nodes = 1, .wrapper = [&counted](int) { return counted.wrapper(); }});
+  const auto client = cluster.client({cluster.wait_for_leader()});
+  v1::CreateAccountRequest account;
+  account.set_name("ann");
+  account.set_password("correct horse");
+  const auto created = client->create_account(account);
+  const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&created);
+  ASSERT_NE(done, nullptr);
+  client->set_token(done->response.token());
+  for (int i = 0; i < 21; ++i) {
+    v1::SendMessageRequest message;
+    message.set_recipient("ann");
+    message.set_body(std::string(200, 'x'));
+    ASSERT_TRUE(std::holds_alternative<client::Done<v1::SendMessageResponse>>(client->send_message(message)));
+  }
+  const auto cost_of_page = [&](int page_size) {
+    v1::ListMessagesRequest request;
+    request.set_peer("ann");
+    request.set_newest_first(true);
+    request.set_page_size(page_size);
+    return cost_of(counted, 400, {}, [&] {
+      const auto page = client->list_messages(request);
+      ASSERT_TRUE(page);
+      EXPECT_EQ(page->messages_size(), page_size);
+      EXPECT_FALSE(page->messages(0).request_id().empty());
+    });
+  };
+  const Cost large = cost_of_page(20);
+  const Cost small = cost_of_page(1);
+  fmt::print("a list of 20 messages: {:.0f} allocations; of 1 message: {:.0f}\n", large.allocations,
+             small.allocations);
+  EXPECT_LT(large.allocations, small.allocations + 19);
+  EXPECT_LT(large.allocations, 200);
 }
 
 }  // namespace

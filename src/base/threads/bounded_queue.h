@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <mutex>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -43,6 +44,24 @@ class BoundedQueue {
     }
     wake_consumer(was_empty);
     return true;
+  }
+
+  // Moves as many of `items` into the queue as fit, starting with the first, and returns their number. Unlike
+  // a series of try_push() calls, this wakes a consumer only once, when all items are there.
+  [[nodiscard]] std::size_t try_push_some(std::span<T> items) {
+    bool was_empty = false;
+    std::size_t count = 0;
+    {
+      const std::scoped_lock lock(mutex_);
+      was_empty = items_.empty();
+      for (; !closed_ && count < items.size() && items_.size() < capacity_items_; ++count) {
+        items_.push_back(std::move(items[count]));
+      }
+    }
+    if (count > 0) {
+      wake_consumer(was_empty);
+    }
+    return count;
   }
 
   // Waits until the queue has space for `item`. Returns false if the queue is closed.
@@ -97,6 +116,7 @@ class BoundedQueue {
     requires(ConsumerMode == Consumers::multiple)
   {
     std::deque<T> taken;
+    bool has_more = false;
     {
       std::unique_lock lock(mutex_);
       not_empty_.wait(lock, [this] { return closed_ || !items_.empty(); });
@@ -104,6 +124,10 @@ class BoundedQueue {
         taken.push_back(std::move(items_.front()));
         items_.pop_front();
       }
+      has_more = !items_.empty();
+    }
+    if (has_more) {
+      not_empty_.notify_one();  // try_push_some() may have woken only this consumer.
     }
     not_full_.notify_all();
     return taken;

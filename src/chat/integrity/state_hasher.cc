@@ -69,7 +69,8 @@ class ChangingRow {
 
 }  // namespace
 
-StateHasher::StateHasher(SQLite::Database& db, RowHashHints& hints) : db_(db), hints_(hints) {
+StateHasher::StateHasher(SQLite::Database& db, RowHashHints& hints, ChangeRecorder& recorder)
+    : db_(db), hints_(hints), recorder_(recorder) {
   sqlite3_preupdate_hook(
       db_.getHandle(),
       [](void* self, sqlite3*, int operation, const char*, const char* table, sqlite3_int64, sqlite3_int64) {
@@ -140,6 +141,7 @@ void StateHasher::on_change(int operation, const char* name) {
   if (!table) {
     return;
   }
+  recorder_.record(*table, operation);
   if (hints_.table == *table && !hints_.deltas.empty()) {
     apply_delta(*table, true, hints_.deltas.front());
     hints_.deltas = hints_.deltas.subspan(1);

@@ -13,6 +13,7 @@
 
 #include "chat/integrity/row_hash_scan.h"
 #include "chat/sqlite/sqlite.h"
+#include "chat/tables/change_recorder.h"
 #include "chat/tables/row_hash.h"
 #include "chat/tables/state_row.h"
 
@@ -23,7 +24,8 @@ namespace parley::chat {
 class StateHasher {
  public:
   // The tables can put precomputed hash changes into `hints`, which spares this class from reading the rows.
-  StateHasher(SQLite::Database& db, RowHashHints& hints);
+  // A connection has only one preupdate hook, so this class also passes each change on to `recorder`.
+  StateHasher(SQLite::Database& db, RowHashHints& hints, ChangeRecorder& recorder);
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
   ~StateHasher();
@@ -53,6 +55,7 @@ class StateHasher {
 
   SQLite::Database& db_;
   RowHashHints& hints_;
+  ChangeRecorder& recorder_;
   bool is_known_ = false;
   std::uint64_t sum_ = 0;  // The running sum over all rows except that of the `state` table.
   std::optional<RowHashScan> scan_;

@@ -1,5 +1,5 @@
-// BoundedCache is an approximate LRU cache of at most 2 × `limit` entries. Private to src/chat. Not
-// thread-safe.
+// BoundedCache is an approximate LRU cache whose entries weigh at most about 2 × `limit` in total. By
+// default, each entry weighs 1. Private to src/chat. Not thread-safe.
 //
 // New and recently used entries are in the young generation. When that generation is full, it replaces the
 // old generation, whose entries are dropped. The cache only holds copies of database rows, so its owner must
@@ -12,7 +12,11 @@
 
 namespace parley::chat {
 
-template <class Key, class Value, class Hash = std::hash<Key>>
+struct UnitWeight {
+  std::size_t operator()(const auto& /*value*/) const { return 1; }
+};
+
+template <class Key, class Value, class Hash = std::hash<Key>, class Weight = UnitWeight>
 class BoundedCache {
  public:
   explicit BoundedCache(std::size_t limit) : limit_(limit) {}
@@ -30,25 +34,41 @@ class BoundedCache {
     old_.erase(at);
     return &put(key, std::move(value));
   }
+  // Like find(), but does not count as a use of the entry. The caller may modify the value, but must not
+  // change its weight.
+  [[nodiscard]] Value* peek(const Key& key) {
+    if (const auto at = young_.find(key); at != young_.end()) {
+      return &at->second;
+    }
+    const auto at = old_.find(key);
+    return at == old_.end() ? nullptr : &at->second;
+  }
   const Value& put(const Key& key, Value value) {
-    if (young_.size() >= limit_) {
+    if (young_weight_ >= limit_) {
       old_ = std::move(young_);
       young_ = {};
+      young_weight_ = 0;
     }
-    old_.erase(key);
-    return young_.insert_or_assign(key, std::move(value)).first->second;
+    erase(key);
+    young_weight_ += Weight{}(value);
+    return young_.emplace(key, std::move(value)).first->second;
   }
   void erase(const Key& key) {
-    young_.erase(key);
+    if (const auto at = young_.find(key); at != young_.end()) {
+      young_weight_ -= Weight{}(at->second);
+      young_.erase(at);
+    }
     old_.erase(key);
   }
   void clear() {
     young_.clear();
     old_.clear();
+    young_weight_ = 0;
   }
 
  private:
   std::size_t limit_;
+  std::size_t young_weight_ = 0;
   boost::unordered_flat_map<Key, Value, Hash> young_;
   boost::unordered_flat_map<Key, Value, Hash> old_;
 };

@@ -25,7 +25,8 @@ struct StateError {
 template <class T>
 using StateResult = std::expected<T, StateError>;
 
-class ChecksumVfs;  // Defined in chat/sqlite/checksum_vfs.h.
+class ChangeJournal;  // Defined in chat/model/change_journal.h.
+class ChecksumVfs;    // Defined in chat/sqlite/checksum_vfs.h.
 
 struct StateOptions {
   std::string path;  // The path of state.db. A missing file is created with mode 0600.
@@ -33,6 +34,9 @@ struct StateOptions {
   std::uint64_t checkpoint_wal_size_bytes = 4 * 1024 * 1024;
   bool uses_background_checkpoints = false;  // Whether large checkpoints run on a separate thread.
   std::shared_ptr<ChecksumVfs> disk{};       // Adds page checksums on top of `vfs`. May be null.
+  // Connects the StateMachine with its Readers. If it is null, a Reader caches no rows from one read snapshot
+  // to the next.
+  std::shared_ptr<ChangeJournal> journal{};
 };
 
 // A checksum over all replicated rows (rule 13). Nodes that have applied the same position have the same

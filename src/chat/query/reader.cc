@@ -1,10 +1,65 @@
 #include "chat/query/reader.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "chat/query/reader_state.h"
 #include "chat/tables/schema.h"
 #include "chat/tables/state_row.h"
 
 namespace parley::chat {
+
+Reader::State::State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& format_limits,
+                     std::shared_ptr<const ChangeJournal> change_journal)
+    : db(std::move(opened)),
+      limits(format_limits),
+      store(*db, kCacheRows),
+      journal(std::move(change_journal)) {
+  if (journal) {
+    store.messages.enable_lane_cache();
+  }
+}
+
+void Reader::State::load_snapshot() {
+  const std::optional<Position> previous = std::exchange(cached_at, std::nullopt);
+  const StateFormat previous_format = store.format;
+  const base::ClusterId previous_cluster = store.state_row.cluster_id;
+  store.reload_except_lasting_caches();
+  const bool may_keep_caches = journal && previous && store.format == previous_format &&
+                               store.state_row.cluster_id == previous_cluster;
+  const auto commits = may_keep_caches ? journal->between(*previous, store.state_row.applied) : std::nullopt;
+  if (commits && std::ranges::none_of(*commits, &CommitChanges::invalidates_everything)) {
+    for (const auto& commit : *commits) {
+      apply_to_caches(*commit);
+    }
+  } else {
+    clear_caches();
+  }
+  cached_at = store.state_row.applied;
+}
+
+void Reader::State::apply_to_caches(const CommitChanges& commit) {
+  if (commit.has_changed_accounts) {
+    store.accounts.clear_cache();
+  }
+  if (commit.has_changed_sessions) {
+    store.sessions.clear_cache();
+  }
+  if (commit.has_changed_conversations) {
+    store.conversations.clear_cache();
+  }
+  for (const LaneChange& change : commit.lanes) {
+    store.messages.lane_cache()->apply(change);
+  }
+  for (const MessageId id : commit.messages) {
+    encoded_messages.invalidate(id);
+  }
+}
+
+void Reader::State::clear_caches() {
+  store.clear_lasting_caches();
+  encoded_messages.clear();
+}
 
 Reader::Reader(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Reader::~Reader() { end(); }
@@ -19,7 +74,8 @@ StateResult<std::unique_ptr<Reader>> Reader::open_for_test(const StateOptions& o
     auto db = open_for_reading(options);
     require_schema(*db);
     require_not_diverged(*db);
-    return std::unique_ptr<Reader>(new Reader(std::make_unique<State>(std::move(db), limits)));
+    return std::unique_ptr<Reader>(
+        new Reader(std::make_unique<State>(std::move(db), limits, options.journal)));
   } catch (const SQLite::Exception& exception) {
     return std::unexpected(to_failure(exception).error);
   } catch (const StateException& exception) {
@@ -31,10 +87,10 @@ StateResult<void> Reader::begin() {
   base::ensure(!state_->in_snapshot, "a reader can have only one read snapshot open at a time");
   StateError error;
   try {
-    state_->db->exec("BEGIN");
+    StatementRun(state_->begin_transaction).execute();
     state_->in_snapshot = true;
     // This read also fixes the read snapshot, which SQLite takes at the first read and not at BEGIN.
-    state_->store.reload();
+    state_->load_snapshot();
     return {};
   } catch (const SQLite::Exception& exception) {
     error = to_failure(exception).error;

@@ -27,6 +27,8 @@
 
 namespace parley::chat {
 
+class MessageWriter;  // Defined in chat/query/message_writer.h.
+
 struct SessionInfo {
   AccountId account;
   std::string account_name;
@@ -147,6 +149,10 @@ class Reader {
   [[nodiscard]] base::Result<Page<Account>> accounts(AccountId caller, std::string_view glob,
                                                      const PageRequest& page);
   [[nodiscard]] base::Result<MessagePage> messages(AccountId caller, const MessageQuery& query);
+  // Like messages(), but passes the messages to `writer` and leaves the result's `items` empty. This is much
+  // faster for messages that were listed recently.
+  [[nodiscard]] base::Result<MessagePage> write_messages(AccountId caller, const MessageQuery& query,
+                                                         MessageWriter& writer);
   [[nodiscard]] base::Result<Page<ConversationSummary>> conversations(AccountId caller,
                                                                       const PageRequest& page);
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);

@@ -1,6 +1,7 @@
 // Reader's queries for a page of messages and for a single message.
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/little_endian.h"
@@ -21,7 +22,7 @@ std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& 
   text.push_back(query.newest_first ? '1' : '0');
   // A page token is valid only for the same conversation partner (`peer`). Identify that account by its id
   // rather than its name, because a deleted account's name can be registered again.
-  const auto peer = store.accounts.find_alive(fold_name(query.peer));
+  const auto peer = query.peer.empty() ? std::nullopt : store.accounts.find_alive(fold_name(query.peer));
   base::append_le(text, peer ? peer->id.value() : 0);
   if (!query.thread.is_none()) {
     base::append_le(text, query.thread.value());
@@ -40,57 +41,69 @@ MessageId first_page_start(const MessageSelection& selection, const MessageQuery
   return query.newest_first && query.beyond.is_none() ? kMaxMessageId : query.beyond;
 }
 
-Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::size_t page_size,
-                        const PageScope& scope) {
-  Page<Message> page;
-  std::size_t size_bytes = 0;
-  while (!merge.empty()) {
-    const bool full = page.items.size() == page_size || size_bytes >= base::kMaxPageBytes;
-    if (full) {
-      page.next_page_token = make_id_page_token(scope, page.items.back().id.value());
-      return page;
-    }
-    auto row = store.messages.find(merge.take());
-    if (!row) {
-      throw_damaged("an index entry refers to a missing message");
-    }
-    page.items.push_back(to_message(store, *std::move(row), caller));
-    size_bytes += page.items.back().size_bytes();
-  }
-  return page;
-}
-
 }  // namespace
 
-base::Result<MessagePage> Reader::messages(AccountId caller, const MessageQuery& query) {
-  return state_->query([&]() -> base::Result<MessagePage> {
-    Store& store = state_->store;
-    if (!query.peer.empty() && !query.conversation.is_none()) {
+template <class Take>
+base::Result<MessagePage> Reader::State::list_messages(AccountId caller, const MessageQuery& request,
+                                                       Take take) {
+  return query([&]() -> base::Result<MessagePage> {
+    if (!request.peer.empty() && !request.conversation.is_none()) {
       return std::unexpected(both_peer_and_conversation());
     }
-    const auto page_size = check_page_size(query.page.page_size);
+    const auto page_size = check_page_size(request.page.page_size);
     if (!page_size) {
       return std::unexpected(page_size.error());
     }
-    const PageScope scope = state_->scope(page_scope_text(store, caller, query));
-    const auto last = decode_id_page_token(scope, query.page.page_token);
+    const PageScope page_scope = scope(page_scope_text(store, caller, request));
+    const auto last = decode_id_page_token(page_scope, request.page.page_token);
     if (!last) {
       return std::unexpected(bad_page_token());
     }
-    const auto selection = MessageSelection::of(store, caller, query);
+    const auto selection = MessageSelection::of(store, caller, request);
     if (!selection) {
       return std::unexpected(selection.error());
     }
     const auto size = static_cast<std::size_t>(*page_size);
-    const MessageId from = *last != 0 ? MessageId(*last) : first_page_start(*selection, query);
-    LaneMerge merge = selection->merge(query.newest_first, from, size + 1);
-    MessagePage page{take_page(store, merge, caller, size, scope)};
-    if (query.include_joins) {
-      const MessageId end_of_history = query.newest_first ? MessageId() : kMaxMessageId;
-      const MessageId to = page.next_page_token.empty() ? end_of_history : page.items.back().id;
+    const MessageId from = *last != 0 ? MessageId(*last) : first_page_start(*selection, request);
+    LaneMerge merge = selection->merge(request.newest_first, from, size + 1);
+    MessageId last_taken;
+    std::size_t size_bytes = 0;
+    for (std::size_t count = 0; count < size && size_bytes < base::kMaxPageBytes && !merge.empty(); ++count) {
+      last_taken = merge.take();
+      size_bytes += take(last_taken);
+    }
+    MessagePage page;
+    if (!merge.empty()) {
+      page.next_page_token = make_id_page_token(page_scope, last_taken.value());
+    }
+    if (request.include_joins) {
+      const MessageId end_of_history = request.newest_first ? MessageId() : kMaxMessageId;
+      const MessageId to = merge.empty() ? end_of_history : last_taken;
       page.joins = selection->joins_between(std::min(from, to), std::max(from, to));
     }
     return page;
+  });
+}
+
+base::Result<MessagePage> Reader::messages(AccountId caller, const MessageQuery& query) {
+  Store& store = state_->store;
+  std::vector<Message> items;
+  auto page = state_->list_messages(caller, query, [&](MessageId id) {
+    return items.emplace_back(to_message(store, store.messages.find_listed(id), caller)).size_bytes();
+  });
+  if (page) {
+    page->items = std::move(items);
+  }
+  return page;
+}
+
+base::Result<MessagePage> Reader::write_messages(AccountId caller, const MessageQuery& query,
+                                                 MessageWriter& writer) {
+  using enum EncodedMessageCache::OnMiss;
+  // A client that pages through a long history must not evict the newest messages of all conversations.
+  const auto on_miss = query.page.page_token.empty() ? add : bypass;
+  return state_->list_messages(caller, query, [&](MessageId id) {
+    return state_->encoded_messages.write(state_->store, id, caller, on_miss, writer);
   });
 }
 

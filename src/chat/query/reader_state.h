@@ -3,14 +3,17 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/ensure.h"
 #include "base/little_endian.h"
+#include "chat/model/change_journal.h"
 #include "chat/model/errors.h"
 #include "chat/model/format_limits.h"
 #include "chat/model/request_validation.h"
+#include "chat/query/encoded_message_cache.h"
 #include "chat/query/page_token.h"
 #include "chat/query/reader.h"
 #include "chat/query/unread_counter.h"
@@ -21,11 +24,16 @@
 namespace parley::chat {
 
 struct Reader::State {
-  // Enough for the accounts in one page of results. Cached rows last for one snapshot only.
-  static constexpr std::size_t kCacheRows = 2'000;
+  // Enough for the accounts in one page of results, and for the sessions of the people who are active.
+  static constexpr std::size_t kCacheRows = 4'000;
 
-  State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& format_limits)
-      : db(std::move(opened)), limits(format_limits), store(*db, kCacheRows) {}
+  State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& format_limits,
+        std::shared_ptr<const ChangeJournal> change_journal);
+
+  // Reads the state row of a new read snapshot, and discards the cached rows that are not valid in it.
+  void load_snapshot();
+  void apply_to_caches(const CommitChanges& commit);
+  void clear_caches();
 
   // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
   template <class Query>
@@ -65,6 +73,11 @@ struct Reader::State {
     });
   }
 
+  // Runs a query for one page of messages. `take(id)` must add that message to the page and return its size.
+  // The result has no items. Defined in reader_messages.cc.
+  template <class Take>
+  base::Result<MessagePage> list_messages(AccountId caller, const MessageQuery& request, Take take);
+
   [[nodiscard]] std::int64_t now_ms() const { return store.state_row.timestamp.cluster_time_ms; }
 
   [[nodiscard]] PageScope scope(std::string query) const {
@@ -78,6 +91,11 @@ struct Reader::State {
   std::unique_ptr<SQLite::Database> db;
   FormatLimits limits;
   Store store;
+  PreparedStatement begin_transaction{*db, "BEGIN"};
+  std::shared_ptr<const ChangeJournal> journal;  // May be null.
+  EncodedMessageCache encoded_messages;
+  // The position of the state from which the caches were filled. It is nullopt while they are invalid.
+  std::optional<Position> cached_at;
   UnreadCounter unread_in_rooms{kRoomLane};
   UnreadCounter unread_in_threads{kThreadLane};
   bool in_snapshot = false;

@@ -148,14 +148,29 @@ std::optional<MessageRow> MessageTable::find(MessageId id) {
   return run.step() ? std::optional(read_message(run)) : std::nullopt;
 }
 
+MessageRow MessageTable::find_listed(MessageId id) {
+  auto row = find(id);
+  if (!row) {
+    throw_damaged("an index entry refers to a missing message");
+  }
+  return *std::move(row);
+}
+
 std::optional<MessageId> MessageTable::first_above(ConversationId conversation, Lane lane, MessageId bound) {
   StatementRun run(flushed(first_above_), conversation, lane, bound);
   return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
 }
 
 std::optional<MessageId> MessageTable::last_below(ConversationId conversation, Lane lane, MessageId bound) {
-  StatementRun run(flushed(last_below_), conversation, lane, bound);
-  return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
+  auto id = lane_cache_ ? lane_cache_->last_below(conversation, lane, bound) : std::nullopt;
+  if (!id) {
+    StatementRun run(flushed(last_below_), conversation, lane, bound);
+    id = run.step() ? run.id<MessageId>(0) : MessageId();
+    if (lane_cache_) {
+      lane_cache_->add_last_below(conversation, lane, bound, *id);
+    }
+  }
+  return id->is_none() ? std::nullopt : id;
 }
 
 std::vector<MessageId> MessageTable::oldest_in_lane(ConversationId conversation, Lane lane,
@@ -169,8 +184,15 @@ std::vector<MessageId> MessageTable::oldest_in_lane(ConversationId conversation,
 }
 
 Lane MessageTable::highest_lane(ConversationId conversation) {
+  if (const auto cached = lane_cache_ ? lane_cache_->highest_lane(conversation) : std::nullopt) {
+    return *cached;
+  }
   StatementRun run(flushed(highest_lane_), conversation);
-  return run.step() ? run.integer(0) : 0;
+  const Lane highest = run.step() ? run.integer(0) : 0;
+  if (lane_cache_) {
+    lane_cache_->add_highest_lane(conversation, highest);
+  }
+  return highest;
 }
 
 std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {

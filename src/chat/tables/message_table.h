@@ -15,6 +15,7 @@
 #include "chat/model/types.h"
 #include "chat/sqlite/sqlite.h"
 #include "chat/tables/insert_buffer.h"
+#include "chat/tables/lane_cache.h"
 
 namespace parley::chat {
 
@@ -89,6 +90,10 @@ class MessageTable {
   void flush_pending_rows() { pending_.flush(); }
   [[nodiscard]] std::uint64_t pending_rows_hash() const { return pending_.hash(); }
   void clear_cache() { pending_.discard(); }
+  // Makes last_below() and highest_lane() cache their results. The caller must then apply all changes to
+  // lane_cache(), which is null until this call. Only for a connection that changes no rows.
+  void enable_lane_cache() { lane_cache_.emplace(); }
+  [[nodiscard]] LaneCache* lane_cache() { return lane_cache_ ? &*lane_cache_ : nullptr; }
 
   void insert(MessageRow row);
   void move_to_lane(const MessageLocation& from, Lane lane);
@@ -97,6 +102,8 @@ class MessageTable {
 
   [[nodiscard]] std::optional<MessageLocation> location(MessageId id);
   [[nodiscard]] std::optional<MessageRow> find(MessageId id);
+  // Like find(), for an id that an index has listed. Throws if the message is missing.
+  [[nodiscard]] MessageRow find_listed(MessageId id);
   // first_above() returns the lane's lowest message id above `bound`. last_below() returns its highest id
   // below `bound`.
   [[nodiscard]] std::optional<MessageId> first_above(ConversationId conversation, Lane lane, MessageId bound);
@@ -122,6 +129,7 @@ class MessageTable {
 
   RowHashHints& hints_;
   InsertBuffer<MessageRow> pending_;
+  std::optional<LaneCache> lane_cache_;
   PreparedStatement move_;
   PreparedStatement erase_;
   PreparedStatement location_;

@@ -72,12 +72,21 @@ struct Store {
         integration_settings(db, format),
         delivery(db, format) {}
 
-  // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
-  // reader moves to a new read snapshot.
+  // Discards all cached and pending rows, and reloads the state row. Call this after a rollback.
   void reload() {
+    clear_lasting_caches();
+    reload_except_lasting_caches();
+  }
+  // A reader keeps these caches from one read snapshot to the next, as long as the ChangeJournal allows it.
+  void clear_lasting_caches() {
     accounts.clear_cache();
     sessions.clear_cache();
     conversations.clear_cache();
+    if (LaneCache* const lanes = messages.lane_cache()) {
+      lanes->clear();
+    }
+  }
+  void reload_except_lasting_caches() {
     messages.clear_cache();
     results.clear_cache();
     access.clear_cache();

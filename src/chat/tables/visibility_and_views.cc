@@ -30,8 +30,7 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
 // viewer who is not a member of the message's room may read it if the room allows previews.
 Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
-  const bool is_shown = row && (viewer.is_none() || can_see(store, viewer, row->location) ||
-                                allows_preview(store, row->location.conversation, viewer));
+  const bool is_shown = row && (viewer.is_none() || can_see_quote_of(store, viewer, row->location));
   return is_shown ? quote_of(store, *row) : Quote{.id = id};
 }
 
@@ -177,6 +176,10 @@ bool can_see(Store& store, AccountId account, const MessageLocation& location) {
 bool allows_preview(Store& store, RoomId room, AccountId account) {
   const auto found = store.rooms.find(room);
   return found && !found->by_invitation && !found->hides_past && !store.is_bot(account);
+}
+
+bool can_see_quote_of(Store& store, AccountId account, const MessageLocation& location) {
+  return can_see(store, account, location) || allows_preview(store, location.conversation, account);
 }
 
 bool is_in_conversation(Store& store, AccountId account, ConversationId conversation) {

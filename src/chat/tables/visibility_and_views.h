@@ -14,6 +14,8 @@ namespace parley::chat {
 // Whether `account` may read the room without joining it: the room is open and does not hide its past, and
 // the account is not a bot.
 [[nodiscard]] bool allows_preview(Store& store, RoomId room, AccountId account);
+// Whether `account` is shown the text of the message at `location` when another message quotes it.
+[[nodiscard]] bool can_see_quote_of(Store& store, AccountId account, const MessageLocation& location);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
 // Returns the lanes of a direct conversation that must be read to list its messages. `lanes` must not have
@@ -39,6 +41,9 @@ namespace parley::chat {
 
 // Returns the message as `viewer` sees it. The request id is included only if `viewer` is the author. Pass
 // none as `viewer` to get the unfiltered message for an event.
+//
+// Readers cache the result. If it comes to depend on another table, update ChangeRecorder. If it comes to
+// depend on `viewer` in another way, update EncodedMessageCache.
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 // Like to_message(), but saves a query by omitting the MessageDetails (quote, reactions, files and so on).
 [[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);

@@ -255,6 +255,7 @@ void Applier::serve_ready_reads() {
                                       ? applied
                                       : base::Position(progress_.committed.load(std::memory_order_relaxed));
   std::vector<ReadyReads> still_waiting;
+  std::vector<PendingRead> ready;
   for (ReadyReads& group : waiting_reads_) {
     if (group.position > readable) {
       still_waiting.push_back(std::move(group));
@@ -263,10 +264,11 @@ void Applier::serve_ready_reads() {
     freshness_.advance_to(group.requested_at);
     for (PendingRead& read : group.reads) {
       read.min_position = group.position;
-      ports_.submit_read(std::move(read));
+      ready.push_back(std::move(read));
     }
   }
   waiting_reads_ = std::move(still_waiting);
+  ports_.submit_reads(std::move(ready));
 }
 
 SteadyTime Applier::next_wakeup(SteadyTime now) const {

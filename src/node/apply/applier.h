@@ -100,6 +100,12 @@ class ApplierPorts {
   virtual void skip_to(base::Position applied) = 0;
   // Passes a read that may run now to the reader threads.
   virtual void submit_read(PendingRead pending) = 0;
+  // Like submit_read(), for reads that should share one read snapshot.
+  virtual void submit_reads(std::vector<PendingRead> batch) {
+    for (PendingRead& pending : batch) {
+      submit_read(std::move(pending));
+    }
+  }
   // Reports that applying has failed, that it works again, or that the state needs a snapshot.
   virtual void report_apply_health(const ApplyHealth& health) = 0;
   // Reports the result of Applier::copy_state().

@@ -32,12 +32,11 @@ ReaderPool::ReaderPool(const LiveStateFile& file, std::size_t threads, std::size
 
 ReaderPool::~ReaderPool() { stop(); }
 
-void ReaderPool::submit(PendingRead read) {
-  if (queue_.try_push(std::move(read))) {
-    return;
+void ReaderPool::submit_all(std::span<PendingRead> reads) {
+  for (PendingRead& read : reads.subspan(queue_.try_push_some(reads))) {
+    fail(read, base::Code::resource_exhausted, "OVERLOADED",
+         "This node is busy: too many reads are queued. Try again.");
   }
-  fail(read, base::Code::resource_exhausted, "OVERLOADED",
-       "This node is busy: too many reads are queued. Try again.");
 }
 
 void ReaderPool::stop() {

@@ -1,7 +1,7 @@
 // ReaderPool runs reads on a pool of threads, each with its own read-only SQLite connection. Reads that are
 // queued together share one read snapshot.
 //
-// Any thread may call submit(). The reads' callbacks run on the pool's threads.
+// Any thread may submit reads. The reads' callbacks run on the pool's threads.
 #pragma once
 
 #include <atomic>
@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <thread>
 #include <vector>
@@ -37,7 +38,10 @@ class ReaderPool {
 
   // Queues a read. The caller must have waited until the state is recent enough for that read. If the queue
   // is full, the read fails at once with RESOURCE_EXHAUSTED.
-  void submit(PendingRead read);
+  void submit(PendingRead read) { submit_all({&read, 1}); }
+  // Like submit(), but moves all of `reads` into the queue before it wakes a thread. A thread that was woken
+  // earlier would open a read snapshot for the first read alone, and go back to sleep.
+  void submit_all(std::span<PendingRead> reads);
   // Sets the log's cluster id once it is known. From then on, the pool refuses to read a state of another
   // cluster.
   void set_cluster_id(const base::ClusterId& cluster_id);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "chat/model/change_journal.h"
 #include "chat/sqlite/checksum_vfs.h"
 #include "node/log/timestamped_entry.h"
 #include "node/storage/foreign_state_check.h"
@@ -349,6 +350,7 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   }
   folder.state_options = std::move(state);
   folder.state_options.disk = std::make_shared<chat::ChecksumVfs>(folder.state_options.vfs);
+  folder.state_options.journal = std::make_shared<chat::ChangeJournal>();
   folder.state_options.path = path + "/" + state_file;
   open_state(folder, files, path, state_file);
   if (folder.state && folder.state->applied() > folder.recovered.log.last) {

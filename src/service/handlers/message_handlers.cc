@@ -10,6 +10,7 @@
 #include "service/auth/authorization.h"
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
+#include "service/encoding/message_list_writer.h"
 #include "service/handlers.h"
 #include "service/handlers/mention_resolver.h"
 #include "service/request_validation.h"
@@ -187,20 +188,17 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
   read_as_session(call, request.stale(),
                   [call, query = std::move(query)](chat::Reader& reader, const chat::SessionInfo& caller,
                                                    const node::AsOf& as_of) {
-                    auto page = reader.messages(caller.account, query);
+                    MessageListWriter messages;
+                    auto page = reader.write_messages(caller.account, query, messages);
                     if (fail_if_error(*call, page)) {
                       return;
                     }
                     auto& response = call->response();
-                    for (const auto& message : page->items) {
-                      convert(message, caller.account, *response.add_messages());
-                    }
                     for (const chat::JoinNotice& join : page->joins) {
                       convert(join, *response.add_joins());
                     }
                     response.set_next_page_token(std::move(page->next_page_token));
-                    convert(as_of, *response.mutable_as_of());
-                    call->succeed();
+                    call->succeed(as_of, messages.bytes());
                   });
 }
 

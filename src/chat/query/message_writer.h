@@ -1,0 +1,25 @@
+// MessageWriter receives the messages of a page from Reader::write_messages(). It lets the Reader cache
+// messages in the caller's wire format, without knowing that format. Used on the thread of the Reader.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+class MessageWriter {
+ public:
+  virtual ~MessageWriter() = default;
+
+  // Returns the encoding of `message`, whose request id is empty. The Reader caches the result and uses it
+  // for other viewers, and for other writers. The result may therefore depend on `viewer` only if `viewer`
+  // has reacted to the message, and all writers that are used with one Reader must encode alike.
+  [[nodiscard]] virtual std::string encode(const Message& message, AccountId viewer) = 0;
+  // Adds the next message to the page. `encoded` is a result of encode(). `request_id` is empty unless the
+  // viewer is the message's author.
+  virtual void add(std::string_view encoded, std::string_view request_id) = 0;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,137 @@
+#include "chat/tables/change_recorder.h"
+
+#include <sqlite3.h>
+
+namespace parley::chat {
+namespace {
+
+// Returns true if nothing that a Reader keeps between read snapshots depends on the table. Only tables that
+// change often need to be listed. `file` is among them because a message with files is never cached, and
+// `seat` because memberships are always read from SQLite.
+bool is_irrelevant_to_caches(ReplicatedTable table) {
+  using enum ReplicatedTable;
+  switch (table) {
+    case result:
+    case event:
+    case seat:
+    case addition:
+    case mention:
+    case thread_mention:
+    case activity:
+    case activity_count:
+    case follower:
+    case deferred_change:
+    case item_pace:
+    case task:
+    case saved:
+    case preference:
+    case profile:
+    case earlier_text:
+    case caption:
+    case file:
+    case chunk:
+    case space:
+    case device:
+    case audit:
+    case guess:
+    case home:
+    case record:
+    case hook_key:
+    case subscription:
+    case send_budget:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+void ChangeRecorder::record(ReplicatedTable table, int operation) {
+  if (!journal_ || changes_.invalidates_everything || is_irrelevant_to_caches(table)) {
+    return;
+  }
+  // A cached message contains data of its accounts and of its conversation or room. It cannot depend on a new
+  // row of those tables, because ids are never reused.
+  const bool may_change_messages = operation != SQLITE_INSERT;
+  switch (table) {
+    case ReplicatedTable::message:
+      record_message(operation);
+      break;
+    case ReplicatedTable::detail:
+    case ReplicatedTable::reaction:
+    case ReplicatedTable::thread:
+    case ReplicatedTable::thread_reply:
+    case ReplicatedTable::file_use:
+      record_row_of_message(operation);
+      break;
+    case ReplicatedTable::session:
+      changes_.has_changed_sessions = true;
+      break;
+    case ReplicatedTable::account:
+      changes_.has_changed_accounts = true;
+      changes_.invalidates_everything = may_change_messages;
+      break;
+    case ReplicatedTable::conversation:
+    case ReplicatedTable::member:
+      changes_.has_changed_conversations = true;
+      changes_.invalidates_everything = may_change_messages;
+      break;
+    case ReplicatedTable::room:
+      changes_.invalidates_everything = may_change_messages;
+      break;
+    default:
+      changes_.invalidates_everything = true;
+  }
+  if (changes_.row_count() > ChangeJournal::kMaxRows / 2) {
+    changes_ = {.from = changes_.from, .invalidates_everything = true};
+  }
+}
+
+void ChangeRecorder::record_message(int operation) {
+  if (operation != SQLITE_INSERT) {
+    const MessageLocation before = location(Version::before);
+    changes_.lanes.push_back({.location = before, .is_added = false});
+    changes_.messages.push_back(before.id);
+  }
+  if (operation != SQLITE_DELETE) {
+    changes_.lanes.push_back({.location = location(Version::after), .is_added = true});
+  }
+}
+
+// Records a change in a table whose first column is the id of the message to which the row belongs.
+void ChangeRecorder::record_row_of_message(int operation) {
+  if (operation != SQLITE_INSERT) {
+    changes_.messages.emplace_back(column(Version::before, 0));
+  }
+  if (operation != SQLITE_DELETE) {
+    changes_.messages.emplace_back(column(Version::after, 0));
+  }
+}
+
+std::uint64_t ChangeRecorder::column(Version version, int index) {
+  sqlite3_value* value = nullptr;
+  const int code = version == Version::after ? sqlite3_preupdate_new(db_, index, &value)
+                                             : sqlite3_preupdate_old(db_, index, &value);
+  if (code != SQLITE_OK || sqlite3_value_type(value) != SQLITE_INTEGER) {
+    changes_.invalidates_everything = true;
+    return 0;
+  }
+  return static_cast<std::uint64_t>(sqlite3_value_int64(value));
+}
+
+MessageLocation ChangeRecorder::location(Version version) {
+  return {.id = MessageId(column(version, 0)),
+          .conversation = ConversationId(column(version, 1)),
+          .lane = static_cast<Lane>(column(version, 2))};
+}
+
+void ChangeRecorder::publish(Position applied) {
+  changes_.to = applied;
+  if (journal_) {
+    journal_->append(std::move(changes_));
+  }
+  reset(applied);
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,59 @@
+// LaneCache mirrors the newest end of the index of lanes (chat/model/lanes.h), so that listing the newest
+// messages of a conversation needs no SQL statement. It learns ids from the results of MessageTable's
+// statements, and stays current by following the changes in the ChangeJournal.
+//
+// Private to src/chat. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "chat/model/bounded_cache.h"
+#include "chat/model/change_journal.h"
+#include "chat/model/lanes.h"
+
+namespace parley::chat {
+
+class LaneCache {
+ public:
+  // Returns the lane's highest id below `bound`, or none if the lane has no such message. Returns nullopt if
+  // the answer is not cached.
+  [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
+  // Stores the answer to a call of last_below() that has just returned nullopt, if the answer is adjacent to
+  // the cached ids.
+  void add_last_below(ConversationId conversation, Lane lane, MessageId bound, MessageId found);
+
+  // Returns nullopt if the answer is not cached.
+  [[nodiscard]] std::optional<Lane> highest_lane(ConversationId conversation);
+  void add_highest_lane(ConversationId conversation, Lane lane) { highest_lanes_.put(conversation, lane); }
+
+  void apply(const LaneChange& change);
+  void clear();
+
+ private:
+  // Enough for a page of the default size. A direct conversation typically has eight lanes in use.
+  static constexpr std::size_t kMaxIdsPerLane = 64;
+  static constexpr std::size_t kLanesPerGeneration = 8'192;
+
+  struct Key {
+    ConversationId conversation;
+    Lane lane = 0;
+    bool operator==(const Key&) const = default;
+  };
+  struct KeyHash {
+    std::size_t operator()(const Key& key) const noexcept {
+      return (key.conversation.value() << 8U) ^ static_cast<std::size_t>(key.lane);
+    }
+  };
+  // The ids of all messages in a lane from `lowest` on. If `lowest` is none, those are all of its messages.
+  struct Window {
+    MessageId lowest;
+    std::vector<MessageId> ascending;
+  };
+
+  BoundedCache<Key, Window, KeyHash> windows_{kLanesPerGeneration};
+  BoundedCache<ConversationId, Lane> highest_lanes_{kLanesPerGeneration};
+};
+
+}  // namespace parley::chat
