@@ -7,7 +7,6 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
-#include <cstring>
 #include <system_error>
 #include <utility>
 
@@ -48,7 +47,7 @@ ssize_t read_request_body(nghttp2_session* /*session*/, std::int32_t /*stream*/,
                           void* /*connection*/) {
   GrpcCall& call = *static_cast<GrpcCall*>(source->ptr);
   const std::size_t size = std::min(capacity, call.request_body.size() - call.sent_bytes);
-  std::memcpy(buffer, call.request_body.data() + call.sent_bytes, size);
+  call.request_body.copy(reinterpret_cast<char*>(buffer), size, call.sent_bytes);
   call.sent_bytes += size;
   if (call.sent_bytes == call.request_body.size()) {
     *flags |= NGHTTP2_DATA_FLAG_EOF;
