@@ -37,8 +37,50 @@ constexpr Tables make_tables() {
 constexpr Tables kTables = make_tables();
 
 #if defined(__x86_64__)
+// The CRC instruction takes three cycles, but the processor can start one in every cycle. Long inputs are
+// therefore processed as three independent stripes at a time. Three stripes nearly fill a page of 4 KiB.
+constexpr std::size_t kStripeBytes = 1360;
+
+// tables[k][b] is the state after kStripeBytes zero bytes, if byte k of the state was b and its other bytes
+// were zero.
+using StripeTables = std::array<std::array<std::uint32_t, 256>, 4>;
+
+// A CRC is linear, so the entry for a byte is the XOR of the entries for its bits.
+constexpr StripeTables make_stripe_tables() {
+  StripeTables tables{};
+  for (std::size_t k = 0; k < tables.size(); ++k) {
+    for (std::uint32_t bit = 1; bit < 256; bit *= 2) {
+      std::uint32_t state = bit << (8 * k);
+      for (std::size_t i = 0; i < kStripeBytes; ++i) state = (state >> 8) ^ kTables[0][state & 0xff];
+      for (std::uint32_t lower = 0; lower < bit; ++lower) tables[k][bit | lower] = tables[k][lower] ^ state;
+    }
+  }
+  return tables;
+}
+
+constexpr StripeTables kStripeTables = make_stripe_tables();
+
+// Returns the state after two consecutive stripes. `second` must have been computed from a state of zero.
+std::uint64_t join_stripes(std::uint64_t first, std::uint64_t second) {
+  for (std::size_t k = 0; k < kStripeTables.size(); ++k)
+    second ^= kStripeTables[k][(first >> (8 * k)) & 0xff];
+  return second;
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view bytes, std::uint32_t crc) {
   std::uint64_t state = ~crc;
+  while (bytes.size() >= 3 * kStripeBytes) {
+    const std::string_view stripes(bytes.data(), 3 * kStripeBytes);
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (std::size_t at = 0; at < kStripeBytes; at += 8) {
+      state = _mm_crc32_u64(state, read_le<std::uint64_t>(stripes, at));
+      second = _mm_crc32_u64(second, read_le<std::uint64_t>(stripes, kStripeBytes + at));
+      third = _mm_crc32_u64(third, read_le<std::uint64_t>(stripes, 2 * kStripeBytes + at));
+    }
+    state = join_stripes(join_stripes(state, second), third);
+    bytes.remove_prefix(stripes.size());
+  }
   while (bytes.size() >= 8) {
     state = _mm_crc32_u64(state, read_le<std::uint64_t>(bytes, 0));
     bytes.remove_prefix(8);

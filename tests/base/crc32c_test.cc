@@ -35,5 +35,17 @@ TEST(Crc32c, ResumesAtAnyOffsetAndMatchesPortableVersion) {
   }
 }
 
+// The default version processes a long input in interleaved stripes, which it must join correctly.
+TEST(Crc32c, MatchesPortableVersionForLongInputs) {
+  std::mt19937_64 random(8);
+  std::string bytes(20'000, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(random());
+  for (std::size_t size = 4'000; size < bytes.size() - 8; size += size < 4'200 ? 1U : 97U) {
+    const std::string_view part = std::string_view(bytes).substr(size % 8, size);
+    const auto earlier = static_cast<std::uint32_t>(random());
+    EXPECT_EQ(crc32c(part, earlier), crc32c_portable(part, earlier)) << size << " bytes";
+  }
+}
+
 }  // namespace
 }  // namespace parley::base
