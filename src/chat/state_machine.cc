@@ -30,8 +30,16 @@ namespace {
 constexpr std::size_t kWriterCacheRows = 100'000;
 // A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
-// Once SQLite's WAL is this many times larger than the checkpoint threshold, a checkpoint waits for readers.
-constexpr int kBlockingCheckpointFactor = 8;
+// Once SQLite's WAL is this many times larger than the checkpoint threshold, no further entry is applied
+// until the WAL has been checkpointed and emptied. This bounds the WAL's size.
+constexpr int kBlockingCheckpointFactor = 4;
+// If a checkpoint could not restart SQLite's WAL, the next one is due after this fraction of the threshold.
+constexpr int kCheckpointRetryDivisor = 4;
+// SQLite cannot restart a WAL that is being read, and overlapping reads never leave it a gap. A checkpoint
+// therefore waits for the reads in progress. The short wait is enough for ordinary reads, and the long wait
+// of a blocking checkpoint for all but the slowest searches.
+constexpr int kShortReaderWait_ms = 20;
+constexpr int kLongReaderWait_ms = 1'000;
 
 std::unexpected<StateError> failed(StateError error) { return std::unexpected(std::move(error)); }
 
@@ -206,11 +214,14 @@ struct StateMachine::State {
   }
 
   // Runs a checkpoint on this thread. Returns whether all frames reached the database file, in which case
-  // SQLite has also synced the file.
-  bool checkpoint(int mode) {
+  // SQLite has also synced the file. A passive checkpoint never waits for readers.
+  bool checkpoint(int mode, int reader_wait_ms = 0) {
     int frames = 0;
     int copied_frames = 0;
+    const int usual_wait_ms = db->execAndGet("PRAGMA busy_timeout").getInt();
+    sqlite3_busy_timeout(db->getHandle(), reader_wait_ms);
     const int code = sqlite3_wal_checkpoint_v2(db->getHandle(), nullptr, mode, &frames, &copied_frames);
+    sqlite3_busy_timeout(db->getHandle(), usual_wait_ms);
     if (code != SQLITE_OK && (code & 0xff) != SQLITE_BUSY) {
       throw SQLite::Exception(db->getHandle(), code);
     }
@@ -219,7 +230,9 @@ struct StateMachine::State {
     if (code == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE) {
       on_wal_restarted();
     }
-    if (code != SQLITE_OK || frames != copied_frames) {
+    // SQLITE_BUSY with all frames copied means only that a reader keeps the WAL from restarting. The numbers
+    // are negative if the checkpoint could not run at all.
+    if (frames < 0 || frames != copied_frames) {
       return false;
     }
     checkpointed = store.state_row.applied;
@@ -413,27 +426,30 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
   return state_->run_or_roll_back([&] {
     State& state = *state_;
     const std::uint64_t limit = state.options.checkpoint_wal_size_bytes;
-    if (state.background_checkpoint && !is_background_checkpoint_done()) {
+    // The WAL gets this large if the disk cannot keep up, or if a slow reader holds an old snapshot.
+    const bool must_shrink = state.wal_exceeds(limit * kBlockingCheckpointFactor, 0) &&
+                             state.wal_exceeds(limit, state.waited_at_frames);
+    if (state.background_checkpoint && !must_shrink && !is_background_checkpoint_done()) {
       return false;
     }
     const bool made_progress = state.background_checkpoint && state.finish_background_checkpoint();
-    if (state.uncommitted != 0 || !(made_progress || state.wal_exceeds(limit, state.checkpointed_frames))) {
+    const bool has_outgrown_limit =
+        state.wal_exceeds(limit, 0) &&
+        state.wal_exceeds(limit / kCheckpointRetryDivisor, state.checkpointed_frames);
+    if (state.uncommitted != 0 || !(must_shrink || made_progress || has_outgrown_limit)) {
       // A checkpoint cannot run inside a transaction. Outside one, it is due only if SQLite's WAL exceeds the
       // limit, or if a background checkpoint has just made progress and its remainder must be copied.
       return false;
     }
-    // A passive checkpoint does not wait for readers. However, it cannot copy frames that are newer than a
-    // read snapshot, and SQLite cannot restart a WAL that is being read. If the WAL has grown very large, the
-    // checkpoint therefore waits for the readers. No reader holds a snapshot for longer than 1 s.
-    const bool must_shrink = state.wal_exceeds(limit * kBlockingCheckpointFactor, 0) &&
-                             state.wal_exceeds(limit, state.waited_at_frames);
     if (must_shrink) {
       // The wait may be unsuccessful, so do not wait again until the WAL has grown by another `limit` bytes.
       state.waited_at_frames = state.wal_frames;
-    } else if (state.should_checkpoint_in_background(made_progress) && state.start_background_checkpoint()) {
+      return state.checkpoint(SQLITE_CHECKPOINT_TRUNCATE, kLongReaderWait_ms);
+    }
+    if (state.should_checkpoint_in_background(made_progress) && state.start_background_checkpoint()) {
       return false;
     }
-    return state.checkpoint(must_shrink ? SQLITE_CHECKPOINT_TRUNCATE : SQLITE_CHECKPOINT_PASSIVE);
+    return state.checkpoint(SQLITE_CHECKPOINT_RESTART, kShortReaderWait_ms);
   });
 }
 
