@@ -18,7 +18,7 @@ parley_library(parley_node
     recovery/restore_backup.cc
     requests/call_forwarding.cc requests/direct_requests.cc requests/forwarded_call_server.cc requests/group_commit.cc
     requests/read_barrier.cc requests/write_forwarding.cc
-    snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc
+    snapshot/download_window.cc snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc
     snapshot/snapshot_receiver.cc snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc
     storage/data_folder.cc storage/data_folder_checks.cc storage/disk_quota.cc storage/disk_writer.cc
     storage/free_space_monitor.cc storage/log_fetcher.cc storage/log_write_queue.cc storage/snapshot_files.cc

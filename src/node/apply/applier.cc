@@ -19,9 +19,13 @@ namespace {
 // write, and a larger batch wakes the watch thread less often.
 constexpr std::size_t kEntriesPerFlush = 128;
 constexpr std::chrono::milliseconds kMaxReopenDelay{30'000};
-constexpr std::chrono::milliseconds kCopyStepInterval{4};
 constexpr std::chrono::seconds kStateFileCheckInterval{1};
 constexpr int kPagesPerCopyStep = 512;  // 2 MiB, which takes about a millisecond to copy.
+constexpr std::chrono::milliseconds kCopyStepInterval{1};
+// A step of the copy must first commit the open transaction. Each entry in that transaction postpones the
+// step by this long, up to the transaction's age limit. The copy thus runs at full speed on a quiet node, and
+// leaves most of the apply thread's time to the entries on a busy one.
+constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
 // Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
 constexpr int kRowsPerHashStep = 500;
 constexpr std::chrono::milliseconds kHashStepInterval{2};
@@ -30,6 +34,10 @@ constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
 chat::StateError diverged_state_error() {
   return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
           .is_diverged = true};
+}
+
+SteadyTime::duration copy_step_delay(const chat::StateMachine& state) {
+  return kCopyDelayPerEntry * static_cast<std::int64_t>(state.uncommitted_entries());
 }
 
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
@@ -282,8 +290,8 @@ SteadyTime Applier::next_wakeup(SteadyTime now) const {
   if (reopen_at_) {
     next = std::min(next, *reopen_at_);
   }
-  if (copy_ && !transaction_started_at_) {
-    next = std::min(next, copy_->next_step);
+  if (copy_ && state_) {
+    next = std::min(next, copy_->next_step + copy_step_delay(*state_));
   }
   if (state_ && state_->needs_rehash()) {
     next = std::min(next, next_hash_step_);
@@ -513,10 +521,13 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
   }
 }
 
-// Copies the next pages of the state for a snapshot or a backup. Does nothing while a transaction is open, so
-// the copy then pauses until the next commit.
+// Copies the next pages of the state for a snapshot or a backup, if that is due. Pages cannot be copied while
+// a transaction is open.
 void Applier::continue_copy() {
-  if (!copy_ || !state_ || transaction_started_at_ || now_ < copy_->next_step) {
+  if (!copy_ || !state_ || now_ < copy_->next_step + copy_step_delay(*state_)) {
+    return;
+  }
+  if (transaction_started_at_ && !commit()) {
     return;
   }
   copy_->next_step = now_ + kCopyStepInterval;

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -10,7 +11,6 @@
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kSnapshotWindow_bytes = 4 * kSnapshotPieceBytes;
 constexpr std::chrono::milliseconds kSnapshotRequestTimeout{1000};
 constexpr std::chrono::seconds kSnapshotReceiveRetryDelay{5};
 // A download may switch to another sender after this long without progress. It is not restarted with the same
@@ -29,40 +29,60 @@ void SnapshotReceiver::request_snapshot(const raft::Member& from, raft::Index mi
       (download->from == from || now - download->last_progress_at < kSnapshotStallTimeout)) {
     return;
   }
-  Download& download = transfer_.emplace<Download>(Download{
-      .from = from, .min_index = min_index, .point = {}, .last_request_at = now, .last_progress_at = now});
-  resend_requests(download, now);
+  Download& download = transfer_.emplace<Download>(Download{.from = from,
+                                                            .min_index = min_index,
+                                                            .point = {},
+                                                            .window = {},
+                                                            .last_request_at = now,
+                                                            .last_progress_at = now});
+  request_first_piece(download, now);
 }
 
-// Requests pieces until the requests are kSnapshotWindow_bytes ahead of what is written to disk. The sender
-// answers each request with one piece, in order. Only the first piece is requested until the snapshot's id
-// and size are known.
-void SnapshotReceiver::send_requests(Download& download, SteadyTime now) {
-  const bool is_size_known = download.id != 0;
-  while (download.requested_bytes < (is_size_known ? download.size_bytes : 1) &&
-         download.requested_bytes < download.written_bytes + kSnapshotWindow_bytes) {
-    download.last_request_at = now;
-    if (!ports_.send(download.from.id, SnapshotRequest{.snapshot_id = download.id,
-                                                       .min_index = download.min_index,
-                                                       .offset_bytes = download.requested_bytes})) {
-      return;
-    }
-    download.requested_bytes += kSnapshotPieceBytes;
-  }
-}
-
-void SnapshotReceiver::resend_requests(Download& download, SteadyTime now) {
+// Only the first piece can be requested until the snapshot's id and size are known.
+void SnapshotReceiver::request_first_piece(Download& download, SteadyTime now) {
   download.last_request_at = now;
-  download.requested_bytes = download.received_bytes;
-  send_requests(download, now);
+  // If the request cannot be sent, tick() repeats it.
+  [[maybe_unused]] const bool sent = send_request(download, 0, now);
+}
+
+bool SnapshotReceiver::send_request(Download& download, std::uint64_t offset_bytes, SteadyTime now) {
+  const SnapshotRequest request{
+      .snapshot_id = download.id, .min_index = download.min_index, .offset_bytes = offset_bytes};
+  if (!ports_.send(download.from.id, request)) {
+    return false;
+  }
+  download.last_request_at = now;
+  return true;
+}
+
+// Queues the writes and sends the requests that are possible now, and finalizes a complete file. If a queue
+// is full, the next call continues. The caller must not use `download` afterwards, because it may be gone.
+void SnapshotReceiver::advance(Download& download, DownloadWindow& window, SteadyTime now) {
+  while (auto piece = window.next_write()) {
+    SnapshotJob job = WriteSnapshotPiece{
+        .snapshot_id = download.id, .offset_bytes = piece->offset_bytes, .data = std::move(piece->data)};
+    if (!ports_.submit_snapshot_job(job)) {
+      break;
+    }
+    window.on_write_queued();
+  }
+  while (const auto offset_bytes = window.next_request()) {
+    if (!send_request(download, *offset_bytes, now)) {
+      break;
+    }
+    window.on_requested(*offset_bytes, now);
+  }
+  if (window.is_complete()) {
+    finalize(download, window.size_bytes());
+  }
 }
 
 void SnapshotReceiver::on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
   auto* download = std::get_if<Download>(&transfer_);
-  if (download == nullptr || download->from != from) {
-    return;
+  if (download == nullptr || download->from != from || base::crc32c(piece.data.view()) != piece.checksum) {
+    return;  // tick() requests a damaged piece again.
   }
-  if (piece.snapshot_id != download->id) {
+  if (!download->window || piece.snapshot_id != download->id) {
     // This is the first piece received, or the sender has replaced its snapshot. Start from offset 0.
     if (piece.offset_bytes != 0 || piece.size_bytes == 0 || piece.point.index < download->min_index) {
       return;
@@ -71,26 +91,15 @@ void SnapshotReceiver::on_piece(const raft::Member& from, SnapshotPiece piece, S
       abort_for_lack_of_space(piece.size_bytes, *space_error, now);
       return;
     }
-    *download = {.from = from,
-                 .min_index = download->min_index,
-                 .id = piece.snapshot_id,
-                 .point = piece.point,
-                 .size_bytes = piece.size_bytes,
-                 .requested_bytes = kSnapshotPieceBytes,
-                 .last_request_at = now,
-                 .last_progress_at = now};
+    download->id = piece.snapshot_id;
+    download->point = piece.point;
+    download->window.emplace(piece.size_bytes);
   }
-  const std::size_t size_bytes = piece.data.size_bytes();
-  const bool is_next = piece.offset_bytes == download->received_bytes && size_bytes > 0;
-  if (!is_next || piece.size_bytes != download->size_bytes ||
-      base::crc32c(piece.data.view()) != piece.checksum) {
-    return;  // tick() requests the missing piece again.
-  }
-  SnapshotJob job = WriteSnapshotPiece{
-      .snapshot_id = download->id, .offset_bytes = piece.offset_bytes, .data = std::move(piece.data)};
-  if (ports_.submit_snapshot_job(job)) {
-    download->received_bytes += size_bytes;
+  DownloadWindow& window = *download->window;
+  if (piece.size_bytes == window.size_bytes() &&
+      window.on_piece(piece.offset_bytes, std::move(piece.data), now)) {
     download->last_progress_at = now;
+    advance(*download, window, now);
   }
 }
 
@@ -106,24 +115,20 @@ void SnapshotReceiver::abort_for_lack_of_space(std::uint64_t size_bytes, const s
 
 void SnapshotReceiver::on_piece_written(const SnapshotPieceWritten& written, SteadyTime now) {
   auto* download = std::get_if<Download>(&transfer_);
-  if (download == nullptr || written.snapshot_id != download->id) {
+  if (download == nullptr || !download->window || written.snapshot_id != download->id) {
     return;
   }
-  download->written_bytes = written.end_bytes;
-  if (download->written_bytes == download->size_bytes) {
-    finalize(*download);
-  } else {
-    send_requests(*download, now);
-  }
+  download->window->on_written(written.end_bytes);
+  advance(*download, *download->window, now);
 }
 
-void SnapshotReceiver::finalize(const Download& download) {
+void SnapshotReceiver::finalize(const Download& download, std::uint64_t size_bytes) {
   SnapshotJob job = FinalizeSnapshot{.file = next_file_(), .point = download.point};
   if (ports_.submit_snapshot_job(job)) {
-    transfer_ = Finalizing{.from = download.from,
-                           .rejection = {.snapshot_id = download.id,
-                                         .min_index = download.min_index,
-                                         .offset_bytes = download.size_bytes}};
+    transfer_ = Finalizing{
+        .from = download.from,
+        .rejection = {
+            .snapshot_id = download.id, .min_index = download.min_index, .offset_bytes = size_bytes}};
   }
 }
 
@@ -139,14 +144,18 @@ void SnapshotReceiver::on_failed(SteadyTime now) {
 
 void SnapshotReceiver::tick(SteadyTime now) {
   auto* download = std::get_if<Download>(&transfer_);
-  if (download == nullptr || now - download->last_request_at < kSnapshotRequestTimeout ||
-      now - download->last_progress_at < kSnapshotRequestTimeout) {
+  if (download == nullptr) {
     return;
   }
-  if (download->id != 0 && download->written_bytes == download->size_bytes) {
-    finalize(*download);
-  } else {
-    resend_requests(*download, now);
+  const bool has_timed_out =
+      now - std::max(download->last_request_at, download->last_progress_at) >= kSnapshotRequestTimeout;
+  if (download->window) {
+    if (has_timed_out) {
+      download->window->on_timeout();
+    }
+    advance(*download, *download->window, now);
+  } else if (has_timed_out) {
+    request_first_piece(*download, now);
   }
 }
 

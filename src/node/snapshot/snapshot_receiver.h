@@ -1,9 +1,9 @@
 // SnapshotReceiver downloads a peer's state when this node cannot bring its own state up to date from the
 // log.
 //
-// It requests the snapshot piece by piece, with a few requests in flight. If a piece is lost, it resumes from
-// that piece. The complete file is then verified, synced and given its final name, after which the
-// SnapshotInstaller installs it.
+// It requests the snapshot piece by piece, with as many requests in flight as its DownloadWindow allows, and
+// requests lost pieces again. The complete file is then verified, synced and given its final name, after
+// which the SnapshotInstaller installs it.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
@@ -15,6 +15,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/snapshot/download_window.h"
 #include "node/snapshot/snapshot_ports.h"
 #include "node/util/steady_time.h"
 #include "raft/types.h"
@@ -46,10 +47,7 @@ class SnapshotReceiver {
     raft::Index min_index;
     std::uint64_t id = 0;  // The snapshot's id. Zero until the first piece arrives.
     raft::CompactionPoint point;
-    std::uint64_t size_bytes = 0;
-    std::uint64_t requested_bytes = 0;
-    std::uint64_t received_bytes = 0;
-    std::uint64_t written_bytes = 0;
+    std::optional<DownloadWindow> window;  // Empty until the first piece arrives.
     SteadyTime last_request_at;
     SteadyTime last_progress_at;
   };
@@ -58,9 +56,10 @@ class SnapshotReceiver {
     SnapshotRequest rejection;  // Sent to `from` if the snapshot turns out to be unusable.
   };
 
-  void send_requests(Download& download, SteadyTime now);
-  void resend_requests(Download& download, SteadyTime now);
-  void finalize(const Download& download);
+  void request_first_piece(Download& download, SteadyTime now);
+  [[nodiscard]] bool send_request(Download& download, std::uint64_t offset_bytes, SteadyTime now);
+  void advance(Download& download, DownloadWindow& window, SteadyTime now);
+  void finalize(const Download& download, std::uint64_t size_bytes);
   void abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason, SteadyTime now);
 
   SnapshotPorts& ports_;

@@ -54,15 +54,12 @@ void SnapshotSender::create_snapshot(const raft::Core& core, SteadyTime now) {
   const std::uint64_t id = next_id_++;
   if (ports_.copy_state(id, file_name(id))) {
     // The snapshot's position is not known yet, but it cannot be before the log's current compaction point.
-    snapshot_ = Creating{.id = id, .after = core.compaction().index};
+    snapshot_ = Creating{.id = id, .after = core.compaction().index, .waiting = {}};
   }
 }
 
 void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest& request,
                                 const raft::Core& core, SteadyTime now) {
-  if (std::holds_alternative<Creating>(snapshot_)) {
-    return;
-  }
   auto* ready = std::get_if<Ready>(&snapshot_);
   // A request for the offset at the end of the file means that the receiver got the whole snapshot and could
   // not use it.
@@ -73,18 +70,26 @@ void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest&
     drop_snapshot();
     ready = nullptr;
   }
-  if (ready == nullptr) {
-    create_snapshot(core, now);
+  if (ready != nullptr) {
+    ready->last_requested_at = now;
+    send_piece(from, *ready, request.snapshot_id == ready->id ? request.offset_bytes : 0);
     return;
   }
-  ready->last_requested_at = now;
-  const std::uint64_t offset_bytes = request.snapshot_id == ready->id ? request.offset_bytes : 0;
-  SnapshotJob job = ReadSnapshotPiece{.to = from,
-                                      .file = file_name(ready->id),
-                                      .piece = {.snapshot_id = ready->id,
-                                                .point = ready->point,
-                                                .size_bytes = ready->size_bytes,
-                                                .offset_bytes = std::min(offset_bytes, ready->size_bytes)}};
+  if (std::holds_alternative<std::monostate>(snapshot_)) {
+    create_snapshot(core, now);
+  }
+  if (auto* creating = std::get_if<Creating>(&snapshot_)) {
+    creating->waiting.insert_or_assign(from.id, from);
+  }
+}
+
+void SnapshotSender::send_piece(const raft::Member& to, const Ready& ready, std::uint64_t offset_bytes) {
+  SnapshotJob job = ReadSnapshotPiece{.to = to,
+                                      .file = file_name(ready.id),
+                                      .piece = {.snapshot_id = ready.id,
+                                                .point = ready.point,
+                                                .size_bytes = ready.size_bytes,
+                                                .offset_bytes = std::min(offset_bytes, ready.size_bytes)}};
   // A full job queue is ignored, because the receiver repeats a request that gets no response.
   [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
 }
@@ -102,8 +107,12 @@ void SnapshotSender::on_copied(const StateCopied& copied, std::optional<raft::Co
     retry_at_ = now + kSnapshotCreateRetryDelay;
     return;
   }
-  snapshot_ = Ready{
+  Ready ready{
       .id = copied.id, .point = std::move(*point), .size_bytes = copied.size_bytes, .last_requested_at = now};
+  for (const auto& [id, peer] : creating->waiting) {
+    send_piece(peer, ready, 0);
+  }
+  snapshot_ = std::move(ready);
 }
 
 void SnapshotSender::tick(SteadyTime now) {

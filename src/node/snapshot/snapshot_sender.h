@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -42,6 +43,9 @@ class SnapshotSender {
   struct Creating {
     std::uint64_t id = 0;
     raft::Index after;
+    // The peers that have asked for the snapshot. They get its first piece as soon as it is ready, because
+    // they would repeat their requests only after a timeout.
+    std::map<base::NodeId, raft::Member> waiting;
   };
   struct Ready {
     std::uint64_t id = 0;
@@ -51,6 +55,7 @@ class SnapshotSender {
   };
 
   void create_snapshot(const raft::Core& core, SteadyTime now);
+  void send_piece(const raft::Member& to, const Ready& ready, std::uint64_t offset_bytes);
   void drop_snapshot();
   void delete_file(std::uint64_t id);
   [[nodiscard]] static std::string file_name(std::uint64_t id) {

@@ -2,12 +2,14 @@
 
 #include <utility>
 
+#include "node/snapshot/download_window.h"
 #include "node/util/thread_name.h"
 
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxQueuedSnapshotJobs = 256;
+// Enough for the full windows of eight receivers, which is all other nodes of the largest cluster.
+constexpr std::size_t kMaxQueuedSnapshotJobs = 8 * DownloadWindow::kMaxPieces;
 
 }  // namespace
 

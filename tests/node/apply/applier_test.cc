@@ -427,5 +427,21 @@ TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   }
 }
 
+// A copy advances only between transactions, so it ends the open one early. It waits in proportion to the
+// transaction's entries, so that it takes less of a busy node's time.
+TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
+  limits_.max_transaction_age = 1s;
+  start(true, 0);
+  const SteadyTime now = std::chrono::steady_clock::now();
+  apply(1, 100);
+  applier_->copy_state(1, "copy-1.db", now);
+  EXPECT_EQ(applier_->next_wakeup(now), now + 25ms);
+  applier_->run_pending_work(now + 24ms);
+  EXPECT_EQ(progress_.committed, 0U);
+  applier_->run_pending_work(now + 25ms);
+  EXPECT_EQ(progress_.committed, 100U);
+  EXPECT_GT(fs::file_size(folder_.path() + "/copy-1.db"), 0U);
+}
+
 }  // namespace
 }  // namespace parley::node::testing

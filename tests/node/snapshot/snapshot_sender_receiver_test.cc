@@ -89,6 +89,19 @@ TEST_F(SnapshotSenderTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
   EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
 }
 
+TEST_F(SnapshotSenderTest, SendsFirstPieceToWaitingPeersAsSoonAsTheCopyIsComplete) {
+  sender_.on_request(member(3), {}, core_, now_);
+  send_request({});
+  EXPECT_TRUE(ports_.jobs.empty());
+  create_snapshot(kGigabyte, point());
+  std::vector<raft::Member> receivers;
+  for (const SnapshotJob& job : ports_.jobs) {
+    receivers.push_back(std::get<ReadSnapshotPiece>(job).to);
+    EXPECT_EQ(std::get<ReadSnapshotPiece>(job).piece.offset_bytes, 0U);
+  }
+  EXPECT_EQ(receivers, (std::vector{member(2), member(3)}));
+}
+
 // A receiver rejects a snapshot by requesting the offset at its end.
 TEST_F(SnapshotSenderTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
   create_snapshot(kGigabyte, point());
