@@ -69,6 +69,8 @@ Measurements
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
                             cost of Activity and the room list; replies: the cost of a thread reply (default: all)
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
+  snapshot [PART…]          measure how fast a new node takes the state: quiet, over 20ms or 80ms, or beside a steady or
+                            busy load (default: all five parts)
 END
 }
 
@@ -265,4 +267,5 @@ soak_watchers() {
 }
 soak_rooms() { run_python_soak rooms "$@"; }
 soak_activity() { run_python_soak activity "$@"; }
+soak_snapshot() { run_python_soak snapshot "$@"; }
 soak_files() { run_python_soak files "$@"; }

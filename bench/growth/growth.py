@@ -2,21 +2,26 @@
 """Measures how a cluster's costs change as it fills, while 64 clients send messages of 200 bytes to three nodes.
 
     growth.py BUILD [--messages N] [--step-seconds S] [--svg FILE]
-    growth.py BUILD --minutes M
+    growth.py BUILD --minutes M [--readers N]
 
 After every million messages, prints the sends per second, their p99, and the largest log, state and memory of any node.
 Halfway through, a fourth node joins. The output says how long that takes, how much the node receives, and how the sends
 are affected. At the end, each node is restarted. --svg plots the figures against the number of messages.
 
-With --minutes, only the load runs, for that long, and a line is printed every five minutes.
+With --minutes, only the load runs, for that long, and twelve lines are printed along the way. --readers adds clients
+that read. The last lines give the peak and the trend of a node's memory, and the peak sizes of SQLite's WAL files. The
+exit code is 1 if the memory exceeds 200 MB or keeps rising, or if the state's WAL exceeds its bound.
 """
 import argparse
+import contextlib
 import re
 import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Self
@@ -30,6 +35,11 @@ MIB = 1 << 20
 MILLION = 1_000_000
 JOINING_NODE = 4
 COMPARED_STEPS = 12
+PRINTED_LINES = 12
+MAX_MEMORY_MIB = 200 * MILLION / MIB
+# A node keeps 1 MiB of page checksums for each GiB of its state. Memory counts as flat if it rises little beyond that.
+MAX_TREND_MIB_PER_HOUR = 20
+MAX_STATE_WAL_MIB = 128 + 32  # The size at which a node waits for a checkpoint, and one large transaction.
 CHARTS = [("log_mib", "log, MiB"), ("state_mib", "state, MiB"), ("memory_mib", "memory, MiB"), ("p99_ms", "p99, ms")]
 
 
@@ -119,15 +129,63 @@ def fill(cluster: Cluster, messages: int, step_s: int) -> list[Figures]:
     return steps
 
 
-def run_for_minutes(cluster: Cluster, minutes: int, step_s: int) -> None:
-    messages = 0
-    with Load(cluster, step_s) as load:
-        for minute in range(5, minutes + 5, 5):
-            steps = [load.step() | resource_usage(cluster) for _ in range(max(1, 5 * 60 // step_s))]
-            messages += sum(step["rate"] for step in steps) * step_s
-            memory, log = (max(step[key] for step in steps) for key in ("memory_mib", "log_mib"))
-            print(f"minute {minute:3}: {messages:>11,} messages; at most: memory {memory:.0f} MiB, log {log:.0f} MiB; "
-                  f"{describe(steps)}", flush=True)
+@contextlib.contextmanager
+def reading(cluster: Cluster, clients: int) -> Iterator[None]:
+    """Runs clients that read the newest messages of their conversations, until the end of the `with` block."""
+    with subprocess.Popen([cluster.build / "parley", "--servers", cluster.client_addresses(), "bench", "read", "--clients",
+                           str(clients), "--seconds", "86400"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            yield
+            assert process.poll() is None, "the readers have stopped early"
+        finally:
+            process.kill()
+
+
+@contextlib.contextmanager
+def watching_wal_sizes(cluster: Cluster) -> Iterator[Figures]:
+    """Yields the largest sizes so far, in MiB, of the WAL files of any node's state and search index.
+
+    A node shrinks a large WAL at once, so the sizes are sampled far more often than the other figures.
+    """
+    peaks = {"state": 0.0, "search": 0.0}
+    stop = threading.Event()
+
+    def sample() -> None:
+        while not stop.wait(0.1):
+            for name in peaks:
+                for file in cluster.folder.glob(f"n*/{name}*.db-wal"):
+                    with contextlib.suppress(FileNotFoundError):
+                        peaks[name] = max(peaks[name], file.stat().st_size / MIB)
+
+    with ThreadPoolExecutor(1) as pool:
+        sampler = pool.submit(sample)
+        try:
+            yield peaks
+        finally:
+            stop.set()
+        sampler.result()
+
+
+def run_for_minutes(cluster: Cluster, minutes: float, step_s: int, readers: int) -> bool:
+    """Returns whether the memory and the WAL have stayed within their limits."""
+    steps: list[Figures] = []
+    steps_per_line = max(1, round(minutes * 60 / step_s / PRINTED_LINES))
+    with Load(cluster, step_s) as load, reading(cluster, readers) if readers else contextlib.nullcontext(), \
+            watching_wal_sizes(cluster) as wal_mib:
+        for _ in range(PRINTED_LINES):
+            latest = [load.step() | resource_usage(cluster) for _ in range(steps_per_line)]
+            steps += latest
+            memory, log = (max(step[key] for step in latest) for key in ("memory_mib", "log_mib"))
+            print(f"minute {len(steps) * step_s / 60:5.1f}: {sum(step['rate'] for step in steps) * step_s:>11,} messages; at most: "
+                  f"memory {memory:.0f} MiB, log {log:.0f} MiB, WAL {wal_mib['state']:.0f} MiB; {describe(latest)}", flush=True)
+    peak = max(memory_mib(process.pid) for process in cluster.running.values())
+    # The caches fill during the first half, so only the second half shows whether the memory keeps rising.
+    settled = [step["memory_mib"] for step in steps[len(steps) // 2:]]
+    trend = statistics.linear_regression([number * step_s / 3_600 for number in range(len(settled))], settled).slope
+    print(f"memory of a node: peak {peak} MiB (limit {MAX_MEMORY_MIB:.0f}), "
+          f"trend in the second half {trend:+.1f} MiB an hour (limit {MAX_TREND_MIB_PER_HOUR})")
+    print(f"WAL: peak {wal_mib['state']:.0f} MiB for the state (limit {MAX_STATE_WAL_MIB}), {wal_mib['search']:.0f} MiB for the search index")
+    return peak <= MAX_MEMORY_MIB and trend <= MAX_TREND_MIB_PER_HOUR and wal_mib["state"] <= MAX_STATE_WAL_MIB
 
 
 def draw(steps: list[Figures], file: Path) -> None:
@@ -152,27 +210,28 @@ def draw(steps: list[Figures], file: Path) -> None:
     file.write_text("\n".join([*parts, "</svg>"]) + "\n")
 
 
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)
     parser.add_argument("--messages", type=int, default=10 * MILLION)
     parser.add_argument("--step-seconds", type=int, default=10)
-    parser.add_argument("--minutes", type=int)
+    parser.add_argument("--minutes", type=float)
+    parser.add_argument("--readers", type=int, default=0)
     parser.add_argument("--svg", type=Path)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="parley-growth-") as folder, \
             Cluster(arguments.build.resolve(), folder, 3) as cluster:
         cluster.start()
         if arguments.minutes:
-            run_for_minutes(cluster, arguments.minutes, arguments.step_seconds)
-            return
+            return 0 if run_for_minutes(cluster, arguments.minutes, arguments.step_seconds, arguments.readers) else 1
         steps = fill(cluster, arguments.messages, arguments.step_seconds)
         for node in list(cluster.running):
             cluster.stop_node(node)
             print(f"node {node}, restarted: ready after {start(cluster, node)[0]:.2f} s", flush=True)
         if arguments.svg:
             draw(steps, arguments.svg)
+    return 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,0 +1,237 @@
+#!/usr/bin/env python3
+"""Measures how fast a fourth node takes the state of three nodes, and how that affects other clients' sends.
+
+Each transfer is paired with a baseline under the same conditions: the same file is sent over loopback, hashed with
+SHA-256, written and synced. A transfer counts from the start of the sender's copy until the new node has opened the state.
+
+quiet: no client sends. steady: clients send 1,000 messages a second. busy: 64 clients send as fast as they can.
+20ms, 80ms: like quiet, with that round-trip time to the new node. Without an argument, all parts run.
+
+The chat is created once, and is kept in build/soak-data for later runs.
+"""
+import argparse
+import contextlib
+import hashlib
+import os
+import random
+import re
+import shutil
+import socket
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from delayed_link import DelayedLink
+from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, free_port, register, send, wait_until
+
+Figures = dict[str, float]  # The measurements of one pair, by name.
+
+MEMBERS = (1, 2, 3)
+PHASES = ("copy", "transfer", "verify", "install")
+LOADS = {"steady": ["--rate", "1000"], "busy": []}  # The options of `parley bench send`.
+ROUND_TRIPS_S = {"20ms": 0.02, "80ms": 0.08}
+PARTS = ["quiet", *ROUND_TRIPS_S, *LOADS]
+
+
+def run(*command: object) -> None:
+    subprocess.run([str(word) for word in command], check=True, stdout=subprocess.DEVNULL, timeout=10 * TIMEOUT_S)
+
+
+def wait_for_search_index(cluster: Cluster, node: int) -> None:
+    """Building the index would otherwise compete with the measurements."""
+    token = cluster.call("AccountService/LogIn", node=node, name="ann", password=PASSWORD)["token"]
+    wait_until(lambda: not cluster.call("MessageService/SearchMessages", token, node, query="any").get("incomplete"),
+               "the search index is complete", 10 * TIMEOUT_S)
+
+
+def prepared_folder(messages: int) -> Path:
+    """Returns the data folder of a single node that holds the chat, and creates that folder if it is missing.
+
+    The node is restored from a backup. Its log therefore lacks the messages, and every other node needs a snapshot.
+    """
+    prepared = ROOT / f"build/soak-data/snapshot-{messages}"
+    if prepared.exists():
+        return prepared
+    prepared.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=prepared.parent) as folder, Cluster(BUILD, folder, 1) as cluster:
+        cluster.start()
+        token, rng = register(cluster), random.Random(1)
+        register(cluster, "ben")
+        for _ in range(messages // 1_000):
+            send(cluster, token, [rng.randbytes(100).hex() for _ in range(1_000)], "ben")
+        run(BUILD / "parley", "cluster", "backup", cluster.folder / "backup", "--data", cluster.data_folder(1))
+        cluster.stop()
+        shutil.rmtree(cluster.data_folder(1))
+        run(BUILD / "parleyd", "--data", cluster.data_folder(1), "--restore", cluster.folder / "backup")
+        cluster.start()
+        wait_for_search_index(cluster, 1)
+        cluster.stop()
+        cluster.data_folder(1).rename(prepared)
+    return prepared
+
+
+def start_members(cluster: Cluster, prepared: Path) -> None:
+    shutil.copytree(prepared, cluster.data_folder(1))
+    cluster.start()
+    for node in MEMBERS[1:]:
+        cluster.data_folder(node).mkdir(mode=0o700)
+        shutil.copy(prepared / "search.db", cluster.data_folder(node))
+        cluster.launch(node)
+    for node in MEMBERS:
+        wait_until(lambda: cluster.is_ready(node), f"node {node} is ready")
+    for node in MEMBERS:
+        wait_for_search_index(cluster, node)
+    os.sync()
+
+
+def replace_leader(cluster: Cluster) -> int:
+    """Restarts the leader, and returns the next one. The old leader might still have a snapshot that it could reuse."""
+    old = wait_until(cluster.leader, "a leader is known")
+    cluster.stop_node(old)
+    cluster.start_node(old)
+    return int(wait_until(cluster.leader, "a leader is known"))
+
+
+def time_when(condition: Callable[[], object]) -> float:
+    """Polls more often than wait_until(), and returns the time at which the condition became true."""
+    give_up_at = time.monotonic() + TIMEOUT_S
+    while not condition():
+        assert time.monotonic() < give_up_at, "the transfer is stuck"
+        time.sleep(0.003)
+    return time.monotonic()
+
+
+class SendMeter:
+    """Measures the sends that the members acknowledge from its creation until stop()."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.start = self.totals()
+
+    def totals(self) -> list[float]:
+        text = b"".join(self.cluster.request(node, "GET", "/metrics")[2] for node in MEMBERS).decode()
+        return [time.monotonic(), *(sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
+                                    for total in ("count", "sum"))]
+
+    def stop(self, name: str) -> Figures:
+        elapsed_s, sends, latency_s = (end - start for start, end in zip(self.start, self.totals()))
+        return {f"{name} rate": sends / elapsed_s, f"{name} latency": 1_000 * latency_s / max(sends, 1)}
+
+
+def time_transfer(cluster: Cluster, leader: int, node: int) -> tuple[Path, Figures]:
+    """Follows the transfer to a node that has just been launched. Returns the leader's snapshot, and the figures."""
+    sender, receiver = cluster.data_folder(leader), cluster.data_folder(node)
+
+    def is_received(size_bytes: int) -> bool:
+        try:
+            return (receiver / "incoming.db").stat().st_size >= size_bytes
+        except FileNotFoundError:
+            return (receiver / "state-2.db").exists()
+
+    times = [time_when(lambda: any(sender.glob("copy-*.db")))]
+    meter = SendMeter(cluster)
+    snapshot = next(sender.glob("copy-*.db"))
+    times.append(time_when(lambda: is_received(0)))
+    size_bytes = snapshot.stat().st_size
+    times.append(time_when(lambda: is_received(size_bytes)))
+    times.append(time_when((receiver / "state-2.db").exists))
+    times.append(time_when(lambda: cluster.metric(node, "parley_applied_index") > 0))
+    figures = {phase: end - start for phase, start, end in zip(PHASES, times, times[1:])}
+    return snapshot, figures | {"MB": size_bytes / 1e6, "speed": size_bytes / 1e6 / (times[-1] - times[0])} | meter.stop("transfer")
+
+
+def time_baseline(source: Path, target: Path) -> float:
+    """Copies, hashes and syncs the file over loopback. Returns the speed in MB/s."""
+    def send_file(address: tuple[str, int]) -> None:
+        with socket.create_connection(address) as connection, source.open("rb") as file:
+            connection.sendfile(file)
+
+    started = time.monotonic()
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor(1) as pool, target.open("wb", 0) as file:
+        pool.submit(send_file, server.getsockname())
+        digest, buffer = hashlib.sha256(), memoryview(bytearray(1 << 20))
+        with server.accept()[0] as connection:
+            while size := connection.recv_into(buffer, len(buffer), socket.MSG_WAITALL):
+                digest.update(buffer[:size])
+                file.write(buffer[:size])
+        os.fsync(file.fileno())
+        return file.tell() / 1e6 / (time.monotonic() - started)
+
+
+def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -> Figures:
+    leader = replace_leader(cluster)
+    figures: Figures = {}
+    if part in LOADS:
+        time.sleep(0.5)  # The clients reconnect during this pause.
+        meter = SendMeter(cluster)
+        time.sleep(1)
+        figures = meter.stop("usual")
+    with contextlib.ExitStack() as stack:
+        if part in ROUND_TRIPS_S:
+            # Only the pieces pass through the link, so it delays them by the whole round trip.
+            cluster.peer[node] = free_port()
+            link = stack.enter_context(DelayedLink(cluster.peer[node], ROUND_TRIPS_S[part]))
+            cluster.flags[node] = ["--advertise-peer", link.address]
+        cluster.build = new_node_build
+        cluster.launch(node)
+        cluster.build = BUILD
+        snapshot, transfer = time_transfer(cluster, leader, node)
+        cluster.kill_node(node)
+    meter = SendMeter(cluster)
+    figures |= transfer | {"baseline": time_baseline(snapshot, cluster.data_folder(node) / "baseline")} | meter.stop("baseline")
+    run(BUILD / "parley", "cluster", "remove", node, "--force", "--data", cluster.data_folder(leader))
+    shutil.rmtree(cluster.data_folder(node))
+    return figures
+
+
+@contextlib.contextmanager
+def sending(cluster: Cluster, options: list[str]) -> Iterator[None]:
+    servers = ",".join(f"127.0.0.1:{cluster.client[node]}" for node in MEMBERS)
+    meter = SendMeter(cluster)
+    with subprocess.Popen([BUILD / "parley", "--servers", servers, "bench", "send", "--seconds", "3600", *options],
+                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as load:
+        try:
+            wait_until(lambda: meter.stop("load")["load rate"], "the clients send")
+            yield
+        finally:
+            load.kill()
+
+
+def report(part: str, pairs: list[Figures]) -> None:
+    def median(name: str, relative_to: str = "") -> float:
+        return statistics.median(pair[name] / pair.get(relative_to, 1) for pair in pairs)
+
+    print(f"{part}: {median('MB'):.0f} MB at {median('speed'):.0f} MB/s, baseline {median('baseline'):.0f} MB/s, "
+          f"ratio {median('speed', 'baseline'):.2f}; " + ", ".join(f"{phase} {median(phase):.2f} s" for phase in PHASES), flush=True)
+    if part in LOADS:
+        print(f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node")
+        for name in ("transfer", "baseline"):
+            print(f"  during the {name}: {median(f'{name} rate', 'usual rate'):.2f} times the rate, "
+                  f"{median(f'{name} latency', 'usual latency'):.2f} times the latency", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("parts", nargs="*", metavar="PART")
+    parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--messages", type=int, default=300_000)
+    parser.add_argument("--new-node-build", type=Path, default=BUILD, help="the folder of the new node's parleyd, such as an older release")
+    arguments = parser.parse_args()
+    if not set(arguments.parts) <= set(PARTS):
+        parser.error(f"the parts are {', '.join(PARTS)}")
+    prepared = prepared_folder(arguments.messages)
+    with tempfile.TemporaryDirectory(prefix="parley-snapshot-") as folder, Cluster(BUILD, folder, 1) as cluster:
+        start_members(cluster, prepared)
+        for number, part in enumerate(arguments.parts or PARTS):
+            first_node = len(MEMBERS) + 1 + number * arguments.pairs
+            with sending(cluster, LOADS[part]) if part in LOADS else contextlib.nullcontext():
+                report(part, [measure_pair(cluster, node, part, arguments.new_node_build)
+                              for node in range(first_node, first_node + arguments.pairs)])
+
+
+if __name__ == "__main__":
+    main()
