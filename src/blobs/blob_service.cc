@@ -13,10 +13,13 @@ constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 constexpr std::chrono::seconds kPeerRoundTimeout{10};
 constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshRequests = 64;
+// No blob of a batch is acknowledged before the whole batch is stored, so this limit bounds that wait.
+constexpr std::size_t kMaxBatchBlobs = 32;
 
 }  // namespace
 
 base::Payload BlobService::read_local(const base::BlobHash& hash) {
+  writes_.flush();  // The blob may be waiting in the batch.
   base::Payload data = store_.get(hash);
   if (store_.is_damaged(hash)) {
     scrubber_.schedule_round();
@@ -124,14 +127,23 @@ bool BlobService::advance_survey(CorrelationId correlation_id, Survey& survey) {
   return true;
 }
 
-void BlobService::on_message(base::NodeId from, const Message& message) {
-  const CorrelationId correlation_id = message.correlation_id;
-  if (const auto* const put_request = std::get_if<PutRequest>(&message.body)) {
-    env_.send(from, {correlation_id, is_intact(put_request->blob) ? store_.put_if_space(put_request->blob)
-                                                                  : PutResult::failed});
+void BlobService::on_put_request(base::NodeId from, CorrelationId correlation_id, const Blob& blob) {
+  if (!is_intact(blob)) {
+    env_.send(from, {correlation_id, PutResult::failed});
+    return;
+  }
+  writes_.add(blob, [this, from, correlation_id](PutResult put_result) {
+    env_.send(from, {correlation_id, put_result});
     // Schedule a scrubber round, because the file that this blob belongs to may have been deleted while the
     // blob was in transit. The round would then remove the blob again.
     scrubber_.schedule_round();
+  });
+}
+
+void BlobService::on_message(base::NodeId from, const Message& message) {
+  const CorrelationId correlation_id = message.correlation_id;
+  if (const auto* const put_request = std::get_if<PutRequest>(&message.body)) {
+    on_put_request(from, correlation_id, put_request->blob);
   } else if (const auto* const put_result = std::get_if<PutResult>(&message.body)) {
     replicator_.on_put_result(from, correlation_id, *put_result);
   } else if (const auto* const fetch_request = std::get_if<FetchRequest>(&message.body)) {
@@ -139,6 +151,8 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   } else if (const auto* const fetch_response = std::get_if<FetchResponse>(&message.body)) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
+    // The request may be a probe. Its sender takes a blob for lost if the probe is answered before the blob.
+    writes_.flush();
     env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
   } else if (const auto survey = surveys_.find(correlation_id); survey != surveys_.end()) {
     on_report(from, correlation_id, survey->second, std::get<ScrubReport>(message.body));
@@ -147,7 +161,12 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   }
 }
 
+bool BlobService::is_collecting_writes() const {
+  return writes_.size() > 0 && writes_.size() < kMaxBatchBlobs;
+}
+
 Time BlobService::step() {
+  writes_.flush();
   replicator_.step();
   scrubber_.step();
   fetcher_.step();

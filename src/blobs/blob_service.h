@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "blobs/catch_up.h"
 #include "blobs/scrubber.h"
@@ -18,8 +19,9 @@ namespace parley::blobs {
 
 class BlobService {
  public:
-  BlobService(wal::FileSystem& files, const std::string& data_folder, Environment& env)
-      : env_(env), store_(files, data_folder) {}
+  BlobService(wal::FileSystem& files, const std::string& data_folder, Environment& env,
+              RunJobs run_jobs = run_jobs_in_order)
+      : env_(env), store_(files, data_folder, std::move(run_jobs)) {}
 
   // Stores a blob whose hash is already in the log (rule 20). Succeeds once a majority of the voters has
   // synced it.
@@ -43,8 +45,11 @@ class BlobService {
 
   void on_message(base::NodeId from, const Message& message);
   // Does pending work, and returns the time at which step() must be called next. Also call step() after every
-  // other method.
+  // other method, unless is_collecting_writes() allows a delay.
   [[nodiscard]] Time step();
+  // Whether blobs are waiting for step() to store them, and the batch can take more. The caller should then
+  // pass in the calls and messages that have already arrived before it calls step().
+  [[nodiscard]] bool is_collecting_writes() const;
 
  private:
   // A ScrubRequest to all members, with the reports that have arrived so far.
@@ -67,6 +72,7 @@ class BlobService {
   [[nodiscard]] base::Payload read_local(const base::BlobHash& hash);
   [[nodiscard]] ScrubReport handle_scrub_request(base::NodeId from, CorrelationId correlation_id,
                                                  const ScrubRequest& request);
+  void on_put_request(base::NodeId from, CorrelationId correlation_id, const Blob& blob);
   void survey_peers_for_catch_up();
   void on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey, const ScrubReport& report);
   // Repeats the survey's request where necessary. Returns true if the survey has ended and `done` was called.
@@ -74,7 +80,8 @@ class BlobService {
 
   Environment& env_;
   Store store_;
-  Replicator replicator_{store_, env_};
+  WriteBatch writes_{store_};
+  Replicator replicator_{writes_, env_};
   Fetcher fetcher_{store_, env_};
   Scrubber scrubber_{store_, fetcher_, env_};
   CatchUp catch_up_{scrubber_};

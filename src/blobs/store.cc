@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <iterator>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -35,6 +37,14 @@ std::uint64_t reserved_bytes(const wal::DiskSpace& disk) {
          std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);
 }
 
+PutResult put_result_of(const wal::DiskResult<void>& done) {
+  if (done) {
+    return PutResult::on_disk;
+  }
+  return done.error().errno_value == ENOSPC || done.error().errno_value == EDQUOT ? PutResult::no_space
+                                                                                  : PutResult::failed;
+}
+
 }  // namespace
 
 bool is_store_entry(const std::string& name) {
@@ -45,6 +55,12 @@ Blob make_blob(std::string data) { return {hash_of(data), base::Payload(std::mov
 
 bool is_intact(const Blob& blob) { return !blob.data.empty() && hash_of(blob.data.view()) == blob.hash; }
 
+void run_jobs_in_order(std::size_t count, const std::function<void(std::size_t)>& job) {
+  for (std::size_t index = 0; index < count; ++index) {
+    job(index);
+  }
+}
+
 std::string Store::bucket_path(unsigned bucket) const {
   return folder_ + "/" + base::to_hex(std::string(1, static_cast<char>(bucket)));
 }
@@ -54,54 +70,89 @@ std::string Store::path_of(const base::BlobHash& hash) const {
          base::to_hex(std::string(hash.bytes.begin(), hash.bytes.end()));
 }
 
-wal::DiskResult<void> Store::write(const Blob& blob) {
+wal::DiskResult<void> Store::write(const Blob& blob, bool is_bucket_durable) const {
   const std::string bucket = bucket_path(blob.hash.bytes.front());
-  auto done = durable_buckets_.any() ? wal::DiskResult<void>() : wal::make_durable_folder(files_, folder_);
-  if (done && !durable_buckets_.test(blob.hash.bytes.front())) {
-    done = wal::make_durable_folder(files_, bucket);
+  const std::string temporary = bucket + "/" + kTemporaryName;
+  wal::DiskResult<void> done;
+  if (!is_bucket_durable) {
+    done = wal::make_durable_folder(files_, folder_);
+    done = done ? wal::make_durable_folder(files_, bucket) : done;
   }
-  const auto file = done ? files_.create(bucket + "/" + kTemporaryName) : std::unexpected(done.error());
+  const auto file = done ? files_.create(temporary) : std::unexpected(done.error());
   done = file ? (*file)->write_at(0, blob.data.view()) : std::unexpected(file.error());
   done = done ? (*file)->sync_data() : done;
-  done = done ? files_.rename(bucket + "/" + kTemporaryName, path_of(blob.hash)) : done;
+  done = done ? files_.rename(temporary, path_of(blob.hash)) : done;
   done = done ? files_.sync_folder(bucket) : done;
-  if (done) {
-    durable_buckets_.set(blob.hash.bytes.front());
-    damaged_.erase(blob.hash);
-  } else {
-    durable_buckets_.reset();
-    std::ignore = files_.remove(bucket + "/" + kTemporaryName);
+  if (!done) {
+    std::ignore = files_.remove(temporary);
   }
   return done;
 }
 
-wal::DiskResult<void> Store::put(const Blob& blob) {
-  if (recently_put_) {
-    recently_put_->insert(blob.hash);
-  }
-  const auto done = write(blob);
+wal::DiskResult<void> Store::write_with_retry(const Blob& blob) const {
+  const auto done = write(blob, durable_buckets_.test(blob.hash.bytes.front()));
   // Retry once if a crash has left a temporary file (EEXIST) or a folder was deleted (ENOENT).
-  return !done && (done.error().errno_value == EEXIST || done.error().errno_value == ENOENT) ? write(blob)
-                                                                                             : done;
+  return !done && (done.error().errno_value == EEXIST || done.error().errno_value == ENOENT)
+             ? write(blob, false)
+             : done;
 }
 
-PutResult Store::put_if_space(const Blob& blob) {
-  if (!has_free_space() && get(blob.hash).empty()) {  // Rewriting an intact blob needs no additional space.
-    return PutResult::no_space;
+void Store::record_write(const base::BlobHash& hash, bool has_succeeded) {
+  if (recently_put_) {
+    recently_put_->insert(hash);
   }
-  const auto done = put(blob);
-  if (done) {
-    return PutResult::on_disk;
+  if (has_succeeded) {
+    durable_buckets_.set(hash.bytes.front());
+    damaged_.erase(hash);
+  } else {
+    durable_buckets_.reset();
   }
-  warning_ = done.error().describe();
-  return done.error().errno_value == ENOSPC || done.error().errno_value == EDQUOT ? PutResult::no_space
-                                                                                  : PutResult::failed;
 }
 
-bool Store::has_free_space() {
+wal::DiskResult<void> Store::put(const Blob& blob) {
+  const auto done = write_with_retry(blob);
+  record_write(blob.hash, done.has_value());
+  return done;
+}
+
+PutResult Store::put_if_space(const Blob& blob) { return put_all_if_space({&blob, 1}).front(); }
+
+std::vector<PutResult> Store::put_all_if_space(std::span<const Blob> blobs) {
+  // The blobs of one bucket share a temporary file name, so they form one job.
+  std::map<unsigned, std::vector<std::size_t>> indexes_by_bucket;
+  std::uint64_t pending_bytes = 0;
+  for (std::size_t index = 0; index < blobs.size(); ++index) {
+    const Blob& blob = blobs[index];
+    // Rewriting an intact blob needs no additional space.
+    if (has_free_space(pending_bytes) || !get(blob.hash).empty()) {
+      indexes_by_bucket[blob.hash.bytes.front()].push_back(index);
+      pending_bytes += blob.data.size_bytes();
+    }
+  }
+  std::vector<std::optional<wal::DiskResult<void>>> writes(blobs.size());
+  run_jobs_(indexes_by_bucket.size(), [&](std::size_t job) {
+    for (const std::size_t index :
+         std::next(indexes_by_bucket.cbegin(), static_cast<std::ptrdiff_t>(job))->second) {
+      writes[index] = write_with_retry(blobs[index]);
+    }
+  });
+  std::vector<PutResult> results(blobs.size(), PutResult::no_space);
+  for (std::size_t index = 0; index < blobs.size(); ++index) {
+    if (const auto& done = writes[index]) {
+      record_write(blobs[index].hash, done->has_value());
+      results[index] = put_result_of(*done);
+      if (!done->has_value()) {
+        warning_ = done->error().describe();
+      }
+    }
+  }
+  return results;
+}
+
+bool Store::has_free_space(std::uint64_t pending_bytes) {
   auto space = files_.disk_space(folder_);  // The blobs folder may be on a separate disk.
   space = space ? space : files_.disk_space(data_folder_);
-  if (space && space->free_bytes < reserved_bytes(*space) + base::kChunkBytes) {
+  if (space && space->free_bytes < reserved_bytes(*space) + pending_bytes + base::kChunkBytes) {
     warning_ = "the disk that holds " + folder_ + " has no space for more files";
     return false;
   }

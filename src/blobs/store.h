@@ -4,10 +4,13 @@
 #pragma once
 
 #include <bitset>
+#include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "blobs/message.h"
@@ -23,10 +26,18 @@ inline constexpr const char* kFolder = "blobs";
 // Whether the blob's data is not empty and matches its hash.
 [[nodiscard]] bool is_intact(const Blob& blob);
 
+// Calls `job` once with each number below `count`, and returns when all calls have returned. The calls may
+// run in any order, and concurrently on other threads.
+using RunJobs = std::function<void(std::size_t count, const std::function<void(std::size_t)>& job)>;
+void run_jobs_in_order(std::size_t count, const std::function<void(std::size_t)>& job);
+
 class Store {
  public:
-  Store(wal::FileSystem& files, const std::string& data_folder)
-      : files_(files), data_folder_(data_folder), folder_(data_folder + "/" + kFolder) {}
+  Store(wal::FileSystem& files, const std::string& data_folder, RunJobs run_jobs = run_jobs_in_order)
+      : files_(files),
+        data_folder_(data_folder),
+        folder_(data_folder + "/" + kFolder),
+        run_jobs_(std::move(run_jobs)) {}
 
   // Returns once the blob is on stable storage. An existing copy is overwritten, because it may be damaged or
   // may never have been synced.
@@ -34,7 +45,11 @@ class Store {
   // Like put(), but refuses a new blob if it would use the free space that is reserved for the log and the
   // state.
   [[nodiscard]] PutResult put_if_space(const Blob& blob);
-  [[nodiscard]] bool has_free_space();
+  // Like put_if_space() for each blob, and returns the results in the same order. Blobs in different buckets
+  // are written concurrently, so that the disk can combine their syncs.
+  [[nodiscard]] std::vector<PutResult> put_all_if_space(std::span<const Blob> blobs);
+  // Whether another blob fits after `pending_bytes` more have been written.
+  [[nodiscard]] bool has_free_space(std::uint64_t pending_bytes = 0);
   // Returns an empty payload if the blob is missing or damaged. A damaged blob stays on disk until a good
   // copy replaces it, because it may be the only copy left.
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
@@ -66,11 +81,17 @@ class Store {
  private:
   [[nodiscard]] std::string bucket_path(unsigned bucket) const;
   [[nodiscard]] std::string path_of(const base::BlobHash& hash) const;
-  [[nodiscard]] wal::DiskResult<void> write(const Blob& blob);
+  // Writes and syncs the blob's file. The blob's folders are created and synced first, unless
+  // `is_bucket_durable` is true. Concurrent calls must be for different buckets.
+  [[nodiscard]] wal::DiskResult<void> write(const Blob& blob, bool is_bucket_durable) const;
+  [[nodiscard]] wal::DiskResult<void> write_with_retry(const Blob& blob) const;
+  // Updates the store's bookkeeping after an attempt to write a blob.
+  void record_write(const base::BlobHash& hash, bool has_succeeded);
 
   wal::FileSystem& files_;
   const std::string data_folder_;
   const std::string folder_;
+  const RunJobs run_jobs_;
   std::bitset<base::kBucketCount> durable_buckets_;
   std::optional<std::set<base::BlobHash>> recently_put_;
   std::set<base::BlobHash> damaged_;

@@ -20,12 +20,15 @@ constexpr std::size_t kMaxSendsAfterQuorum = 64;
 }  // namespace
 
 void Replicator::put(const Blob& blob, Time deadline, PutDone done) {
-  Upload& upload = uploads_[env_.next_correlation_id()] = {blob, deadline, std::move(done), {}};
+  const CorrelationId correlation_id = env_.next_correlation_id();
+  uploads_[correlation_id] = {blob, deadline, std::move(done), {}};
   for (const base::NodeId other : env_.members().others) {
     send_pending(other);
   }
-  // Store the local copy after sending, so that this node writes it while the other nodes write theirs.
-  upload.results[env_.members().self] = store_.put_if_space(blob);
+  // The local copy is stored after sending, so that this node writes it while the other nodes write theirs.
+  writes_.add(blob, [this, correlation_id](PutResult put_result) {
+    on_put_result(env_.members().self, correlation_id, put_result);
+  });
 }
 
 void Replicator::on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result) {

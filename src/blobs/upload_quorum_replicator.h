@@ -6,13 +6,13 @@
 #include <map>
 
 #include "blobs/environment.h"
-#include "blobs/store.h"
+#include "blobs/write_batch.h"
 
 namespace parley::blobs {
 
 class Replicator {
  public:
-  Replicator(Store& store, Environment& env) : store_(store), env_(env) {}
+  Replicator(WriteBatch& writes, Environment& env) : writes_(writes), env_(env) {}
 
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
@@ -44,7 +44,7 @@ class Replicator {
   // Returns the result of the upload, or nullopt if it is not decided yet.
   [[nodiscard]] std::optional<base::Result<void>> quorum_result(const Upload& upload);
 
-  Store& store_;
+  WriteBatch& writes_;
   Environment& env_;
   std::map<CorrelationId, Upload> uploads_;  // Oldest first.
   std::map<base::NodeId, std::map<CorrelationId, InFlight>> in_flight_;

@@ -170,6 +170,48 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
   node(3).with_service([](BlobService& service) { EXPECT_EQ(service.scrubber().missing_count(), 0U); });
 }
 
+TEST_F(BlobServiceTest, BlobsThatArriveTogetherFormOneBatchOfFiveDiskOperationsEach) {
+  const std::vector<Blob> blobs = upload_many(20);  // This creates the buckets' folders.
+  const std::uint64_t batches_before = cluster_.concurrent_batches;
+  const std::uint64_t operations_before = node(2).disk->operation_count();
+  node(2).with_service([&](BlobService& service) {
+    for (const Blob& blob : blobs) {
+      service.on_message(base::NodeId(1), {CorrelationId(1), PutRequest{blob}});
+    }
+  });
+  EXPECT_EQ(cluster_.concurrent_batches - batches_before, 1U);
+  // The operations are create, write, sync, rename and the folder's sync.
+  EXPECT_EQ(node(2).disk->operation_count() - operations_before, 5 * blobs.size());
+}
+
+TEST(BlobStore, BatchReportsOnlyBlobsThatSurviveAPowerFailureAtAnyOperation) {
+  // The first blob occurs twice, so one bucket has two writes.
+  const std::vector<Blob> blobs = {make_blob("a"), make_blob(std::string(base::kChunkBytes, 'b')),
+                                   make_blob("a"), make_blob("c")};
+  for (std::uint64_t operations = 0; operations < 50; ++operations) {
+    sim::FaultyFileSystem disk(operations);
+    ASSERT_TRUE(wal::make_durable_folder(disk, "data"));
+    disk.inject(sim::DiskFault::power_fails, operations);
+    const std::vector<PutResult> results = Store(disk, "data").put_all_if_space(blobs);
+    const bool has_failed = disk.has_injected();
+    disk.crash();
+    for (std::size_t index = 0; index < blobs.size(); ++index) {
+      const bool has_survived = Store(disk, "data").get(blobs[index].hash) == blobs[index].data;
+      EXPECT_TRUE(results[index] == PutResult::on_disk ? has_survived : has_failed) << operations;
+    }
+  }
+}
+
+TEST(BlobStore, BatchDoesNotUseTheReservedSpace) {
+  sim::FaultyFileSystem disk(1);
+  ASSERT_TRUE(wal::make_durable_folder(disk, "data"));
+  disk.set_capacity_bytes(3 * base::kChunkBytes);  // The reserve is 55% of such a small disk.
+  const std::vector<Blob> blobs = {make_blob(std::string(base::kChunkBytes, 'a')),
+                                   make_blob(std::string(base::kChunkBytes, 'b'))};
+  EXPECT_THAT(Store(disk, "data").put_all_if_space(blobs),
+              ::testing::ElementsAre(PutResult::on_disk, PutResult::no_space));
+}
+
 TEST_F(BlobServiceTest, RetriedUploadNeedsNoFreeSpace) {
   ASSERT_EQ(upload(), "ok");
   std::ranges::for_each(cluster_.nodes, [](SimulatedNode& each) { each.disk->set_capacity_bytes(100'000); });

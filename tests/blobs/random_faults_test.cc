@@ -66,6 +66,8 @@ class RandomBlobRun {
     }
   }
 
+  [[nodiscard]] std::uint64_t concurrent_batches() const { return cluster_.concurrent_batches; }
+
   std::uint64_t stored = 0;
 
  private:
@@ -143,6 +145,7 @@ TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
   const std::uint64_t first = setting("PARLEY_SEED", 1);
   const std::uint64_t runs = setting("PARLEY_RUNS", 150);
   std::uint64_t stored = 0;
+  std::uint64_t concurrent_batches = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
     RandomBlobRun run(seed);
@@ -151,8 +154,10 @@ TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
     }
     run.heal_and_check();
     stored += run.stored;
+    concurrent_batches += run.concurrent_batches();
   }
   EXPECT_GT(stored, 10 * runs);
+  EXPECT_GE(concurrent_batches, runs / 2);
 }
 
 }  // namespace

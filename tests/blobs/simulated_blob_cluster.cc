@@ -37,7 +37,12 @@ void SimulatedNode::with_service(const std::function<void(BlobService&)>& action
     return;
   }
   action(*service_);
-  const Time next = std::max(service_->step(), now() + 1ms);
+  // In a run with faults, the step is often delayed, so that further blobs join the batch or a crash loses
+  // it.
+  const bool delays_step =
+      cluster_.fault_percent > 0 && service_->is_collecting_writes() && cluster_.rng.chance(70);
+  const Time next =
+      delays_step ? now() + cluster_.rng.between(1ms, 200ms) : std::max(service_->step(), now() + 1ms);
   if (disk->is_dead()) {
     crash();
   } else if (next < wakes_at_) {
@@ -55,7 +60,13 @@ void SimulatedNode::start() {
   if (!service_) {
     ++process_run_;
     last_request_id_ = CorrelationId(cluster_.rng.next() >> 1U);
-    service_.emplace(*disk, "data", static_cast<Environment&>(*this));
+    service_.emplace(*disk, "data", static_cast<Environment&>(*this),
+                     [this](std::size_t count, const auto& job) {
+                       // Real jobs finish in any order, so the simulated ones start with a random job.
+                       const std::size_t first = count > 1 ? cluster_.rng.below(count) : 0;
+                       cluster_.concurrent_batches += count > 1 ? 1 : 0;
+                       run_jobs_in_order(count, [&](std::size_t index) { job((first + index) % count); });
+                     });
     with_service([](BlobService& service) { service.scrubber().schedule_round(); });
   }
 }

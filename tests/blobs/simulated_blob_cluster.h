@@ -77,7 +77,8 @@ struct SimulatedCluster {
   std::deque<SimulatedNode> nodes;
   std::map<base::BlobHash, BlobRow> state;
   std::uint64_t files = 0;
-  std::uint64_t wipes = 0;  // Counts wipes, each of which changes the membership.
+  std::uint64_t wipes = 0;               // Counts wipes, each of which changes the membership.
+  std::uint64_t concurrent_batches = 0;  // Counts the batches that wrote to several buckets.
   // The chance that a message or a read of the state is lost. It is also the chance of a delay of up to 4 s.
   std::uint64_t fault_percent = 0;
 };

@@ -32,7 +32,8 @@ BlobThread::BlobThread(ChatNode& node, Transport& transport, const PeerFormats& 
       message_permits_(std::make_shared<Permits>(kMaxBlobMessages)),
       tasks_("blobs", kMaxBlobTasks),
       last_request_id_(seed >> 1U),
-      service_(std::in_place, files, data_folder, static_cast<blobs::Environment&>(*this)) {}
+      service_(std::in_place, files, data_folder, static_cast<blobs::Environment&>(*this),
+               [this](std::size_t count, const auto& job) { write_pool_.run(count, job); }) {}
 
 void BlobThread::start() {
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -56,9 +57,13 @@ void BlobThread::run(const std::stop_token& stop) {
     members_.reset();
     // Run only one task before the next call of step(), which advances the BlobService. Each task may wait
     // for the disk, and the service's responses should not have to wait for all queued tasks.
-    if (!tasks.empty()) {
+    // The exception is a task that only adds a blob to the batch that the next step stores.
+    while (!tasks.empty()) {
       tasks.front()();
       tasks.pop_front();
+      if (!service_->is_collecting_writes()) {
+        break;
+      }
     }
   }
 }

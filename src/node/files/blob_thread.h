@@ -10,6 +10,7 @@
 #include "base/threads/bounded_queue.h"
 #include "blobs/blob_service.h"
 #include "node/files/blob_readiness.h"
+#include "node/files/blob_write_pool.h"
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
 #include "node/requests/pending_requests.h"
@@ -83,6 +84,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   std::optional<blobs::Members> members_;  // Cached for one loop iteration.
   blobs::Time next_warning_at_;
   blobs::Time next_disk_check_;
+  BlobWritePool write_pool_;
   std::optional<blobs::BlobService> service_;
   std::jthread thread_;
 };
