@@ -71,6 +71,7 @@ Measurements
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
   snapshot [PART…]          measure how fast a new node takes the state: quiet, over 20ms or 80ms, or beside a steady or
                             busy load (default: all five parts)
+  transfers [MB [N [R]]]    measure a large upload, its download and N small uploads, R times (default 200, 2,000, 5)
 END
 }
 
@@ -269,3 +270,4 @@ soak_rooms() { run_python_soak rooms "$@"; }
 soak_activity() { run_python_soak activity "$@"; }
 soak_snapshot() { run_python_soak snapshot "$@"; }
 soak_files() { run_python_soak files "$@"; }
+soak_transfers() { run_python_soak transfers "$@"; }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/ensure.h"
+#include "base/limits.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/cost_counters.h"
 #include "tests/support/wait_until.h"
@@ -92,6 +93,42 @@ Cost idle_per_s(const CountedNode& node) {
           .socket_calls = (after.socket_calls - before.socket_calls) / seconds,
           .file_calls = (after.file_calls - before.file_calls) / seconds,
           .frames = (after.frames - before.frames) / seconds};
+}
+
+// One client uploads one full chunk at a time to a single node, and then reads the chunks.
+TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
+  constexpr int kChunks = 40;
+  const CountedNode node;
+  Cluster cluster({.nodes = 1, .wrapper = [&node](int) { return node.wrapper(); }});
+  const auto client = cluster.client({cluster.wait_for_leader()});
+  v1::CreateAccountRequest account;
+  account.set_name("ann");
+  account.set_password("correct horse");
+  client->set_token(std::get<0>(client->create_account(account)).response.token());
+  v1::CreateFileRequest create;
+  create.set_name("a");
+  create.set_size_bytes(kChunks * base::kChunkBytes);
+  v1::WriteFileRequest write;
+  write.set_file_id(std::get<0>(client->write<v1::CreateFileResponse>(create)).response.file_id());
+  const Cost per_write = cost_of(node, kChunks, {}, [&] {
+    write.set_data(
+        std::string(base::kChunkBytes, static_cast<char>(write.offset_bytes() / base::kChunkBytes)));
+    EXPECT_TRUE(client->read<v1::WriteFileResponse>(write));
+    write.set_offset_bytes(write.offset_bytes() + base::kChunkBytes);
+  });
+  v1::ReadFileRequest read;
+  read.set_file_id(write.file_id());
+  const Cost per_read = cost_of(node, kChunks, {}, [&] {
+    EXPECT_TRUE(client->read<v1::ReadFileResponse>(read));
+    read.set_offset_bytes(read.offset_bytes() + base::kChunkBytes);
+  });
+  fmt::print("a chunk's write: {:.0f} allocations, {:.1f} calls of files; its read: {:.0f} and {:.1f}\n",
+             per_write.allocations, per_write.file_calls, per_read.allocations, per_read.file_calls);
+  // The counts include the node's background work, so the limits leave a margin for a busy machine.
+  EXPECT_LT(per_write.allocations, 900);
+  EXPECT_LT(per_write.file_calls, 12);
+  EXPECT_LT(per_read.allocations, 450);
+  EXPECT_LT(per_read.file_calls, 4);
 }
 
 // One client sends one message at a time. This is the most expensive case, because nothing is batched.

@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+"""Measures uploads and downloads on three nodes, each beside its baseline, and prints the medians of several rounds.
+
+    transfers_soak.py [MB [SMALL_FILES [ROUNDS]]]
+
+If PARLEY_BASELINE names the folder of another build, each round measures a cluster of that build too.
+"""
+import base64
+import collections
+import ctypes
+import ctypes.util
+import json
+import os
+import random
+import re
+import shutil
+import socket
+import statistics
+import subprocess
+import sys
+import time
+import unittest
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from fixtures import BUILD, ROOT, Cluster, ProgramTest, free_port, register, request_id, wait_until, write
+
+LARGE_FILE_MB = int(sys.argv[1]) if sys.argv[1:] else 200
+SMALL_FILES = int(sys.argv[2]) if sys.argv[2:] else 2_000
+ROUNDS = int(sys.argv[3]) if sys.argv[3:] else 5
+CHUNK_BYTES = 262_144
+SMALL_FILE_BYTES = 2_000
+CHUNKS_IN_FLIGHT = 4  # As many as the CLI sends.
+SMALL_FILE_CLIENTS = (16, 64)
+SODIUM = ctypes.CDLL(ctypes.util.find_library("sodium"))
+
+
+def duration_s(action: Callable[[], Any]) -> float:
+    started = time.monotonic()
+    action()
+    return time.monotonic() - started
+
+
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number % 128 + 128]) + varint(number // 128)
+
+
+def hash_and_sync(path: Path, chunks: list[bytes]) -> None:
+    """Does the least that a node must do: hashes each chunk with the node's own library, writes it, and syncs once."""
+    digest = ctypes.create_string_buffer(32)
+    with path.open("wb", buffering=0) as file:
+        for chunk in chunks:
+            SODIUM.crypto_generichash(digest, ctypes.c_size_t(32), chunk, ctypes.c_ulonglong(len(chunk)), None, ctypes.c_size_t(0))
+            file.write(chunk)
+        os.fdatasync(file.fileno())
+
+
+def download_s(url: str, token: str = "") -> float:
+    report = subprocess.check_output(["curl", "-sSf", "-o", os.devnull, "-w", "%{size_download} %{time_total}",
+                                      "-H", f"Authorization: Bearer {token}", url], text=True)
+    size_bytes, seconds = report.split()
+    assert int(size_bytes) == LARGE_FILE_MB * 1_000_000
+    return float(seconds)
+
+
+class Uploader:
+    """Calls the leader of a running cluster with curl, which uses little of the CPU that it shares with the nodes."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.token = register(cluster)
+        write(cluster, "AdminService/SetFileLimits", self.token, fileBytes=1 << 30, accountBytes=1 << 40, clusterBytes=1 << 40)
+        self.url = f"http://127.0.0.1:{cluster.http[wait_until(cluster.leader, 'a leader')]}"
+
+    def call_all(self, method: str, codec: str, bodies: list[str], clients: int) -> tuple[float, str]:
+        """Makes one call for each body, `clients` at a time. Returns the seconds that it took, and all responses."""
+        config = "next\n".join(f'url = "{self.url}/parley.v1.{method}"\nfail\nheader = "Authorization: Bearer {self.token}"\n'
+                               f'header = "Content-Type: application/{codec}"\ndata-binary = {json.dumps(body)}\n' for body in bodies)
+        started = time.monotonic()
+        responses = subprocess.check_output(["curl", "--no-progress-meter", "--fail-early", "--parallel", "--parallel-immediate",
+                                             "--parallel-max", str(clients), "--config", "-"], input=config.encode())
+        return time.monotonic() - started, responses.decode(errors="replace")
+
+    def upload_large(self, chunks: list[bytes]) -> tuple[float, int]:
+        """Returns the seconds that the upload took, and the file's id."""
+        file = int(write(self.cluster, "FileService/CreateFile", self.token, name="large", sizeBytes=sum(map(len, chunks)))["fileId"])
+        paths = [self.cluster.folder / f"request-{number}" for number in range(len(chunks))]
+        for number, (path, chunk) in enumerate(zip(paths, chunks)):
+            # This is a WriteFileRequest in protobuf's encoding: file_id, offset_bytes and data.
+            with path.open("r+b" if path.exists() else "wb") as request:
+                request.write(b"\x08" + varint(file) + b"\x10" + varint(number * CHUNK_BYTES) + b"\x1a" + varint(len(chunk)) + chunk)
+                request.truncate()
+        os.sync()
+        return self.call_all("FileService/WriteFile", "proto", [f"@{path}" for path in paths], CHUNKS_IN_FLIGHT)[0], file
+
+    def upload_small_s(self, clients: int) -> float:
+        """Creates the small files, writes them, and sends them in messages of ten."""
+        creates = [json.dumps({"name": "a.png", "sizeBytes": SMALL_FILE_BYTES, "requestId": request_id()}) for _ in range(SMALL_FILES)]
+        create_s, responses = self.call_all("FileService/CreateFile", "json", creates, clients)
+        files = re.findall(r'"fileId":\s*"(\d+)"', responses)
+        assert len(files) == SMALL_FILES
+        writes = [json.dumps({"fileId": file, "data": base64.b64encode(random.randbytes(SMALL_FILE_BYTES)).decode()}) for file in files]
+        sends = [json.dumps({"recipient": "ann", "fileIds": files[at:at + 10], "requestId": request_id()}) for at in range(0, len(files), 10)]
+        return (create_s + self.call_all("FileService/WriteFile", "json", writes, clients)[0]
+                + self.call_all("MessageService/SendMessage", "json", sends, clients)[0])
+
+    def wait_for_all_copies(self) -> None:
+        """Waits until all nodes have the same number of blobs, so that no replication disturbs the next measurement."""
+        wait_until(lambda: len({len(list(self.cluster.data_folder(node).glob("blobs/??/*"))) for node in self.cluster.ids}) == 1,
+                   "all nodes have all blobs")
+
+
+class TransfersSoak(ProgramTest):
+    def start_nginx(self) -> str:
+        """Serves the test's folder with nginx, and returns the URL."""
+        port = free_port()
+        temporary = " ".join(f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.folder / "nginx.conf").write_text(
+            "daemon off; master_process off; pid nginx.pid; events {} "
+            f"http {{ access_log off; sendfile on; {temporary} server {{ listen 127.0.0.1:{port}; root {self.folder}; }} }}")
+        program = shutil.which("nginx") or ROOT / "build/unpacked/usr/sbin/nginx"
+        nginx = self.enterContext(subprocess.Popen([program, "-p", self.folder, "-c", "nginx.conf", "-e", "stderr"]))
+        self.addCleanup(nginx.terminate)
+
+        def is_listening() -> bool:
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+        wait_until(is_listening, "nginx listens")
+        return f"http://127.0.0.1:{port}"
+
+    def start_cluster(self, build: Path, name: str) -> Uploader:
+        (self.folder / name).mkdir()
+        cluster = self.enterContext(Cluster(build, self.folder / name, 3))
+        cluster.start()
+        return Uploader(cluster)
+
+    def measure_round(self, uploaders: dict[str, Uploader], nginx_url: str) -> dict[str, float]:
+        size_bytes = LARGE_FILE_MB * 1_000_000
+        filling = random.randbytes(CHUNK_BYTES - 16)
+        chunks = [(random.randbytes(16) + filling)[:size_bytes - at] for at in range(0, size_bytes, CHUNK_BYTES)]
+        copies = [self.folder / f"copy-{time.time_ns()}-{number}" for number in range(3)]
+        with ThreadPoolExecutor(len(copies)) as pool:
+            disk_s = duration_s(lambda: list(pool.map(lambda path: hash_and_sync(path, chunks), copies)))
+        nginx_s = download_s(f"{nginx_url}/{copies[0].name}")
+        results = {"hashing and syncing three copies at once, MB/s": LARGE_FILE_MB / disk_s, "nginx, MB/s": LARGE_FILE_MB / nginx_s}
+        for name, uploader in uploaders.items():
+            upload_s, file = uploader.upload_large(chunks)
+            uploader.wait_for_all_copies()
+            first_s, second_s = (download_s(f"{uploader.url}/files/{file}", uploader.token) for _ in range(2))
+            results |= {f"{name}: upload, MB/s": LARGE_FILE_MB / upload_s,
+                        f"{name}: upload, relative to hashing and syncing": disk_s / upload_s,
+                        f"{name}: first download, MB/s": LARGE_FILE_MB / first_s,
+                        f"{name}: second download, MB/s": LARGE_FILE_MB / second_s,
+                        f"{name}: second download, relative to nginx": nginx_s / second_s}
+            for clients in SMALL_FILE_CLIENTS:
+                results[f"{name}: small files per second, {clients} clients"] = SMALL_FILES / uploader.upload_small_s(clients)
+                uploader.wait_for_all_copies()
+        return results
+
+    def test_transfer_speeds(self) -> None:
+        self.assertGreaterEqual(SODIUM.sodium_init(), 0)
+        uploaders = {"this build": self.start_cluster(BUILD, "this")}
+        if other := os.environ.get("PARLEY_BASELINE"):
+            uploaders["other build"] = self.start_cluster(Path(other), "other")
+        nginx_url = self.start_nginx()
+        samples = collections.defaultdict(list)
+        for _ in range(ROUNDS):
+            for name, value in self.measure_round(uploaders, nginx_url).items():
+                samples[name].append(value)
+        for name, values in samples.items():
+            print(f"{name}: {statistics.median(values):.2f} (from {min(values):.2f} to {max(values):.2f})", flush=True)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
