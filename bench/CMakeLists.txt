@@ -7,7 +7,7 @@ parley_program(watch_load
   DEPENDS parley_load_engine parley_cli parley_args fmt::fmt)
 target_include_directories(parley_load PRIVATE ${PROJECT_SOURCE_DIR})  # For "bench/load/…"; "load/…" is src/load.
 target_include_directories(watch_load PRIVATE ${PROJECT_SOURCE_DIR})
-# Smaller versions of `./dev soak watchers`. They fail if any stream misses an event or receives a wrong one.
+# These tests use watches over HTTP/1.1. They fail if any stream misses an event or receives a wrong one.
 parley_register_test(watchers_resume_elsewhere LABELS process TIMEOUT 200
   COMMAND watch_load --streams 1000 --messages 200 --kill)
 parley_register_test(watchers_of_the_leader_resume_elsewhere LABELS long TIMEOUT 200
@@ -19,4 +19,5 @@ foreach(layer wal chat raft)
     parley_program(${layer}_bench SOURCES ${layer}_bench.cc DEPENDS parley_${layer} benchmark::benchmark)
   endif()
 endforeach()
+add_subdirectory(watch_clients)
 add_subdirectory(peers)

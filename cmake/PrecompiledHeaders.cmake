@@ -28,7 +28,7 @@ set(parley_header_rules
   ":(parley_cli_runner|parley_http_connection|parley_test_mutator|raft_example_test|lab_plant_.*|lab_unpatched_.*)$=test"
   ":parley_cli_cluster_test$=server_test"
   "^src/chat:|:chat_bench$=chat"
-  "^src/(service|gateway):|:parleyd$=server"
+  "^src/(service|gateway):|:(parleyd|watch_clients)$=server"
   "^src/(node|sim|parleyd):=node"
   "^(src/(client|cli|load)|bench.*):=client"
   "^src/lab:=lab"

@@ -63,7 +63,7 @@ Measurements
   load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
-  watchers [ARGUMENT…]      measure memory and delivery time of 5,000 watches on one node, then kill that node
+  watchers [ARGUMENT…]      measure memory and delivery time of 50,000 watches on one node, then kill that node
   rooms [PART]              town: 300 users chat in 40 rooms while leaders are killed; large: a room with 5,000 members;
                             search: a million messages (default: all three parts)
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
@@ -262,9 +262,8 @@ soak_delete() {
   build/release/parley_load --nodes 3 --clients 64 --delete "${1:-1000000}" --seconds 30
 }
 soak_watchers() {
-  build_targets release parleyd watch_load
-  build/release/watch_load "$@"
-  build/release/watch_load --kill "$@"
+  build_targets release watch_clients
+  run_python_soak watchers "$@"
 }
 soak_rooms() { run_python_soak rooms "$@"; }
 soak_activity() { run_python_soak activity "$@"; }

@@ -105,7 +105,7 @@ struct ServiceOptions {
   // with RESOURCE_EXHAUSTED and streams are cut off. Completed writes still get their responses, and new
   // writes are accepted until responses to writes alone reach the limit. See ResponseBudget.
   std::size_t max_response_bytes_in_flight = 256UL * 1024 * 1024;
-  std::size_t max_streams = 10'000;
+  std::size_t max_streams = 60'000;
   std::size_t max_cached_sessions = 100'000;
   // How often a session that is in use is checked for whether it needs renewal.
   std::chrono::milliseconds session_check_interval = std::chrono::hours(1);

@@ -1,0 +1,14 @@
+// The baseline for the time that an event needs to reach many watchers: what the kernel alone needs.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+namespace parley::bench {
+
+// Opens `connections` TCP connections over the loopback interface. One thread then writes the bytes of a
+// typical event to each, while another thread reads them with epoll. Returns the median time, over several
+// rounds, from the first write to the last read. Ends the process if a socket cannot be opened.
+[[nodiscard]] std::chrono::nanoseconds measure_loopback_fan_out(std::size_t connections);
+
+}  // namespace parley::bench

@@ -1,0 +1,97 @@
+#include "bench/watch_clients/watcher.h"
+
+#include <charconv>
+
+namespace parley::bench {
+namespace {
+
+// A Connect envelope consists of one byte of flags, the length in four big-endian bytes, and the message.
+constexpr std::size_t kEnvelopeHeaderBytes = 5;
+
+std::size_t message_size_bytes(std::string_view envelope) {
+  std::size_t size_bytes = 0;
+  for (const char byte : envelope.substr(1, kEnvelopeHeaderBytes - 1)) {
+    size_bytes = (size_bytes << 8U) | static_cast<unsigned char>(byte);
+  }
+  return size_bytes;
+}
+
+}  // namespace
+
+const v1::WatchResponse* ResponseParser::parse(std::string_view bytes) {
+  if (bytes != bytes_) {
+    bytes_ = bytes;
+    is_valid_ = response_.ParseFromString(bytes_);
+  }
+  return is_valid_ ? &response_ : nullptr;
+}
+
+std::string Watcher::request_body() const {
+  v1::WatchRequest request;
+  request.set_all_events(true);
+  if (position_) {
+    request.set_after_position(*position_);
+    request.set_cluster_id(cluster_id_);
+  }
+  const std::string message = request.SerializeAsString();
+  // The request is shorter than 256 bytes, so only the last byte of the header is not zero.
+  return std::string(kEnvelopeHeaderBytes - 1, '\0') + static_cast<char>(message.size()) + message;
+}
+
+void Watcher::on_body(std::string_view bytes) {
+  if (!partial_envelope_.empty()) {
+    bytes = partial_envelope_.append(bytes);
+  }
+  while (bytes.size() >= kEnvelopeHeaderBytes) {
+    const std::size_t size_bytes = message_size_bytes(bytes);
+    if (bytes.size() < kEnvelopeHeaderBytes + size_bytes) {
+      break;
+    }
+    // An envelope with flags holds the stream's final status. The connection notices the end of the stream.
+    if (bytes.front() == 0) {
+      on_response(bytes.substr(kEnvelopeHeaderBytes, size_bytes));
+    }
+    bytes.remove_prefix(kEnvelopeHeaderBytes + size_bytes);
+  }
+  partial_envelope_ = std::string(bytes);
+}
+
+void Watcher::on_disconnected() {
+  partial_envelope_.clear();
+  tally_.served -= std::exchange(is_served_, false) ? 1 : 0;
+}
+
+void Watcher::on_response(std::string_view bytes) {
+  const v1::WatchResponse* const response = parser_.parse(bytes);
+  if (response == nullptr || response->has_resync()) {
+    ++tally_.unexpected;
+    return;
+  }
+  if (!std::exchange(is_served_, true)) {
+    ++tally_.served;
+    tally_.last_served_at = std::chrono::steady_clock::now();
+  }
+  position_ = response->position();
+  if (response->has_message()) {
+    on_message(response->message());
+  } else if (response->has_heartbeat() && cluster_id_.empty()) {
+    cluster_id_ = response->heartbeat().as_of().cluster_id();
+  }
+}
+
+void Watcher::on_message(const v1::Message& message) {
+  std::uint64_t sequence = 0;
+  std::from_chars(message.body().data(), message.body().data() + message.body().size(), sequence);
+  if (message.room_id() != room_id_ || sequence == 0) {
+    ++tally_.unexpected;
+  } else if (sequence <= last_sequence_) {
+    ++tally_.repeated;
+  } else {
+    tally_.missed += sequence - last_sequence_ - 1;
+    last_sequence_ = sequence;
+    ++tally_.messages;
+    tally_.last_message_at = std::chrono::steady_clock::now();
+  }
+}
+
+}  // namespace parley::bench

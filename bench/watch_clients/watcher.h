@@ -1,0 +1,69 @@
+// A Watcher is the client's side of one account's watch. It checks the responses, and remembers the position
+// from which to resume. The body of each message must begin with its sequence number in its room, counted
+// from 1, so that a watcher can detect a missing or repeated message by itself. Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "parley/v1/api.pb.h"
+
+namespace parley::bench {
+
+// The totals of all watchers.
+struct WatchTally {
+  std::size_t served = 0;  // The watches that are open and have received a response.
+  std::uint64_t messages = 0;
+  std::uint64_t missed = 0;
+  std::uint64_t repeated = 0;
+  std::uint64_t unexpected = 0;  // Resync notices, invalid responses and messages of another room.
+  std::chrono::steady_clock::time_point last_message_at;
+  std::chrono::steady_clock::time_point last_served_at;
+};
+
+// Parses the responses of all watchers. Thousands of watchers receive the same bytes in a row, so the parser
+// keeps its last result.
+class ResponseParser {
+ public:
+  // Returns null if `bytes` is invalid. The result is valid until the next call.
+  [[nodiscard]] const v1::WatchResponse* parse(std::string_view bytes);
+
+ private:
+  std::string bytes_;
+  v1::WatchResponse response_;
+  bool is_valid_ = true;
+};
+
+class Watcher {
+ public:
+  Watcher(const std::string& token, std::uint64_t room_id, ResponseParser& parser, WatchTally& tally)
+      : authorization_("Bearer " + token), room_id_(room_id), parser_(parser), tally_(tally) {}
+
+  [[nodiscard]] const std::string& authorization() const { return authorization_; }
+  // Returns the body of a Connect request that starts or resumes the watch.
+  [[nodiscard]] std::string request_body() const;
+  // Takes the next bytes of the response body.
+  void on_body(std::string_view bytes);
+  void on_disconnected();
+
+ private:
+  void on_response(std::string_view bytes);
+  void on_message(const v1::Message& message);
+
+  const std::string authorization_;
+  const std::uint64_t room_id_;
+  ResponseParser& parser_;
+  WatchTally& tally_;
+  std::string partial_envelope_;
+  std::optional<std::uint64_t> position_;
+  std::string cluster_id_;
+  std::uint64_t last_sequence_ = 0;
+  bool is_served_ = false;
+};
+
+}  // namespace parley::bench
