@@ -75,7 +75,7 @@ class Outbox : public ReplyStream {
       if (end_status_) {
         return;
       }
-      end_status_ = status;
+      end_status_ = std::make_unique<base::Error>(status);
       if (status.code == base::Code::resource_exhausted) {
         clear();  // The client is not reading, so free the queued responses.
       }
@@ -88,7 +88,7 @@ class Outbox : public ReplyStream {
   void cut_off(const base::Error& status) {
     {
       const std::scoped_lock lock(mutex_);
-      end_status_ = status;
+      end_status_ = std::make_unique<base::Error>(status);
       clear();
     }
     wake_once();
@@ -107,7 +107,7 @@ class Outbox : public ReplyStream {
   [[nodiscard]] Next next() {
     const std::scoped_lock lock(mutex_);
     Next next;
-    next.is_ending = end_status_.has_value();
+    next.is_ending = end_status_ != nullptr;
     if (!messages_.empty()) {
       Queued& first = messages_.front();
       next.message = std::move(first.message);
@@ -116,8 +116,8 @@ class Outbox : public ReplyStream {
       held_bytes_ -= first.held_bytes;
       messages_.pop_front();
       next.has_more = !messages_.empty();
-    } else {
-      next.end = end_status_;
+    } else if (end_status_) {
+      next.end = *end_status_;
     }
     return next;
   }
@@ -125,7 +125,7 @@ class Outbox : public ReplyStream {
   // Returns true if no further responses will be queued. The queue may still hold earlier ones.
   [[nodiscard]] bool has_ended() {
     const std::scoped_lock lock(mutex_);
-    return end_status_.has_value();
+    return end_status_ != nullptr;
   }
 
   // Returns true if the stream was ended because its client reads too slowly.
@@ -180,7 +180,7 @@ class Outbox : public ReplyStream {
   std::list<Queued> messages_;  // Not a deque: most outboxes are empty, and an empty deque takes 600 bytes.
   std::size_t size_bytes_ = 0;
   std::size_t held_bytes_ = 0;
-  std::optional<base::Error> end_status_;
+  std::unique_ptr<base::Error> end_status_;  // Not an optional, which would double the size of an outbox.
   bool wake_is_posted_ = false;
   bool closed_ = false;
 };

@@ -14,6 +14,7 @@ parley_test(gateway_grpc_test
 parley_test(gateway_peer_test
   SOURCES core_on_event_loop_test.cc peer_ca_rotation_test.cc peer_transport_test.cc
   DEPENDS parley_gateway gRPC::grpc++)
+parley_test(gateway_frame_buffer_test SOURCES shared_frame_buffer_test.cc DEPENDS parley_gateway PkgConfig::nghttp2)
 # UBSan opens a pipe to check an object's dynamic type, and reports a false error if no file descriptor is
 # free. So the test that exhausts the descriptors runs only in builds without sanitizers.
 if(NOT PARLEY_SANITIZER STREQUAL "")

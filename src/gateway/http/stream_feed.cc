@@ -13,7 +13,7 @@ constexpr std::size_t kFillBytes = 64UL * 1024;  // fill() stops after moving th
 
 StreamFeed::~StreamFeed() {
   handle_.reset();  // Stop the producer before closing its outbox.
-  start_.outbox->close();
+  outbox_->close();
 }
 
 void StreamFeed::set_stream_handle(std::unique_ptr<service::StreamHandle> handle) {
@@ -37,7 +37,7 @@ void StreamFeed::fill(OutputQueue& out) {
 
 std::optional<std::size_t> StreamFeed::move_next_message(OutputQueue& out) {
   while (!has_ended_) {
-    auto item = start_.outbox->next();
+    auto item = outbox_->next();
     if (item.encoded) {
       const std::size_t size_bytes = item.encoded->size();
       add(out, std::move(item.encoded), std::move(item.message->charge));
@@ -45,15 +45,15 @@ std::optional<std::size_t> StreamFeed::move_next_message(OutputQueue& out) {
     }
     if (item.message) {
       auto charge = std::move(item.message->charge);
-      auto chunk = start_.encode(std::move(item.message->bytes));
+      auto chunk = encode_(std::move(item.message->bytes));
       const std::size_t size_bytes = chunk->size();
       if (charge.raise_queued_to(size_bytes)) {
         add(out, std::move(chunk), std::move(charge));
         return size_bytes;
       }
-      start_.outbox->cut_off(service::stream_too_slow());
+      outbox_->cut_off(service::stream_too_slow());
     } else if (item.end) {
-      auto end = start_.encode_end(*item.end);
+      auto end = encode_end_(*item.end);
       trailers_ = std::move(end.trailers);
       has_ended_ = true;
       is_truncated_ = end.is_truncated;
@@ -77,8 +77,8 @@ void StreamFeed::add(OutputQueue& out, SharedBytes chunk, service::ResponseCharg
 }
 
 void StreamFeed::on_wake(bool is_blocked, Time now) {
-  start_.outbox->acknowledge_wake();
-  if (is_blocked && !cut_off_deadline_ && start_.outbox->is_cut_off()) {
+  outbox_->acknowledge_wake();
+  if (is_blocked && !cut_off_deadline_ && outbox_->is_cut_off()) {
     // The stream has been ended because its client reads too slowly, and the connection is too full even for
     // the final error. Give the client a limited time to read that error.
     cut_off_deadline_ = now + limits_.cut_off_grace;
@@ -86,7 +86,7 @@ void StreamFeed::on_wake(bool is_blocked, Time now) {
 }
 
 void StreamFeed::on_blocked(Time now) {
-  if (!drain_deadline_ && start_.outbox->has_ended()) {
+  if (!drain_deadline_ && outbox_->has_ended()) {
     drain_deadline_ = now + limits_.response_timeout;
   }
 }
@@ -96,8 +96,8 @@ bool StreamFeed::is_client_too_slow(Time now) const {
 }
 
 void StreamFeed::on_deadline() {
-  start_.deadline.reset();
-  start_.outbox->finish(
+  deadline_.reset();
+  outbox_->finish(
       base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The stream's deadline has passed."));
 }
 

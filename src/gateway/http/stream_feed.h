@@ -5,8 +5,11 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "gateway/http/exchange.h"
 #include "gateway/http/output_queue.h"
@@ -23,7 +26,10 @@ class StreamFeed {
   // Unless `is_chunked` is true, the feed strips that framing.
   StreamFeed(StreamStart start, bool is_chunked, const GatewayLimits& limits,
              service::ResponseBudget& response_budget)
-      : start_(std::move(start)),
+      : outbox_(std::move(start.outbox)),
+        encode_(std::move(start.encode)),
+        encode_end_(std::move(start.encode_end)),
+        deadline_(start.deadline),
         is_chunked_(is_chunked),
         limits_(limits),
         response_budget_(response_budget) {}
@@ -53,9 +59,7 @@ class StreamFeed {
   [[nodiscard]] bool is_client_too_slow(Time now) const;
   // Returns true if the call's own deadline has passed. on_deadline() then ends the stream with
   // DEADLINE_EXCEEDED and clears the deadline.
-  [[nodiscard]] bool has_deadline_passed(Time now) const {
-    return start_.deadline && *start_.deadline <= now;
-  }
+  [[nodiscard]] bool has_deadline_passed(Time now) const { return deadline_ && *deadline_ <= now; }
   void on_deadline();
 
  private:
@@ -63,7 +67,11 @@ class StreamFeed {
   [[nodiscard]] std::optional<std::size_t> move_next_message(OutputQueue& out);
   void add(OutputQueue& out, SharedBytes chunk, service::ResponseCharge charge) const;
 
-  StreamStart start_;
+  // The next four fields come from the StreamStart. Its head has been sent, and is not kept.
+  const std::shared_ptr<service::Outbox> outbox_;
+  const std::function<SharedBytes(std::string)> encode_;
+  const std::function<StreamEnd(const base::Error&)> encode_end_;
+  std::optional<node::Deadline> deadline_;
   const bool is_chunked_;
   const GatewayLimits& limits_;
   service::ResponseBudget& response_budget_;

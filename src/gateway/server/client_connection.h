@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "gateway/http/exchange.h"
+#include "gateway/http/shared_frame_buffer.h"
 #include "gateway/net/event_loop.h"
 #include "gateway/net/gateway_limits.h"
 #include "gateway/net/socket.h"
@@ -66,6 +67,7 @@ struct ConnectionContext {
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> responses_by_status;
+  SharedFrameBuffer frame_buffer;  // The buffer in which all HTTP/2 connections build their frames.
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
   // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a

@@ -141,8 +141,7 @@ void Http2Connection::begin_session() {
   nghttp2_option_new(&options);
   nghttp2_option_set_no_closed_streams(options, 1);
   nghttp2_option_set_stream_reset_rate_limit(options, kResetBurst, kResetsPerSecond);
-  nghttp2_session* session = nullptr;
-  nghttp2_session_server_new2(&session, callbacks, this, options);
+  nghttp2_session* const session = context_.frame_buffer.new_server_session(callbacks, this, options);
   session_.reset(session);
   nghttp2_option_del(options);
   nghttp2_session_callbacks_del(callbacks);

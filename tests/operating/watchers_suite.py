@@ -1,0 +1,76 @@
+"""Tests many watches on one node. `./dev soak watchers` measures the same at full size."""
+import os
+import resource
+import socket
+import struct
+import unittest
+from collections.abc import Callable
+from unittest import mock
+
+from fixtures import BUILD, TIMEOUT_S, ProgramTest, register, wait_until
+from room_workload import post, start_with_users
+from watchers.watch_clients import WatchClients, create_rooms
+
+COUNTING_LIBRARY = BUILD / "tests/libparley_count_preload.so"
+
+
+class Watchers(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+
+    def test_watches_over_http2_resume_after_their_node_is_killed(self) -> None:
+        cluster = self.cluster(3)
+        members = create_rooms(cluster, start_with_users(cluster, 600), 300)
+        leader = wait_until(cluster.leader, "all follow one leader")
+        follower = next(node for node in cluster.ids if node != leader)
+        with WatchClients(cluster, follower, connections=200) as clients:
+            clients.open(members)
+            clients.send(members[0].room, leader)
+            cluster.kill_node(follower)
+            for member in members[::100]:
+                clients.send(member.room, leader)
+            self.assertGreaterEqual(clients.wait()["failed_connections"], 200)
+
+    def test_deadlines_expire_on_more_connections_than_one_tick_checks(self) -> None:
+        cluster = self.cluster(1)
+        cluster.start()
+        request = post("MessageService/Watch", register(cluster), {}).replace(b"\r\n", b"\r\nConnect-Timeout-Ms: 1000\r\n", 1)
+        connections = [self.enterContext(socket.create_connection(("127.0.0.1", cluster.http[1]), TIMEOUT_S)) for _ in range(1_200)]
+        # The older connections hold watches without a deadline, so the ticks must get past them.
+        for connection in connections:
+            connection.sendall(request if connection in connections[-50:] else request.replace(b"Connect-Timeout-Ms", b"X-Unused"))
+        for connection in connections[-50:]:
+            received = bytearray()
+            wait_until(lambda: received.extend(connection.recv(65_536)) or b"deadline_exceeded" in received, "the watch ends")
+
+    @unittest.skipUnless(COUNTING_LIBRARY.exists(), "sanitizers change the counts")
+    def test_opening_and_delivery_stay_within_allocation_and_syscall_budget(self) -> None:
+        cluster = self.cluster(1)
+        members = create_rooms(cluster, start_with_users(cluster, 900), 900)
+        cluster.stop()
+        counters = self.folder / "counters"  # The layout is that of tests/process/support/cost_counters.h.
+        counters.write_bytes(bytes(4_096))
+        with mock.patch.dict(os.environ, LD_PRELOAD=str(COUNTING_LIBRARY), PARLEY_TEST_COST_PAGE=str(counters)):
+            cluster.start()
+
+        def cost_per_watch(action: Callable[[], object]) -> list[float]:
+            """Returns the allocations and the socket calls."""
+            before = struct.unpack_from("2Q", counters.read_bytes())
+            action()
+            return [(after - start) / len(members) for start, after in zip(before, struct.unpack_from("2Q", counters.read_bytes()))]
+
+        with WatchClients(cluster, 1, connections=len(members)) as clients:
+            opening = cost_per_watch(lambda: clients.open(members))
+            # The cheapest send is one that coincides with no heartbeat.
+            delivery = min(cost_per_watch(lambda: (clients.send(members[0].room, 1), clients.wait())) for _ in range(10))
+        print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}".format(*opening, *delivery))
+        self.assertLess(opening[0], 180)
+        self.assertLess(opening[1], 8)
+        self.assertLess(delivery[0], 7)
+        self.assertLess(delivery[1], 1.6)
+        self.assertGreaterEqual(delivery[1], 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
