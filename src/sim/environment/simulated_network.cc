@@ -211,15 +211,18 @@ void SimulatedNetwork::deliver(const Pair& pair, std::uint64_t connection, Messa
     return;
   }
   if (rng_.chance(quality_of(pair).late_percent)) {
-    deliver_late(pair, messages);
+    delay_raft_messages(pair, messages);
+  }
+  if (quality_of(pair).late_percent > 0) {
+    disturb_snapshot_messages(pair, messages);
   }
   to->second.handler->on_messages(link.from, std::move(messages));
 }
 
-// Delivers a batch's Raft messages late, either in place of the timely delivery or as duplicates. Other
-// messages are left alone, because the rest of the node relies on a connection to deliver them in order and
-// at most once.
-void SimulatedNetwork::deliver_late(const Pair& pair, Messages& messages) {
+// Delivers a batch's Raft messages late, either in place of the timely delivery or as duplicates. Only Raft
+// and snapshot transfers tolerate this. The rest of the node relies on a connection to deliver its messages
+// in order and at most once.
+void SimulatedNetwork::delay_raft_messages(const Pair& pair, Messages& messages) {
   const auto is_raft = [](const node::PeerMessage& message) {
     return std::holds_alternative<node::RaftMessage>(message);
   };
@@ -228,6 +231,31 @@ void SimulatedNetwork::deliver_late(const Pair& pair, Messages& messages) {
   if (rng_.coin()) {
     std::erase_if(messages, is_raft);
   }
+  deliver_late(pair, std::move(late));
+}
+
+void SimulatedNetwork::disturb_snapshot_messages(const Pair& pair, Messages& messages) {
+  Messages timely;
+  for (node::PeerMessage& message : messages) {
+    const bool is_piece = std::holds_alternative<node::SnapshotPiece>(message);
+    if (!(is_piece || std::holds_alternative<node::SnapshotRequest>(message)) ||
+        !rng_.chance(quality_of(pair).late_percent)) {
+      timely.push_back(std::move(message));
+      continue;
+    }
+    disturbed_pieces_ += is_piece ? 1 : 0;
+    if (rng_.chance(25)) {
+      continue;  // The message is lost.
+    }
+    if (rng_.coin()) {
+      timely.push_back(message);
+    }
+    deliver_late(pair, {std::move(message)});
+  }
+  messages = std::move(timely);
+}
+
+void SimulatedNetwork::deliver_late(const Pair& pair, Messages late) {
   const Link& link = links_.at(pair);
   scheduler_.after(rng_.between(Duration(0), rng_.chance(20) ? kLongDelayMax : kShortDelayMax),
                    [this, pair, from = link.from, to = link.to, late = std::move(late)]() mutable {

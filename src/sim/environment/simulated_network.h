@@ -49,7 +49,8 @@ class SimulatedNetwork {
     quality_[{from, to}].max_unsent = max_unsent;
   }
   // Delays the Raft messages in `percent` of the deliveries on one link, so that they arrive out of order.
-  // Half of the delayed messages arrive twice: once on time, and once late.
+  // Half of the delayed messages arrive twice: once on time, and once late. The same percentage of snapshot
+  // requests and pieces is lost, delayed or duplicated.
   void delay_and_duplicate(base::NodeId from, base::NodeId to, std::uint64_t percent) {
     quality_[{from, to}].late_percent = percent;
   }
@@ -64,6 +65,8 @@ class SimulatedNetwork {
   // Returns true if both directions have been connected and free of faults, with neither node frozen, since
   // `since`.
   [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
+  // Returns how many snapshot pieces delay_and_duplicate() has affected.
+  [[nodiscard]] std::uint64_t disturbed_pieces() const { return disturbed_pieces_; }
 
  private:
   // The ids of the sending node and of the receiving node.
@@ -108,7 +111,9 @@ class SimulatedNetwork {
   [[nodiscard]] bool connect(const Pair& pair);
   void deliver(const Pair& pair, std::uint64_t connection, Messages messages);
   void deliver_held(const Pair& pair);
-  void deliver_late(const Pair& pair, Messages& messages);
+  void delay_raft_messages(const Pair& pair, Messages& messages);
+  void disturb_snapshot_messages(const Pair& pair, Messages& messages);
+  void deliver_late(const Pair& pair, Messages late);
   void disconnect(const Pair& pair, node::LinkLoss reason);
   [[nodiscard]] bool is_cut(const Pair& pair) const {
     return cuts_.contains(pair) || cuts_.contains({pair.second, pair.first});
@@ -123,6 +128,7 @@ class SimulatedNetwork {
   Duration close_notice_spread_{0};
   std::uint64_t generations_ = 0;
   std::uint64_t cuts_made_ = 0;
+  std::uint64_t disturbed_pieces_ = 0;
 };
 
 }  // namespace parley::sim

@@ -435,8 +435,8 @@ bool Nemesis::reset_connections() {
   return true;
 }
 
-// A real connection never duplicates or reorders messages. The Raft core must tolerate both anyway, because
-// another transport might do so.
+// A real connection never duplicates or reorders messages. The Raft core and snapshot transfers must tolerate
+// both anyway, because another transport might do so.
 bool Nemesis::duplicate_messages() {
   const SimulatedNode& node = leader_or_any();
   const std::uint64_t percent = rng_.between(5, 50);
@@ -446,7 +446,8 @@ bool Nemesis::duplicate_messages() {
       context_.network.delay_and_duplicate(other->id(), node.id(), percent);
     }
   }
-  context_.trace.record_for(node.id(), "has links that delay or duplicate {}% of Raft messages", percent);
+  context_.trace.record_for(node.id(), "has links that delay or duplicate {}% of Raft and snapshot messages",
+                            percent);
   after_fault_duration([this, number = ++network_fault_count_] {
     if (number == network_fault_count_) {
       context_.network.heal_all();
