@@ -35,8 +35,8 @@ class LeanGrpcTarget final : public Target {
     connections_[client % connections_.size()].start_call(calls_[client], encoded_request_);
   }
 
-  // Uses the sockets only once all earlier results have been taken, so that the calls that replace them share
-  // one write on each connection.
+  // Returns all queued results before it uses the sockets again. The caller starts a new call for each
+  // result, and those calls then share one write on each connection.
   [[nodiscard]] std::optional<OperationResult> wait_for_result(
       std::chrono::steady_clock::time_point until) override {
     while (true) {

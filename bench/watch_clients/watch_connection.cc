@@ -40,7 +40,7 @@ int on_watch_ended(nghttp2_session* /*session*/, std::int32_t /*stream_id*/, std
   return 0;
 }
 
-// The request is far smaller than a frame and than the initial flow-control window, so one call takes it all.
+// Copies the whole body in one call. It is far smaller than a frame and than the initial flow-control window.
 ssize_t provide_request_body(nghttp2_session* /*session*/, std::int32_t /*stream_id*/, std::uint8_t* into,
                              std::size_t capacity, std::uint32_t* flags, nghttp2_data_source* source,
                              void* /*user*/) {

@@ -47,7 +47,7 @@ void Watcher::on_body(std::string_view bytes) {
     if (bytes.size() < kEnvelopeHeaderBytes + size_bytes) {
       break;
     }
-    // An envelope with flags holds the stream's final status. The connection notices the end of the stream.
+    // Skip an envelope with flags, which holds the final status. WatchConnection handles the stream's end.
     if (bytes.front() == 0) {
       on_response(bytes.substr(kEnvelopeHeaderBytes, size_bytes));
     }

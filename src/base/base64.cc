@@ -29,7 +29,7 @@ std::optional<std::size_t> decode_base64(std::span<unsigned char> buffer, std::s
   if (text.empty()) {
     return 0;  // An empty view may hold a null pointer, which libsodium does not allow.
   }
-  // libsodium 1.0.18 takes every byte outside ASCII for the last digit of the alphabet.
+  // libsodium 1.0.18 wrongly decodes every non-ASCII byte as the last character of the base64 alphabet.
   if (std::ranges::any_of(text, [](unsigned char byte) { return byte >= 0x80; })) {
     return std::nullopt;
   }

@@ -151,7 +151,7 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   } else if (const auto* const fetch_response = std::get_if<FetchResponse>(&message.body)) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
-    // The request may be a probe. Its sender takes a blob for lost if the probe is answered before the blob.
+    // Answer pending PutRequests first, or the sender of a probe would conclude that they were lost.
     writes_.flush();
     env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
   } else if (const auto survey = surveys_.find(correlation_id); survey != surveys_.end()) {

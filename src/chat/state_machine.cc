@@ -33,11 +33,11 @@ constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // Once SQLite's WAL is this many times larger than the checkpoint threshold, no further entry is applied
 // until the WAL has been checkpointed and emptied. This bounds the WAL's size.
 constexpr int kBlockingCheckpointFactor = 4;
-// If a checkpoint could not restart SQLite's WAL, the next one is due after this fraction of the threshold.
+// If a checkpoint could not restart SQLite's WAL, it is retried once the WAL grows by threshold / this value.
 constexpr int kCheckpointRetryDivisor = 4;
-// SQLite cannot restart a WAL that is being read, and overlapping reads never leave it a gap. A checkpoint
-// therefore waits for the reads in progress. The short wait is enough for ordinary reads, and the long wait
-// of a blocking checkpoint for all but the slowest searches.
+// SQLite cannot restart a WAL that is being read, and with overlapping reads that may always be the case. A
+// checkpoint therefore waits for the reads in progress. The short wait is enough for ordinary reads. A
+// blocking checkpoint uses the long wait, which is enough for all but the slowest searches.
 constexpr int kShortReaderWait_ms = 20;
 constexpr int kLongReaderWait_ms = 1'000;
 

@@ -52,9 +52,9 @@ bool AttemptScheduler::has_space_for(Responsiveness responsiveness) const {
          (!is_retry(responsiveness) || retries_in_flight_ < std::max<std::size_t>(max_in_flight_ / 2, 1));
 }
 
-// A group may exceed its share only while more than a quarter of the attempts is free. A group of hanging
-// receivers never may: a few attempts are enough to notice that their server has recovered, and each further
-// one would cost an encryption and a timeout.
+// A group's share is 1/64 of `max_in_flight_`. The group may exceed it only while more than a quarter of that
+// limit is unused. Hanging receivers never may: a few attempts are enough to notice that their server has
+// recovered, and each further attempt would cost an encryption and a timeout.
 bool AttemptScheduler::has_space_in_group(Responsiveness responsiveness, std::size_t group_in_flight) const {
   const std::size_t share = std::max<std::size_t>(max_in_flight_ / 64, 1);
   return group_in_flight < share ||

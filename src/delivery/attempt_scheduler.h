@@ -61,8 +61,8 @@ class AttemptScheduler {
     std::set<Rank> candidates;
     std::size_t in_flight = 0;
   };
-  // For all groups of one responsiveness: the first candidate of each group, with the number of attempts that
-  // its group has in flight.
+  // Maps the rank of each group's first candidate to the number of attempts that the group has in flight.
+  // There is one such map for each Responsiveness.
   using FirstCandidates = std::map<Rank, std::size_t>;
 
   // Calls `change` with the group's state, and updates `first_candidates_`.

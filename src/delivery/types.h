@@ -20,7 +20,7 @@ struct Now {
 struct Limits {
   // The most attempts that may be in flight at once. AttemptScheduler shares them out among the receivers.
   std::size_t max_in_flight = 2'048;
-  // An attempt that takes this long is slow, which lowers its receiver's claim to the attempts in flight.
+  // An attempt that takes this long is slow. AttemptScheduler then applies stricter limits to its receiver.
   std::int64_t slow_attempt_ms = 5'000;
 
   // The most notices in the queue of one subscription, and of one hook.

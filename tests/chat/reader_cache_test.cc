@@ -105,7 +105,7 @@ class CachingReader {
   ListWriter writer_;
 };
 
-// Adds the commands that change how a message is shown to those of RandomWorkload, and compares lists.
+// Runs RandomWorkload plus commands that change how messages are shown. Compares cached with uncached lists.
 class CacheModel {
  public:
   explicit CacheModel(std::uint64_t seed) : workload_(harness_, seed) {}

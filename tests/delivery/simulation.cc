@@ -208,7 +208,7 @@ class DeliverySimulation {
     if (receivers_.size() == crowd_size_) {
       return;
     }
-    // The crowd has the lowest ids, and is left alone.
+    // Choose a receiver outside the hanging crowd, whose subscriptions have the lowest ids.
     auto chosen = receivers_.begin();
     std::advance(chosen, crowd_size_ + pick(receivers_.size() - crowd_size_));
     if (choice < 69) {

@@ -37,7 +37,8 @@ class Watchers(ProgramTest):
         cluster.start()
         request = post("MessageService/Watch", register(cluster), {}).replace(b"\r\n", b"\r\nConnect-Timeout-Ms: 1000\r\n", 1)
         connections = [self.enterContext(socket.create_connection(("127.0.0.1", cluster.http[1]), TIMEOUT_S)) for _ in range(1_200)]
-        # The older connections hold watches without a deadline, so the ticks must get past them.
+        # Only the last 50 watches have a deadline. One timer tick checks 500 connections, so the node finds these
+        # deadlines only if each tick continues where the previous one stopped.
         for connection in connections:
             connection.sendall(request if connection in connections[-50:] else request.replace(b"Connect-Timeout-Ms", b"X-Unused"))
         for connection in connections[-50:]:
@@ -55,7 +56,7 @@ class Watchers(ProgramTest):
             cluster.start()
 
         def cost_per_watch(action: Callable[[], object]) -> list[float]:
-            """Returns the allocations and the socket calls."""
+            """Runs `action`, and returns the node's numbers of allocations and of socket calls per watch."""
             before = struct.unpack_from("2Q", counters.read_bytes())
             action()
             return [(after - start) / len(members) for start, after in zip(before, struct.unpack_from("2Q", counters.read_bytes()))]

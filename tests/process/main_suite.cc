@@ -203,7 +203,7 @@ TEST_P(MainSuite, HooksAndRateLimits) {
   calls.define("$post", fmt::format(R"(token: "{}" payload: '{{"text": "disk full"}}')", hook.secret()));
   calls.define("$first", calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")"));
   calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")");
-  // The hook's id serves as a burst that differs from the one that any earlier run of this test has set.
+  // Use the hook's id as the burst, so that the value differs from that of every earlier run of this test.
   calls.expect(admin, "SetRateLimits", "bots { per_minute: 700 burst: $hook }");
   calls.expect(admin, "GetIntegrationSettings", "", "bots . per_minute: 700 burst: $hook ");
   calls.expect(admin, "UpdateHook", "hook_id: $hook enabled: false");

@@ -78,7 +78,7 @@ base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, 
 // Maps the names of request fields to values in protobuf's text format.
 using FieldTexts = std::map<std::string, std::string>;
 
-// Sets those of `texts` that the message has a field for.
+// Sets each field of `message` that `texts` names. Names that the message has no field for are ignored.
 void set_fields(Message& message, const FieldTexts& texts) {
   for (const auto& [name, text] : texts) {
     if (const auto* field = message.GetDescriptor()->FindFieldByName(name)) {

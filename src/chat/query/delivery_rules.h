@@ -31,7 +31,7 @@ struct MessageFacts {
 
   [[nodiscard]] Position position() const { return Position(location.id.value()); }
   [[nodiscard]] bool is_in_room() const { return is_room_lane(location.lane); }
-  // Returns the value of Notice::topic in a notice for the sending of this message.
+  // Returns the Notice::topic for this message: its thread if it is a thread-only reply, or else none.
   [[nodiscard]] MessageId topic() const { return is_thread_only(location.lane) ? thread : MessageId(); }
 };
 

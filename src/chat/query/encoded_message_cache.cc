@@ -35,7 +35,7 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
   entry.bytes.append(encoded).append(request_id);
   write(entry, viewer, writer);
 
-  // The ChangeJournal does not say which messages a change of a file affects.
+  // A message with files is never cached: the ChangeJournal does not say which messages use a changed file.
   const bool has_files = message.details && !message.details->files.empty();
   if (on_miss == OnMiss::bypass || has_files) {
     return page_bytes;

@@ -20,8 +20,8 @@ class LaneCache {
   // Returns the lane's highest id below `bound`, or none if the lane has no such message. Returns nullopt if
   // the answer is not cached.
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
-  // Stores the answer to a call of last_below() that has just returned nullopt, if the answer is adjacent to
-  // the cached ids.
+  // Call this after last_below() has returned nullopt, with SQLite's answer as `found`. The answer is cached
+  // only if that leaves no gap in the lane's cached ids.
   void add_last_below(ConversationId conversation, Lane lane, MessageId bound, MessageId found);
 
   // Returns nullopt if the answer is not cached.

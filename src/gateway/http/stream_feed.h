@@ -67,7 +67,7 @@ class StreamFeed {
   [[nodiscard]] std::optional<std::size_t> move_next_message(OutputQueue& out);
   void add(OutputQueue& out, SharedBytes chunk, service::ResponseCharge charge) const;
 
-  // The next four fields come from the StreamStart. Its head has been sent, and is not kept.
+  // The next four fields come from the StreamStart. Its `head` is not kept, because it is already sent.
   const std::shared_ptr<service::Outbox> outbox_;
   const std::function<SharedBytes(std::string)> encode_;
   const std::function<StreamEnd(const base::Error&)> encode_end_;

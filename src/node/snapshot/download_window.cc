@@ -65,7 +65,7 @@ bool DownloadWindow::on_piece(std::uint64_t offset_bytes, base::Payload data, St
 }
 
 // Within one round trip, prompt pieces double the window, and late pieces halve it. The window grows only
-// while it is full. If the disk sets the pace, prompt pieces do not prove that the link could carry more.
+// while it is full, because otherwise the disk may be the bottleneck, and the link's capacity is untested.
 void DownloadWindow::adapt_to(SteadyTime::duration round_trip) {
   const SteadyTime::duration shortest = std::min(round_trip, shortest_round_trip_.value_or(round_trip));
   shortest_round_trip_ = shortest;

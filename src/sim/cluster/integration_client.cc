@@ -198,7 +198,7 @@ void IntegrationClient::post() {
   send_post(posts_.back(), chat::Verdict::done);
 }
 
-// Posts the idempotency key of an earlier post again, which must never create a message.
+// Repeats an earlier post with the same idempotency key. The repetition must never create a message.
 void IntegrationClient::repeat_post() {
   chat::PostHookMessage repeated = rng_.pick(posts_);
   if (repeated.secret != incoming_hook().secret && rng_.coin()) {

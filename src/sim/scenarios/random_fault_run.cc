@@ -337,8 +337,8 @@ RunResult RandomFaultRun::run() {
 
 }  // namespace
 
-// The first 1,000 seeds are left out because each planted bug in tests/sim/plants must be found by one of
-// them, and another client would change their runs. No seed in tests/sim/seeds.txt has this remainder.
+// An extra client changes a seed's run, so this rule avoids the seeds that must keep finding known bugs: the
+// first 1,000, which find the planted bugs in tests/sim/plants, and those in tests/sim/seeds.txt.
 bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
 
 RunResult run_seed(const RunOptions& options, TraceListener listener) {

@@ -427,8 +427,8 @@ TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   }
 }
 
-// A copy advances only between transactions, so it ends the open one early. It waits in proportion to the
-// transaction's entries, so that it takes less of a busy node's time.
+// A copy of the state advances only between transactions, so the Applier commits the open transaction early.
+// Each entry in the transaction delays that commit, so that the copy takes less of a busy node's time.
 TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
   limits_.max_transaction_age = 1s;
   start(true, 0);

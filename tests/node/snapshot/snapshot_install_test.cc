@@ -115,7 +115,7 @@ TEST_F(Snapshots, CarryBotsHooksAndPushSubscriptions) {
   expect_messages_at(offline);
   ASSERT_TRUE(has_installed_snapshot(offline));
 
-  // The node decides these commands with the rows from the snapshot. The first repeats the idempotency key.
+  // Applying these commands needs the rows from the snapshot. The first command repeats an idempotency key.
   post.request.id = cluster_.new_request().id;
   write(post);
   write(chat::SendMessage{

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how fast a fourth node takes the state of three nodes, and how that affects other clients' sends.
+"""Measures how fast a fourth node downloads the state of a cluster, and how that affects other clients' sends.
 
 Each transfer is paired with a baseline under the same conditions: the same file is sent over loopback, hashed with
 SHA-256, written and synced. A transfer counts from the start of the sender's copy until the new node has opened the state.
@@ -28,7 +28,7 @@ from pathlib import Path
 from delayed_link import DelayedLink
 from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, free_port, register, send, wait_until
 
-Figures = dict[str, float]  # The measurements of one pair, by name.
+Figures = dict[str, float]  # The measurements of one transfer and its baseline, by name.
 
 MEMBERS = (1, 2, 3)
 PHASES = ("copy", "transfer", "verify", "install")
@@ -42,7 +42,7 @@ def run(*command: object) -> None:
 
 
 def wait_for_search_index(cluster: Cluster, node: int) -> None:
-    """Building the index would otherwise compete with the measurements."""
+    """Waits until the node's search index is complete, so that building it does not disturb the measurements."""
     token = cluster.call("AccountService/LogIn", node=node, name="ann", password=PASSWORD)["token"]
     wait_until(lambda: not cluster.call("MessageService/SearchMessages", token, node, query="any").get("incomplete"),
                "the search index is complete", 10 * TIMEOUT_S)
@@ -106,7 +106,7 @@ def time_when(condition: Callable[[], object]) -> float:
 
 
 class SendMeter:
-    """Measures the sends that the members acknowledge from its creation until stop()."""
+    """Measures the sends that the members acknowledge between this object's creation and stop()."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -172,7 +172,7 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
         figures = meter.stop("usual")
     with contextlib.ExitStack() as stack:
         if part in ROUND_TRIPS_S:
-            # Only the pieces pass through the link, so it delays them by the whole round trip.
+            # The link delays only the direction in which the pieces travel, so its delay is the whole round-trip time.
             cluster.peer[node] = free_port()
             link = stack.enter_context(DelayedLink(cluster.peer[node], ROUND_TRIPS_S[part]))
             cluster.flags[node] = ["--advertise-peer", link.address]

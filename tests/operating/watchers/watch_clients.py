@@ -18,7 +18,7 @@ class Member:
 
 
 def create_rooms(cluster: Cluster, users: list[User], room_size: int) -> list[Member]:
-    """Puts each run of `room_size` users into a room of its own."""
+    """Divides the users into rooms of `room_size` members each."""
     members: list[Member] = []
     for first in range(0, len(users), room_size):
         room = create_room(cluster, f"room {first}", users[first:first + room_size])
