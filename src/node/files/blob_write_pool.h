@@ -7,12 +7,14 @@
 #include <cstddef>
 #include <functional>
 #include <future>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/ensure.h"
 #include "base/threads/bounded_queue.h"
+#include "blobs/store.h"
 #include "node/util/thread_name.h"
 
 namespace parley::node {
@@ -27,8 +29,10 @@ class BlobWritePool {
   // Implements blobs::RunJobs. The calling thread runs the first job itself, so that a single job needs no
   // other thread.
   void run(std::size_t count, const std::function<void(std::size_t)>& job) {
-    while (threads_.size() + 1 < std::min(count, kMaxConcurrentJobs)) {
-      threads_.emplace_back([this] { serve(); });
+    start_threads_for(count);
+    if (threads_.empty()) {
+      blobs::run_jobs_in_order(count, job);
+      return;
     }
     std::vector<std::future<void>> results;
     for (std::size_t index = 1; index < count; ++index) {
@@ -48,6 +52,16 @@ class BlobWritePool {
   using Job = std::packaged_task<void()>;
   static constexpr std::size_t kMaxConcurrentJobs = 8;
 
+  void start_threads_for(std::size_t job_count) {
+    try {
+      while (threads_.size() + 1 < std::min(job_count, kMaxConcurrentJobs)) {
+        threads_.emplace_back([this] { serve(); });
+      }
+    } catch (const std::system_error&) {
+      return;  // The process has reached its limit on threads, so the existing threads do all the jobs.
+    }
+  }
+
   void serve() {
     set_thread_name("blob-write");
     for (auto jobs = jobs_.pop_some(1); !jobs.empty(); jobs = jobs_.pop_some(1)) {
@@ -56,8 +70,8 @@ class BlobWritePool {
   }
 
   base::BoundedQueue<Job, base::Consumers::multiple> jobs_{"blob-write", kMaxConcurrentJobs};
-  std::vector<std::jthread>
-      threads_;  // Declared last, so that the threads end before the queue is destroyed.
+  // Declared last, so that the threads end before the queue is destroyed.
+  std::vector<std::jthread> threads_;
 };
 
 }  // namespace parley::node
