@@ -1,6 +1,6 @@
-// Converts bytes to and from base64 (RFC 4648). Decoding is strict: it accepts only the text that encoding
-// produces, so a token has exactly one spelling. The time for a valid text does not depend on its contents,
-// so the text may be a secret. Any thread may call these functions, which are in the library parley_base64.
+// Converts bytes to and from base64 (RFC 4648). Decoding accepts only the text that encoding produces, so a
+// token has exactly one spelling. Decoding valid text takes the same time whatever its contents, so the text
+// may be a secret. Any thread may call these functions, which are in the library parley_base64.
 #pragma once
 
 #include <cstdint>

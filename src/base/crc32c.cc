@@ -41,8 +41,8 @@ constexpr Tables kTables = make_tables();
 // therefore processed as three independent stripes at a time. Three stripes nearly fill a page of 4 KiB.
 constexpr std::size_t kStripeBytes = 1360;
 
-// tables[k][b] is the state after kStripeBytes zero bytes, if byte k of the state was b and its other bytes
-// were zero.
+// tables[k][b] is the CRC state that results from processing kStripeBytes zero bytes, starting from a state
+// whose byte k is b and whose other bytes are zero.
 using StripeTables = std::array<std::array<std::uint32_t, 256>, 4>;
 
 // A CRC is linear, so the entry for a byte is the XOR of the entries for its bits.

@@ -47,8 +47,8 @@ class BlobService {
   // Does pending work, and returns the time at which step() must be called next. Also call step() after every
   // other method, unless is_collecting_writes() allows a delay.
   [[nodiscard]] Time step();
-  // Whether blobs are waiting for step() to store them, and the batch can take more. The caller should then
-  // pass in the calls and messages that have already arrived before it calls step().
+  // Whether blobs are waiting for step() to store them, and their batch is not full. If so, the caller should
+  // pass in the calls and messages that have already arrived, and only then call step().
   [[nodiscard]] bool is_collecting_writes() const;
 
  private:

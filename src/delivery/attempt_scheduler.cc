@@ -45,16 +45,16 @@ void AttemptScheduler::on_attempt_ended(const ReceiverGroup& group) {
   change_group(group, [](GroupState& state) { --state.in_flight; });
 }
 
-// The last eighth of the attempts is reserved for responsive receivers, and retries may use only half.
+// Of `max_in_flight_`, the last eighth is reserved for responsive receivers, and retries may use only half.
 bool AttemptScheduler::has_space_for(Responsiveness responsiveness) const {
   const std::size_t reserved = responsiveness == Responsiveness::responsive ? 0 : max_in_flight_ / 8;
   return in_flight_ < max_in_flight_ - reserved &&
          (!is_retry(responsiveness) || retries_in_flight_ < std::max<std::size_t>(max_in_flight_ / 2, 1));
 }
 
-// A group's share is 1/64 of `max_in_flight_`. The group may exceed it only while more than a quarter of that
-// limit is unused. Hanging receivers never may: a few attempts are enough to notice that their server has
-// recovered, and each further attempt would cost an encryption and a timeout.
+// A group's share is 1/64 of `max_in_flight_`. A group may exceed its share only while more than a quarter of
+// that limit is unused. A group of hanging receivers may never do so: a few attempts are enough to notice
+// that their server has recovered, and each further attempt would cost an encryption and a timeout.
 bool AttemptScheduler::has_space_in_group(Responsiveness responsiveness, std::size_t group_in_flight) const {
   const std::size_t share = std::max<std::size_t>(max_in_flight_ / 64, 1);
   return group_in_flight < share ||
@@ -67,7 +67,7 @@ std::optional<chat::ReceiverId> AttemptScheduler::next() const {
     if (!has_space_for(responsiveness)) {
       continue;
     }
-    // This search is short, because it skips only groups that have a whole share in flight.
+    // This search is short, because it skips only groups that are using their whole share of attempts.
     const auto found = std::ranges::find_if(
         firsts, [&](const auto& first) { return has_space_in_group(responsiveness, first.second); });
     if (found != firsts.end() && (!best || found->first < *best)) {

@@ -48,11 +48,11 @@ Limits within_record_size(Limits limits) {
   return limits;
 }
 
-// Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` until it is true for the
-// receivers that do not fit. The next leader then repeats more for those receivers, but skips nothing.
+// Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` so that no omitted
+// receiver is behind it. The next leader may then repeat deliveries to those receivers, but skips none.
 //
 // Hooks are listed first, even those that are up to date. Otherwise the outage of a large push service would
-// make the next leader repeat a day of slash commands. The subscriptions that are farthest behind follow.
+// make the next leader repeat a day of slash commands. Subscriptions come next, the farthest behind first.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

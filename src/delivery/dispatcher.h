@@ -74,8 +74,8 @@ class Dispatcher {
     chat::ReceiverId receiver;
     ReceiverGroup group;  // The receiver's group when the attempt began.
   };
-  // The most urgent kind of progress that has not been saved yet. Finished notices are saved after
-  // `save_interval_ms`, and mere progress of the scan after the longer `idle_save_interval_ms`.
+  // The most urgent kind of progress that has not been saved yet. If a notice has finished, the positions are
+  // saved after `save_interval_ms`. If only the scan has advanced, after the longer `idle_save_interval_ms`.
   enum class Unsaved : std::uint8_t { nothing, scanned_messages, finished_notices };
 
   void set_time(Now now);

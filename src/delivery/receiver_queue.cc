@@ -105,10 +105,10 @@ base::Position ReceiverQueue::taken_through(const chat::Notice& notice) const {
   return position;
 }
 
-// Appends the notice, and then merges the entries with its subject as far as possible. That includes older
-// entries whose read waits have ended since they were added.
+// Appends the notice, and then merges the entries that have the same subject, where possible. Older entries
+// may merge with each other too, if their read waits have ended since they were added.
 bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
-  // A full queue briefly holds one more entry, for which the vector must not double its memory.
+  // A full queue briefly holds one extra entry. Reserve space for it, so that the vector does not double.
   if (entries_.size() == capacity()) {
     entries_.reserve(capacity() + 1);
   }
@@ -117,7 +117,7 @@ bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now
   const auto is_candidate = [&](const Entry& entry) {
     return !entry.is_in_flight && chat::have_same_subject(entry.notice, notice);
   };
-  // An entry expires as a whole, so only messages of similar age may share one: within an hour by default.
+  // An entry expires as a whole, so merge only entries of similar age (by default, at most an hour apart).
   const std::int64_t max_span_ms = limits_->lifetime_ms / 24;
   const auto can_merge = [&](const Entry& a, const Entry& b) {
     return std::max(a.not_before_ms, now.steady_ms) == std::max(b.not_before_ms, now.steady_ms) &&

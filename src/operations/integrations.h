@@ -1,5 +1,5 @@
-// Integrations owns a node's parts for Web Push and outgoing webhooks (integrations/README.md), and serves
-// the service layer's IntegrationsApi from them.
+// Integrations owns the components of a node that handle Web Push and outgoing webhooks
+// (integrations/README.md), and uses them to implement the service layer's IntegrationsApi.
 //
 // Thread-safe, except that only the thread that created it may call start(), request_stop() and stop().
 #pragma once

@@ -41,7 +41,7 @@ std::size_t max_deliveries_in_flight() {
 
 IntegrationsSettings integrations_settings(const OperationsSettings& settings,
                                            const std::shared_ptr<tls::Keyring>& keyring) {
-  // The file is read for each use, as it is for each backup, so that both use the same key after a change.
+  // Reread the file for each use, as backups do, so that the key store and the backups use the same key.
   auto read_backup_key = [path = settings.backup_key_file] {
     return backup_repository::read_backup_key(path).value_or("");
   };

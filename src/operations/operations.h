@@ -1,5 +1,5 @@
-// Operations owns a node's background tasks, and serves the methods of OperationsService and the
-// outgoing side of push and webhooks from them.
+// Operations owns a node's background tasks. It uses them to implement the methods of OperationsService, and
+// to send pushes and webhook calls.
 //
 // Create it after the replica and before the Service, and destroy it after the Service. Only the thread that
 // created it may call start() and stop().

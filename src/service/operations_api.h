@@ -24,11 +24,11 @@ class StartCaRotationResponse;
 
 namespace parley::service {
 
-// The counts of pushes and of calls to outgoing hooks. Only the leader delivers, so the figures that describe
-// the present are 0 on a follower.
+// The counts of pushes and of calls to outgoing hooks. Only the leader delivers, so the gauges, such as
+// `queued`, are 0 on a follower.
 struct DeliveryMetrics {
   struct Kind {
-    // These four count since the node started.
+    // The next four fields are totals since the node started.
     std::uint64_t delivered = 0;
     std::uint64_t failed = 0;
     std::uint64_t skipped = 0;  // Attempts that needed no request, for example because the message was read.

@@ -46,7 +46,7 @@ Key import_p256_key(std::string_view public_key, const BIGNUM* private_key = nul
   const int status = EVP_PKEY_fromdata(context.get(), &imported,
                                        is_pair ? EVP_PKEY_KEYPAIR : EVP_PKEY_PUBLIC_KEY, parameters.get());
   Key key(imported);
-  // The quick check of a public key is complete for P-256, which has no small subgroups.
+  // OpenSSL's quick check of a public key is sufficient, because P-256 has no small subgroups.
   const auto check = is_pair ? EVP_PKEY_check : EVP_PKEY_public_check_quick;
   if (status != 1 || check(context_for_key(*key).get()) != 1) {
     ERR_clear_error();

@@ -28,7 +28,7 @@ class EcdhKey {
   [[nodiscard]] static Result<EcdhKey> from_bytes(std::string_view private_key, std::string_view public_key);
 
   [[nodiscard]] const std::string& public_key() const { return public_key_; }
-  // Returns the 32 bytes that the owner of the other key can compute too. Fails if that key is invalid.
+  // Returns the 32-byte secret that both parties can compute. Fails if `other_public_key` is invalid.
   [[nodiscard]] Result<std::string> shared_secret(std::string_view other_public_key) const;
 
  private:

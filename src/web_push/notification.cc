@@ -18,7 +18,7 @@ namespace {
 constexpr int kDeclarativeMarker = 8030;
 constexpr std::string_view kEllipsis = "…";
 
-// Returns the size of valid UTF-8 as a JSON string, without the surrounding quotes.
+// Returns the size of `text` as a JSON string, without the surrounding quotes. `text` must be valid UTF-8.
 std::size_t size_in_json(std::string_view text) { return nlohmann::json(text).dump().size() - 2; }
 
 // Returns valid UTF-8 that takes at most `max_bytes` in JSON, and keeps as much of `original` as possible.

@@ -10,8 +10,8 @@
 
 namespace parley::web_push {
 
-// These limits count the bytes of a value in JSON, where a quote, for example, takes two. Together they leave
-// space for the start of the body within either SizeLimit.
+// These limits apply to a value's size in JSON, where a quotation mark, for example, takes two bytes. Even if
+// all three values reach their limits, the start of the body still fits within either SizeLimit.
 inline constexpr std::size_t kMaxTitleBytes = 200;
 inline constexpr std::size_t kMaxNavigateBytes = 512;
 inline constexpr std::size_t kMaxTagBytes = 64;

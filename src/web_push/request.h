@@ -18,8 +18,8 @@ namespace parley::web_push {
 enum class Urgency : std::uint8_t { very_low, low, normal, high };
 
 struct PushOptions {
-  // How long the push service keeps the push for a device that is offline. The request states at least one
-  // second, because zero would drop the push unless the device is connected, and at most 28 days.
+  // How long the push service keeps the push for a device that is offline. The value is clamped to between
+  // one second and 28 days. Zero would make the service drop the push unless the device is connected.
   std::chrono::seconds time_to_live = std::chrono::hours(24);
   Urgency urgency = Urgency::high;
   SizeLimit size_limit = SizeLimit::normal;

@@ -1,5 +1,5 @@
-// Converts the body of a request in Slack's webhook format into one message. The time is linear in the size
-// of the body. Thread-safe.
+// Converts the body of a request in Slack's webhook format into one message. The running time is linear in
+// the size of the body. Thread-safe.
 #pragma once
 
 #include <expected>

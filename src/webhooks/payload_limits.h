@@ -9,10 +9,10 @@
 namespace parley::webhooks {
 
 inline constexpr std::size_t kMaxPayloadBytes = base::kMaxRequestBytes;
-// Levels of JSON objects and arrays. The deepest part of Slack's format, a styled word in a list in an
-// attachment, needs 12.
+// The maximum nesting depth of JSON objects and arrays. The deepest part of Slack's format, a styled word in
+// a list in an attachment, needs 12 levels.
 inline constexpr std::size_t kMaxPayloadDepth = 32;
-// Array elements and object members together. The limit bounds the memory of the parsed JSON.
+// The maximum total of array elements and object members. It bounds the memory of the parsed JSON.
 inline constexpr std::size_t kMaxPayloadValues = 50'000;
 
 }  // namespace parley::webhooks

@@ -172,8 +172,8 @@ Verdict CommandExecutor::send_hook_message(const Hook& hook, const PostHookMessa
   if (!command.is_reply()) {
     send.room = hook.room;
     const Verdict verdict = apply(send).verdict;
-    // A send by a bot fails with no_such_room for every room of which the bot is not a member. Report that
-    // cause instead.
+    // A bot's send fails with no_such_room whenever the bot is not a member of the room. Report the missing
+    // membership instead, because that is the real cause.
     return verdict == Verdict::no_such_room ? Verdict::bot_not_in_room : verdict;
   }
   const auto question = store_.messages.find(command.answers);

@@ -50,7 +50,7 @@ class CommandExecutor {
   [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
-  // Returns the account that gave a command with an optional principal, or none for the operator.
+  // Returns the account of the command's principal, or none if the command comes from the operator.
   [[nodiscard]] static AccountId actor_of(const auto& command) {
     return command.principal.value_or(Principal{}).account;
   }

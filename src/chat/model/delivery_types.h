@@ -29,9 +29,9 @@ struct Receiver {
   bool operator==(const Receiver&) const = default;
 };
 
-// Says that messages are due to a receiver. A hook's notice stands for one message. A subscription's notice
-// stands for all due messages from `first` to `last` that have the same *subject*, which consists of the
-// first three members.
+// A Notice records that messages are due to a receiver. A hook's notice stands for one message. A
+// subscription's notice stands for all due messages from `first` to `last` that have the same *subject*, that
+// is, the same `conversation`, `topic` and `is_edit`.
 struct Notice {
   ConversationId conversation;
   MessageId topic;       // The thread of a thread-only reply, the edited message of an edit, or else none.

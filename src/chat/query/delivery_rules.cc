@@ -39,7 +39,7 @@ bool may_notify_member(const MessageFacts& message, const DeliveryRules::Member&
          message.location.id > membership.visible_after;
 }
 
-// Returns the one-element or empty list of the message with this id.
+// Returns a list that holds only the message with this id, or an empty list if there is no such message.
 std::vector<DeliveryQueries::Send> send_with_id(Store& store, MessageId id) {
   return store.delivery.sends(Position(id.value() - 1), Position(id.value()), 1);
 }
@@ -77,7 +77,7 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
     }
   }
   if (rows.empty()) {
-    // Every reply in a thread has a row of details, so there are no thread replies to look up.
+    // Every thread reply has a row of details. These messages have no such rows, so none is a thread reply.
     return messages;
   }
   for (const DeliveryQueries::ThreadReply& reply :

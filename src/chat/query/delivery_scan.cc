@@ -23,8 +23,8 @@ Notice notice_of_send(const MessageFacts& message) {
           .newest = {message.location.id}};
 }
 
-// The messages of one room in one scan, for the members who are notified of all messages. Building their
-// notices from this list costs about the number of messages plus the number of members, and not the product.
+// Lists one room's messages in one scan. The notices for members who are notified of all messages are built
+// from this list, in time roughly proportional to (messages + members) instead of (messages * members).
 class RoomMessageList {
  public:
   // The messages must be added in order of id, and must outlive the list.

@@ -9,7 +9,7 @@
 namespace parley::chat {
 
 std::size_t EncodedMessageCache::EntryBytes::operator()(const Entry& entry) const {
-  // The entry's slot in a hash table that is about half full, and the allocator's rounding.
+  // Estimates the memory for the entry's slot in a half-full hash table, plus the allocator's rounding.
   constexpr std::size_t kOverheadBytes = 2 * sizeof(Entry) + 32;
   const std::size_t conditions_bytes =
       entry.conditions ? kOverheadBytes + entry.conditions->reacting_accounts.capacity() * sizeof(AccountId)
@@ -43,7 +43,7 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
   if (message.details) {
     entry.conditions = std::make_unique<const Conditions>(conditions_of(*message.details, store));
   }
-  // A viewer who does not meet the conditions has received a personal version, which must not be shared.
+  // If the viewer does not meet the conditions, the encoding is specific to that viewer, so do not cache it.
   if (!entry.conditions || are_met(*entry.conditions, store, viewer)) {
     entries_.put(id, std::move(entry));
   }

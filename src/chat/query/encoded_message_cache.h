@@ -2,9 +2,9 @@
 // (docs/state-machine.md, "The caches of readers"). It does not decide who may see a message: its caller
 // selects the messages.
 //
-// Three kinds of viewers see a version of their own. The author also gets the request id, which is stored
-// apart from the encoding. An account that has reacted to the message, or that may not see a message which
-// it quotes, bypasses the cache.
+// A message looks different to three kinds of viewers. Its author also gets the request id, which is stored
+// apart from the encoding. The cache is bypassed for an account that has reacted to the message, and for an
+// account that may not see a quoted message.
 //
 // Private to src/chat. Not thread-safe.
 #pragma once
@@ -39,7 +39,7 @@ class EncodedMessageCache {
   // What must be checked before a message with quotes or reactions is served from the cache.
   struct Conditions {
     Position encoded_at;
-    std::vector<MessageId> quoted;  // The messages of which the encoding contains a part.
+    std::vector<MessageId> quoted;  // The messages that are quoted in the encoding.
     std::vector<AccountId> reacting_accounts;
   };
   struct Entry {

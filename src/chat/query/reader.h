@@ -231,8 +231,8 @@ class Reader {
                                                                    const Origin& from);
 
   // The queries about bots, hooks and push. They do not check whether the caller is an admin. In the results
-  // of bots() and hooks(), a room that is hidden from `viewer` has an empty name. A none `viewer` is the
-  // operator, who sees all names.
+  // of bots() and hooks(), a room that is hidden from `viewer` has an empty name. If `viewer` is none, the
+  // caller is the operator, who sees all names.
   [[nodiscard]] base::Result<bool> is_bot(AccountId account);
   [[nodiscard]] base::Result<std::vector<Bot>> bots(AccountId viewer);  // Omits deleted bots.
   [[nodiscard]] base::Result<std::vector<HookView>> hooks(AccountId viewer);

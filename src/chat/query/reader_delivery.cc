@@ -170,7 +170,7 @@ base::Result<std::optional<DueCall>> Reader::due_call(HookId id, MessageId messa
       return std::nullopt;
     }
     auto row = store.messages.find(message);
-    // The author may have edited the message since the scan, so that it is no longer this command.
+    // An edit since the scan may have removed the hook's slash command from the message.
     if (!row || (hook->kind == HookKind::command && !command_arguments(row->body, hook->command))) {
       return std::nullopt;
     }

@@ -9,8 +9,8 @@
 namespace parley::chat {
 namespace {
 
-// Returns an empty string if the room does not exist or is hidden from `viewer`. A none `viewer` is the
-// operator, from whom no room is hidden.
+// Returns an empty string if the room does not exist or is hidden from `viewer`. If `viewer` is none, the
+// caller is the operator, from whom no room is hidden.
 std::string room_name_shown_to(Store& store, RoomId id, AccountId viewer) {
   const auto room = store.rooms.find(id);
   return room && (viewer.is_none() || !is_room_hidden_from(store, id, viewer)) ? room->name : std::string();

@@ -46,7 +46,7 @@ class LaneCache {
       return (key.conversation.value() << 8U) ^ static_cast<std::size_t>(key.lane);
     }
   };
-  // The ids of all messages in a lane from `lowest` on. If `lowest` is none, those are all of its messages.
+  // The ids of a lane's messages that are at least `lowest`. If `lowest` is none, this is the whole lane.
   struct Window {
     MessageId lowest;
     std::vector<MessageId> ascending;

@@ -33,8 +33,8 @@ enum class TaskKind : std::uint8_t {
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
-  // A marker that makes the next Sweep apply only deferred changes (from format 6 on). They record an event,
-  // and a command can record only one, so they cannot share a Sweep with other work that records an event.
+  // A marker that makes the next Sweep apply only deferred changes (from format 6 on). These changes record
+  // an event, and a command can record only one, so that Sweep cannot do other work that records an event.
   reserve_for_deferred_changes = 13,
 };
 

@@ -170,7 +170,7 @@ ExitCode list_or_end_sessions(RpcHelper& rpc, const AdminArgs& args) {
   });
 }
 
-// Returns the text that stands for the actor of an audit entry that no account has caused.
+// Returns the text to show as the actor of an audit entry if no account performed the action.
 const char* actor_without_account(v1::Action action) {
   if (action == v1::ACTION_WRONG_PASSWORD) {
     return "(somebody)";

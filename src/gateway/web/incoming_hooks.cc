@@ -42,8 +42,8 @@ base::Result<v1::PostToHookRequest> to_hook_request(Request request) {
   return message;
 }
 
-// Returns true if the post should be attempted again after `error`. Overload is normally left to the sender's
-// retry. But if an earlier attempt may have posted the message, the sender's retry could post it twice.
+// Returns true if the post should be attempted again after `error`. An overload error is retried here only
+// if an earlier attempt may have posted the message, because a retry by the sender could then post it twice.
 bool is_worth_retrying(const base::Error& error, bool may_have_posted) {
   const bool is_temporary = error.code == base::Code::unavailable ||
                             error.outcome == base::Outcome::unknown ||

@@ -22,9 +22,9 @@ constexpr std::chrono::milliseconds kMaxReopenDelay{30'000};
 constexpr std::chrono::seconds kStateFileCheckInterval{1};
 constexpr int kPagesPerCopyStep = 512;  // 2 MiB, which takes about a millisecond to copy.
 constexpr std::chrono::milliseconds kCopyStepInterval{1};
-// A step of the copy must first commit the open transaction. Each entry in that transaction postpones the
-// step by this long, up to the transaction's age limit. The copy thus runs at full speed on a quiet node, and
-// leaves most of the apply thread's time to the entries on a busy one.
+// Each step of copying the state must first commit the open transaction. Each entry in that transaction
+// postpones the step by this long, up to the transaction's age limit. The copy thus runs at full speed on a
+// quiet node, while a busy node spends most of the apply thread's time on applying entries.
 constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
 // Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
 constexpr int kRowsPerHashStep = 500;

@@ -8,8 +8,8 @@
 namespace parley::node {
 namespace {
 
-// A piece counts as prompt if it takes at most this much longer than the fastest piece, plus a quarter of
-// that piece's round trip to allow for jitter.
+// A piece counts as prompt if its round trip exceeds the shortest one so far by at most this delay plus a
+// quarter of that shortest round trip. The quarter allows for jitter.
 constexpr std::chrono::milliseconds kToleratedQueueDelay{10};
 
 }  // namespace
@@ -22,7 +22,7 @@ std::optional<std::uint64_t> DownloadWindow::next_request() const {
   if (in_flight_ >= static_cast<std::size_t>(window_pieces_)) {
     return std::nullopt;
   }
-  // A lost piece comes first. If there is none, the search ends at the first piece that has no slot yet.
+  // Request a lost piece first. If no piece is lost, request the first piece that has no slot yet.
   const auto lost =
       std::ranges::find_if(slots_, [](const Slot& slot) { return !slot.is_in_flight && slot.data.empty(); });
   const std::uint64_t offset_bytes =

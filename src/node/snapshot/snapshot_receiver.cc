@@ -55,8 +55,8 @@ bool SnapshotReceiver::send_request(Download& download, std::uint64_t offset_byt
   return true;
 }
 
-// Queues the writes and sends the requests that are possible now, and finalizes a complete file. If a queue
-// is full, the next call continues. The caller must not use `download` afterwards, because it may be gone.
+// Queues as many writes and requests as possible, and finalizes the file once it is complete. If a queue is
+// full, the next call does the rest. This call may destroy `download`, so the caller must not use it again.
 void SnapshotReceiver::advance(Download& download, DownloadWindow& window, SteadyTime now) {
   while (auto piece = window.next_write()) {
     SnapshotJob job = WriteSnapshotPiece{

@@ -51,8 +51,8 @@ class AttemptRunner::Mailbox {
  public:
   explicit Mailbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-  // A timeout waits for the task's next poll. Otherwise each request to a hanging receiver would cause a
-  // round of its own.
+  // A timeout does not wake the delivery task, which finds the event at its next poll. Otherwise each request
+  // to a hanging receiver would make the task run an extra round.
   void post(AttemptEvent event) {
     const std::scoped_lock lock(mutex_);
     if (!wake_) {

@@ -74,7 +74,7 @@ class KeyStore final : public Task {
   [[nodiscard]] base::Result<KeysPtr> create(base::Position version);
   [[nodiscard]] base::Result<std::optional<std::string>> open_copy(const Record& copy,
                                                                    const std::string& backup_key);
-  // Rewrites the restore copy, unless this node has no backup key or that key already opens it to `keys`.
+  // Rewrites the restore copy, unless this node has no backup key or the copy already decrypts to `keys`.
   [[nodiscard]] base::Result<void> update_copy(const IntegrationKeys& keys);
   [[nodiscard]] base::Result<void> repair();
 

@@ -72,8 +72,8 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
         secret_(chat::hash_link_code(call_->request().token())),
         command_(convert_hook_post(call_->request())) {}
 
-  // A stale read suffices to find a hook, because the state machine checks the token again. Only after a read
-  // barrier is it certain that a hook does not exist, and is not just newer than the local state.
+  // A stale read suffices to find a hook, because the state machine checks the token again. But a stale read
+  // can miss a new hook, so only a read after a read barrier can prove that a hook does not exist.
   void find_hook(bool stale) {
     read_unauthenticated(call_, stale,
                          [self = shared_from_this(), stale](chat::Reader& reader, const node::AsOf&) {

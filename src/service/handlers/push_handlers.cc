@@ -35,8 +35,8 @@ base::Error subscription_error(const web_push::SubscriptionError& problem) {
   return error;
 }
 
-// A push links to the app's URL followed by a fragment. The URL is checked by encoding such a push, so that a
-// subscription cannot be stored for which no push could be built. Quotes and backslashes are refused because
+// A push links to the app's URL followed by a fragment. This function encodes a trial push with the URL, so
+// that no subscription is stored whose pushes cannot be built. Quotes and backslashes are refused because
 // they take two bytes in JSON, which could leave no space for the fragment.
 bool is_app_url(const std::string& url) {
   return url.size() <= chat::kMaxAppUrlBytes && url.ends_with('/') &&

@@ -19,7 +19,7 @@ constexpr std::string_view kLanguageCharacters =
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
 
-// Returns the offset of the first character from `from` on that is not in `characters`, or else the size.
+// Returns the first offset at or after `from` whose character is not in `characters`, or else text.size().
 std::size_t skip_characters(std::string_view text, std::string_view characters, std::size_t from = 0) {
   return std::min(text.find_first_not_of(characters, from), text.size());
 }
@@ -67,8 +67,8 @@ bool may_close_emphasis(std::string_view line, const MarkerRun& run) {
          (run.marker == '*' || run.length() == (run.marker == '~' ? 2U : 1U));
 }
 
-// Hides the markers of `closer` together with the markers that they close, and removes the latter from
-// `open`. One run can close several, as in "**bold *both***". Returns false if `closer` closes nothing.
+// Hides the markers of `closer` and the opening markers that they match, which it also removes from `open`.
+// One run can close several runs, as in "**bold *both***". Returns false if `closer` closes nothing.
 bool close_emphasis(MarkerRun closer, std::vector<MarkerRun>& open, std::vector<ByteRole>& roles) {
   const std::size_t length = closer.length();
   while (closer.length() > 0 && !open.empty()) {

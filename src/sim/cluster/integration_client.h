@@ -62,7 +62,7 @@ class IntegrationClient final : public SequentialClient {
   // Returns a new message body, and expects that it becomes the room's newest message.
   [[nodiscard]] std::string expect_new_message();
 
-  // The first bot owns the tokens and hooks, and is never deleted. Neither is the incoming hook.
+  // The first bot owns the tokens and hooks. The client never deletes that bot or the incoming hook.
   [[nodiscard]] chat::Bot& first_bot() { return expected_.bots.front(); }
   [[nodiscard]] chat::Hook& incoming_hook() { return expected_.hooks.front(); }
 

@@ -80,7 +80,7 @@ void append_named_link(MarkedLine& line, std::string_view label, const std::stri
   line.append("](" + destination + ")", {.is_attached = true, .style = style});
 }
 
-// Whether the web app would find exactly `url` if it stood between spaces.
+// Whether the web app would detect all of `url` as a link if the URL had a space on each side.
 bool is_detected_as_link(std::string_view url) {
   return starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
          std::ranges::all_of(url, [](char c) { return is_name_character(c) || is_one_of(c, ":/?#&=%+~"); }) &&

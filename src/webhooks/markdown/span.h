@@ -1,4 +1,5 @@
-// A Span is a part of a line with one kind and style, such as a bold word or a link, as data and not markup.
+// A Span is a part of a line with one kind and style, such as a bold word or a link. It holds the kind and
+// the style in fields, instead of as markup in its text.
 #pragma once
 
 #include <cstdint>

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kNoticeSeparator = "\n\n";
 constexpr std::size_t kNoticeBytes = kNoticeSeparator.size() + kCutNotice.size();
-// Text that is too long is cut at the end of a line or a word, if that loses at most this many more bytes.
+// Overlong text is cut at the end of a line or word, if that is at most this many bytes before the limit.
 constexpr std::size_t kLongestRetreatBytes = 500;
 constexpr std::string_view kShortestFence = "```";
 
@@ -29,7 +29,7 @@ std::string clean_text(std::string_view bytes) {
   return text;
 }
 
-// Returns at most `max_bytes` of `text`. The result ends with a line if possible, or else with a word.
+// Returns at most `max_bytes` of `text`. The cut is at the end of a line if possible, or else of a word.
 std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
   if (text.size() <= max_bytes) {
     return text;

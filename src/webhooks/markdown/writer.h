@@ -64,7 +64,7 @@ class MarkdownWriter {
   [[nodiscard]] Markdown finish() &&;
 
  private:
-  // Returns a shorter form of a line or a code block that has at most the given size, or an empty string.
+  // Shortens a line or a code block to at most `max_bytes`. Returns an empty string if that is impossible.
   using Shortener = std::function<std::string(std::size_t max_bytes)>;
 
   void add_within_line(Span span);

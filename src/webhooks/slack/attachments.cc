@@ -34,7 +34,7 @@ std::optional<Rgb> parse_color(std::string_view color) {
 }
 
 std::string_view nearest_circle(Rgb color) {
-  constexpr int kLeastChroma = 32;  // A color with less is a shade of gray.
+  constexpr int kLeastChroma = 32;  // A color with a lower chroma counts as gray.
   const int highest = std::max({color.red, color.green, color.blue});
   const int chroma = highest - std::min({color.red, color.green, color.blue});
   if (chroma < kLeastChroma) {
@@ -43,7 +43,7 @@ std::string_view nearest_circle(Rgb color) {
   const int hue_degrees = highest == color.red     ? (360 + 60 * (color.green - color.blue) / chroma) % 360
                           : highest == color.green ? 120 + 60 * (color.blue - color.red) / chroma
                                                    : 240 + 60 * (color.red - color.green) / chroma;
-  // Each circle applies up to the given hue.
+  // Each pair holds the exclusive upper bound of a range of hues, in degrees, and the emoji for that range.
   static constexpr auto kCircles = std::to_array<std::pair<int, std::string_view>>(
       {{15, "🔴 "}, {40, "🟠 "}, {70, "🟡 "}, {170, "🟢 "}, {255, "🔵 "}, {330, "🟣 "}, {360, "🔴 "}});
   return std::ranges::find_if(kCircles, [&](const auto& circle) { return hue_degrees < circle.first; })
@@ -75,7 +75,7 @@ void write_part(const Conversion& conversion, const Json& attachment, const char
   conversion.writer.end_line();
 }
 
-// Writes the author or the title. Without that text, a link for it is not shown either.
+// Writes the attachment's author or title, as a link if `url` is set. If `text` is blank, omits the link too.
 void write_linked_part(const Conversion& conversion, const std::string& text, const std::string& url,
                        Style style) {
   if (const std::string_view label = base::trimmed(text); url.empty() || label.empty()) {

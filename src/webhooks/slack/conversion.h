@@ -26,7 +26,7 @@ struct Conversion {
     writer.add({.kind = SpanKind::link, .text = std::string(label), .url = url, .style = style});
   }
 
-  // Calls `write_item` for each of `items`, and separates those that have content.
+  // Calls `write_item` for each of `items`, and puts a separator between the items that produce output.
   void add_in_one_line(const auto& items, const auto& write_item) const {
     for (const auto& item : items) {
       writer.set_separator(" · ");

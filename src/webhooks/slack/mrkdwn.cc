@@ -45,7 +45,7 @@ std::size_t name_length(std::string_view text) {
   return length;
 }
 
-// Slack wraps the URLs in code in angle brackets too. This returns the code as its author typed it.
+// Slack puts angle brackets around URLs even inside code. Returns the code as its author typed it.
 std::string decode_code(std::string_view code) {
   std::string unwrapped;
   while (!code.empty()) {

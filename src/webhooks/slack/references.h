@@ -10,8 +10,8 @@
 
 namespace parley::webhooks {
 
-// Maps Slack's ids, such as "U024BE7LH", to names in Parley. A function may be left empty, and returns
-// nullopt for an id that it does not know. Such a reference is shown as text, and notifies nobody.
+// Maps Slack's ids, such as "U024BE7LH", to names in Parley. Each function returns nullopt for an unknown id,
+// and may be left unset. A reference that is not resolved is shown as text, and notifies nobody.
 struct IdResolver {
   std::function<std::optional<std::string>(std::string_view id)> account_name;
   std::function<std::optional<std::string>(std::string_view id)> room_name;
@@ -27,8 +27,8 @@ struct IdResolver {
 [[nodiscard]] Span user_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span channel_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span group_reference(std::string_view id, std::string_view label);
-// Converts Slack's mentions of a whole channel: `range` "channel" or "everyone" becomes @all, and "here"
-// becomes @here. Returns nullopt for any other value.
+// Converts Slack's mentions of a whole channel. Returns @all if `range` is "channel" or "everyone", @here if
+// it is "here", and nullopt for any other value.
 [[nodiscard]] std::optional<Span> broadcast_reference(std::string_view range);
 
 struct DateReference {
