@@ -37,9 +37,9 @@ JOINING_NODE = 4
 COMPARED_STEPS = 12
 PRINTED_LINES = 12
 MAX_MEMORY_MIB = 200 * MILLION / MIB
-# A node keeps 1 MiB of page checksums for each GiB of its state. Memory counts as flat if it rises little beyond that.
+# The limit allows for some growth, because a node keeps 1 MiB of page checksums for each GiB of its state.
 MAX_TREND_MIB_PER_HOUR = 20
-MAX_STATE_WAL_MIB = 128 + 32  # The size at which a node waits for a checkpoint, and one large transaction.
+MAX_STATE_WAL_MIB = 128 + 32  # The WAL size at which a node waits for a checkpoint, plus one large transaction.
 CHARTS = [("log_mib", "log, MiB"), ("state_mib", "state, MiB"), ("memory_mib", "memory, MiB"), ("p99_ms", "p99, ms")]
 
 

@@ -21,7 +21,7 @@ namespace {
 // A gRPC message starts with a byte of flags, and its length in four big-endian bytes.
 constexpr std::size_t kEnvelopeHeader_bytes = 5;
 constexpr std::size_t kInputBuffer_bytes = std::size_t{256} << 10U;
-// The receive window of the connection and of each stream. It is so large that no response waits for it.
+// The receive window of the connection and of each stream. It is so large that it never delays a response.
 constexpr std::int32_t kReceiveWindow_bytes = 16 << 20;
 
 std::string_view as_text(const std::uint8_t* bytes, std::size_t size) {

@@ -60,7 +60,7 @@ class LeanGrpcTarget final : public Target {
       connection.send();
       sockets_.push_back(connection.poll_request());
     }
-    // A connection that failed while sending has ended its calls, and their results must not wait.
+    // Do not block in poll() if results are queued. A connection that fails in send() queues its errors.
     const int timeout_ms = results_.empty() ? static_cast<int>(timeout.count()) : 0;
     if (::poll(sockets_.data(), sockets_.size(), timeout_ms) <= 0) {
       return;

@@ -1,4 +1,4 @@
-// The baseline for the time that an event needs to reach many watchers: what the kernel alone needs.
+// Measures how long the kernel alone takes to send an event to many connections, as a baseline for watches.
 #pragma once
 
 #include <chrono>

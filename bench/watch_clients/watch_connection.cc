@@ -19,8 +19,8 @@ bool start_connect(int socket, in_addr source, std::uint16_t port) {
   const int on = 1;
   const sockaddr_in from{.sin_family = AF_INET, .sin_addr = source};
   const sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  // IP_BIND_ADDRESS_NO_PORT leaves the choice of the port to connect(), which can use a port once for each
-  // pair of addresses.
+  // IP_BIND_ADDRESS_NO_PORT makes connect() choose the source port instead of bind(). The same port can then
+  // be reused for each pair of source and destination addresses.
   return ::setsockopt(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) == 0 &&
          ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
          ::bind(socket, reinterpret_cast<const sockaddr*>(&from), sizeof from) == 0 &&

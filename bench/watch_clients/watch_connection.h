@@ -21,7 +21,7 @@ namespace parley::bench {
 
 class WatchConnection {
  public:
-  // Starts to connect from the address `source` to 127.0.0.1. A failure shows in the first advance().
+  // Starts to connect from the address `source` to 127.0.0.1. The first advance() reports any failure.
   WatchConnection(in_addr source, std::uint16_t port, const std::optional<tls::Context>& tls);
   WatchConnection(const WatchConnection&) = delete;
   WatchConnection& operator=(const WatchConnection&) = delete;

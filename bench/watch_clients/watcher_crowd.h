@@ -45,7 +45,7 @@ class WatcherCrowd {
   void open_next_watch();
   void connect(std::size_t index);
   void advance(std::size_t index);
-  // Makes epoll report the events for which the connection waits. `operation` is that of epoll_ctl().
+  // Makes epoll report the events for which the connection waits. `operation` is passed to epoll_ctl().
   void register_socket(std::size_t index, int operation);
 
   const std::vector<std::uint16_t> ports_;
@@ -54,7 +54,7 @@ class WatcherCrowd {
   ResponseParser parser_;
   WatchTally tally_;
   std::deque<Watcher> watchers_;
-  std::size_t opened_ = 0;  // The number of watchers, from the first on, that have been opened.
+  std::size_t opened_ = 0;  // The first `opened_` elements of `watchers_` have been opened.
   std::vector<Slot> slots_;
   std::multimap<std::chrono::steady_clock::time_point, std::size_t> reconnect_times_;
   std::uint64_t failed_connections_ = 0;

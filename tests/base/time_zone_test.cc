@@ -25,7 +25,7 @@ TEST(TimeZone, KeepsNoMemoryForUnknownNames) {
   for (std::size_t number = 0; number < kNames; ++number) {
     ASSERT_FALSE(minute_of_day("Nowhere/" + std::to_string(number), 0).has_value());
   }
-  // The allowance covers the allocator's caches. Remembering a name would take more than 64 bytes.
+  // Allow 16 bytes per name for the allocator's caches. Storing a name would take more than 64 bytes.
   EXPECT_LT(::mallinfo2().uordblks, before_bytes + 16 * kNames);
 }
 

@@ -37,8 +37,8 @@ void SimulatedNode::with_service(const std::function<void(BlobService&)>& action
     return;
   }
   action(*service_);
-  // In a run with faults, the step is often delayed, so that further blobs join the batch or a crash loses
-  // it.
+  // In a run with faults, often delay the call of step() that writes the pending batch. More blobs can then
+  // join the batch, or a crash can lose the batch.
   const bool delays_step =
       cluster_.fault_percent > 0 && service_->is_collecting_writes() && cluster_.rng.chance(70);
   const Time next =

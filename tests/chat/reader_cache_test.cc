@@ -24,7 +24,7 @@ using testing::RandomWorkload;
 using testing::StatementTracer;
 using testing::User;
 
-// Encodes a message as an index into a list of messages, so that the tests can compare all of its fields.
+// Stores each message in a list and uses its index as the encoding, so that tests can compare all fields.
 class ListWriter : public MessageWriter {
  public:
   std::string encode(const Message& message, AccountId viewer) override {
@@ -186,7 +186,7 @@ class CacheModel {
     reader.begin();
     for (int i = 0; i < 6; ++i) {
       const Message& message = recent_message();
-      // `users_` also has ended sessions and deleted accounts.
+      // A random user from `users_` may have an ended session or a deleted account.
       const User user = pick(4) == 0 ? users_[pick(users_.size())] : user_for(message);
       MessageQuery query{.unread_only = pick(8) == 0,
                          .newest_first = pick(8) != 0,

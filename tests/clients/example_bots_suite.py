@@ -52,7 +52,7 @@ class ExampleBots(IntegrationTest):
             self.write("IntegrationService/SetBotRoom", self.ann, botId=bot, roomId=room)
         token = self.call("IntegrationService/CreateBotToken", self.ann, botId=bot)["token"]
         example = ExampleBot(folder, self.client_environment() | {"PARLEY_TOKEN": token})
-        # Without the variable, npm would ask its registry for a newer version of itself.
+        # npm_config_update_notifier=false keeps npm from asking its registry for a newer version of itself.
         self.run_client("env", f"--chdir={folder}", "npm_config_update_notifier=false", "sh", "-ec", example.build_script)
         self.addCleanup(example.kill)
         return example

@@ -376,7 +376,7 @@ TEST_F(DispatcherTest, LaggingSubscriptionsDoNotMakeAHookRepeatItsCalls) {
   const Positions saved = save();
   EXPECT_EQ(saved, (Positions{.shared = before, .lagging = {{hook, call}}}));
 
-  // The next leader saves before its head has reached the hook's position.
+  // The next leader saves the delivery positions before it has scanned as far as the hook's position.
   start(limits, saved);
   chat::ScanRequest short_scan = dispatcher.live_scan();
   short_scan.limits.max_messages = 1;

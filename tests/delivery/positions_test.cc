@@ -51,8 +51,8 @@ TEST(DeliveryPositions, DamagedBytesAreRejected) {
     EXPECT_FALSE(decode_positions(bytes.substr(0, size))) << "cut to " << size << " bytes";
   }
   EXPECT_FALSE(decode_positions(bytes + "x"));
-  // The offsets are those of the version byte, and of the most significant bytes of the shared position, of a
-  // list's length and of a time.
+  // Damage four bytes in turn: the version byte, and the most significant byte of each of the shared
+  // position, a list's length and a time.
   for (const std::size_t at : {std::size_t{0}, std::size_t{8}, std::size_t{12}, bytes.size() - 1}) {
     std::string damaged = bytes;
     damaged[at] = '\x7f';

@@ -170,7 +170,7 @@ class DeliverySimulation {
     }
   }
 
-  // The crowd hangs either from the start, or after some of its pushes have been delivered.
+  // Adds the crowd (see simulation.h). Its pushes hang from the start, or after some have been delivered.
   void add_crowd() {
     for (std::size_t i = 0; i < crowd_size_; ++i) {
       const chat::ReceiverId id = chat_.add_receiver(chat::ReceiverKind::push, chat::AccountId(1), "crowd");
@@ -223,7 +223,7 @@ class DeliverySimulation {
   }
 
   // The failover happens a moment later, so that it can fall between any two rounds. The old leader sometimes
-  // keeps running for a while, as one does that has not noticed yet that it was deposed.
+  // keeps running for a while, like a real leader that has not yet detected that it was deposed.
   void fail_over() {
     at(now_ms_ + between(0, 2 * limits_.save_interval_ms), [this] {
       ++result_.failovers;
@@ -554,7 +554,7 @@ class DeliverySimulation {
   std::size_t attempts_per_round_ = 100;
 
   std::int64_t now_ms_ = 0;
-  // By time. Events with the same time run in the order in which they were added.
+  // The pending events, keyed by time. Events with the same time run in the order in which they were added.
   std::multimap<std::int64_t, std::function<void()>> events_;
   std::uint64_t event_count_ = 0;
   bool is_finishing_ = false;
@@ -562,7 +562,7 @@ class DeliverySimulation {
   ModelChat chat_;
   std::string record_;  // The saved positions, encoded.
   std::map<chat::ReceiverId, SimulatedReceiver> receivers_;
-  std::list<SimulatedLeader> leaders_;  // Every leader so far. Events refer to them, so they never move.
+  std::list<SimulatedLeader> leaders_;  // Every leader so far. A list keeps events' references valid.
   SimulationResult result_;
 };
 

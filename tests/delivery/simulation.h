@@ -34,8 +34,8 @@ struct SimulationResult {
 };
 
 [[nodiscard]] SimulationResult simulate_delivery(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
-// Adds a *crowd*: more subscriptions at one origin than attempts may be in flight, which all begin to hang at
-// the same moment. The run has no failovers, so the delays of the healthy receivers are checked.
+// Adds a *crowd*: subscriptions at one origin that outnumber the limit on attempts in flight, and all begin
+// to hang at once. The run has no failovers, so the delays of the healthy receivers are checked.
 [[nodiscard]] SimulationResult simulate_hanging_crowd(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
 
 }  // namespace parley::delivery::testing

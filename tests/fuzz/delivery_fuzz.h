@@ -1,4 +1,4 @@
-// The fuzz targets for the stored and the user-chosen values that the delivery of pushes and calls reads.
+// The fuzz targets for the inputs of push and webhook delivery: stored records, and values that users choose.
 #pragma once
 
 #include <string_view>

@@ -46,7 +46,7 @@ class Incoming(HookTest):
     def test_alerts_and_idempotency_keys_survive_a_killed_leader(self) -> None:
         self.start_chat(3)
         _, token = self.create_incoming_hook()
-        # Alertmanager posts to the node that is most likely killed, so it must retry until that node is back.
+        # Alertmanager posts to the current leader. That node is probably the one killed below, which forces retries.
         alertmanager = self.start_alertmanager(token, wait_until(self.nodes.leader, "all nodes follow one leader"))
         self.assertEqual(self.post(token, {"text": "build 7 passed"}, idempotency_key="build 7"), OK)
         alertmanager.fire("Before1", "Before2")

@@ -64,7 +64,7 @@ class Device:
         return urllib.parse.urlsplit(self.endpoint).path
 
     def respond_with(self, *statuses: int, **headers: str) -> None:
-        """Sets the statuses of the next pushes. All later pushes are accepted."""
+        """Makes the service respond to the next pushes with these HTTP statuses. It accepts all later pushes."""
         named = {name.replace("_", "-"): value for name, value in headers.items()}
         self.service.request(f"{self.path}/script", [{"status": status, "headers": named} for status in statuses])
 

@@ -63,7 +63,7 @@ class Watchers(ProgramTest):
 
         with WatchClients(cluster, 1, connections=len(members)) as clients:
             opening = cost_per_watch(lambda: clients.open(members))
-            # The cheapest send is one that coincides with no heartbeat.
+            # Take the cheapest of ten sends, because a heartbeat during a send adds to the measured cost.
             delivery = min(cost_per_watch(lambda: (clients.send(members[0].room, 1), clients.wait())) for _ in range(10))
         print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}".format(*opening, *delivery))
         self.assertLess(opening[0], 180)

@@ -1,4 +1,4 @@
-// Tests how the nodes keep their recent deliveries, and how one node collects them from all.
+// Tests how each node records its recent deliveries, and how one node collects the records of all nodes.
 #include "operations/integrations/delivery_history.h"
 
 #include <gmock/gmock.h>

@@ -14,7 +14,7 @@
 namespace parley::operations {
 namespace {
 
-// The parts for delivery on one node.
+// One node's delivery task and the objects that the task depends on.
 struct DeliveringNode {
   DeliveringNode(ClusterAccess& cluster, ChatAccess& chat_access, outbound::ConcurrentSender& sender)
       : keys(cluster, {}, *web_push::Contact::parse("ann@example.org")),

@@ -28,7 +28,7 @@ class KeyStoreTest : public ::testing::Test {
         tls::store_ca(folder, [this] { return tls::CertificateAuthority::create({}, fake.now_unix_s()); }));
     return *tls::Keyring::open({.node = base::NodeId(1), .folder = folder}, fake.now_unix_s());
   }
-  // Returns the store of a process that has just started.
+  // Returns a new KeyStore, as a node has just after its process starts.
   KeyStore open(const std::shared_ptr<tls::Keyring>& keyring, const std::string& backup_key = {},
                 bool accepts_plaintext = false) {
     return {fake.node(1),

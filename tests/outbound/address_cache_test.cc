@@ -16,7 +16,7 @@ class AddressCacheTest : public ::testing::Test {
  public:
   using Addresses = AddressCache::Addresses;
 
-  // The lookup threads share this, because they can outlive the test.
+  // The lookup threads share ownership of the Resolver, because they can outlive the test.
   struct Resolver {
     std::mutex mutex;
     Addresses answer;

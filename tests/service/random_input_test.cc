@@ -134,8 +134,8 @@ FieldTexts create_integrations(Api& api, const User& admin, const std::string& n
   return texts;
 }
 
-// Returns the fields that the method's requests need besides those of fill_valid(). Checks that they suffice,
-// on objects of their own, because the request may delete them.
+// Returns the fields that the method's requests need besides those of fill_valid(). First checks that such a
+// request succeeds. The check uses a separate room, bot and hook, because the request may delete them.
 FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
                                 const Message& prototype) {
   if (!is_integration_method(method)) {

@@ -160,7 +160,7 @@ TEST_F(WebPushInterop, AddressRulesKeepAPushFromAPrivateAddress) {
   EXPECT_TRUE(pushes().empty());
 }
 
-// The remaining cases also show that the service's checks can fail.
+// The remaining cases also show that the push service really rejects invalid pushes.
 TEST_F(WebPushInterop, ServiceRejectsAnotherKey) {
   VapidSigner signer(VapidKey::generate(), contact_);
   EXPECT_EQ(send(build_request(subscription_, notification_, signer, now_unix_s_).value()).outcome,

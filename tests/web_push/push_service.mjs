@@ -161,6 +161,6 @@ const server = createSecureServer(options, async (request, response) => {
   }
   if (reply.status !== 0) response.writeHead(reply.status, reply.headers).end(JSON.stringify(reply.json));
 });
-// Otherwise the server could close an idle connection just as a slow test reuses it.
+// Disable the idle timeout, which could close a connection just as a slow test reuses it.
 server.keepAliveTimeout = 0;
 server.listen(0, '127.0.0.1', () => console.log(`listening on https://127.0.0.1:${server.address().port}`));

@@ -8,7 +8,7 @@ export class FakePushManager {
     return Promise.resolve(this.subscription);
   }
 
-  // Each new subscription has another endpoint, which ends in its number.
+  // Each new subscription gets a different endpoint, which ends in a sequence number.
   subscribe(options?: PushSubscriptionOptionsInit): Promise<PushSubscription> {
     if (this.behavior === 'hang') return new Promise(() => undefined);
     if (this.behavior === 'refuse' || this.subscription) return Promise.reject(new Error('refused'));

@@ -1,4 +1,4 @@
-// Tests of the notification that the service worker shows for a push, and of the icons that it and the manifest name.
+// Tests of the service worker's notification for a push, and of the icons in notifications and the manifest.
 import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';

@@ -8,7 +8,7 @@ import { BrowserSubscription } from '../src/model/integrations/browser_subscript
 import { FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
-// The cluster's side of Web Push, in front of a FakeCluster that serves all other methods.
+// Fakes the cluster's Web Push methods. A FakeCluster serves all other methods.
 class PushServer {
   readonly subscriptions = new Map<string, SubscribePushRequest>(); // By the session's authorization header.
   serverKey = 'a-_1';
@@ -57,7 +57,7 @@ async function openTab(): Promise<Tab> {
   return opened;
 }
 
-// Waits until the tab's subscriber has finished its work, and returns it.
+// Waits until the tab's push subscriber has finished its work, and returns that subscriber.
 async function settled(of = tab): Promise<Push> {
   const integrations = await of.app.integrations();
   if (!integrations.ok) throw new Error(integrations.message);

@@ -89,7 +89,7 @@ class IntegrationFixture : public TeamFixture {
   bool is_authenticated(const User& user) {
     return harness_.read().session(user.session).value().has_value();
   }
-  // Returns the newest entry of the audit log's category for admins' actions.
+  // Returns the newest audit log entry that records an admin's action.
   AuditEntry newest_audit_entry() { return harness_.read().audit_log(true, {}).value().items.at(0); }
   // Expects that the newest entry records an action of Ann at the position `at`.
   void expect_audited(Position at, AuditAction action, AccountId subject, std::uint64_t object = 0) {

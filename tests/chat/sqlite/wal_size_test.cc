@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kCheckpointThresholdBytes = 1'200'000;
-constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;  // With one transaction.
+constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;  // Plus one transaction.
 
 // A VFS that stalls each background checkpoint, as an overloaded disk would. The stall lasts until the WAL
 // has exceeded its bound, or for at most a second.

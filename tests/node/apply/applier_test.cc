@@ -428,7 +428,7 @@ TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
 }
 
 // A copy of the state advances only between transactions, so the Applier commits the open transaction early.
-// Each entry in the transaction delays that commit, so that the copy takes less of a busy node's time.
+// Each entry in the transaction postpones that commit, so that a busy node spends less time on copying.
 TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
   limits_.max_transaction_age = 1s;
   start(true, 0);

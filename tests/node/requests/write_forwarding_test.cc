@@ -363,8 +363,8 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
   EXPECT_EQ((*second)->error().reason, "REQUEST_ID_AHEAD");
 }
 
-// The attempt at the previous leader may have been within the rate limit, so the write must not be reported
-// as refused.
+// The new leader refuses the write because of the rate limit, but the previous leader may have accepted it.
+// The outcome must therefore be reported as unknown, not as refused.
 TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult limited = result(7);
   limited.verdict = chat::Verdict::rate_limited;

@@ -5,10 +5,10 @@
 
 failover: sends 10,000 notifying messages while the leader is killed 20 times. Fails if a notification is missing.
 latency: measures the time from a send to its push without faults. Fails if p99 is a second or more.
-cost: measures a send's CPU time without subscriptions, beside idle ones, and beside hanging ones. Fails if a send costs
-5% more than the baseline. The baseline is the build in the folder PARLEY_BASELINE, or else this build without
+cost: measures a send's CPU time with no subscriptions, with idle ones, and with ones whose pushes hang. Fails if a send
+costs 5% more than the baseline. The baseline is the build in the folder PARLEY_BASELINE, or else this build without
 subscriptions. Each condition has a cluster of its own. All clusters are loaded at the same time, so that changes in the
-machine's speed affect them alike, and at the same rate, so that their batches have the same size.
+machine's speed affect them alike. They are loaded at the same rate, so that their batches have the same size.
 
 Without an argument, all three parts run.
 """
@@ -107,7 +107,7 @@ class Push(PushTest):
         self.due += [((self.endpoints[user], f"c{message['conversationId']}"), int(message["id"]), sent_at_s) for user in notified]
 
     def direct_messages(self) -> list[Callable[[], Any]]:
-        """Returns a send from each sender to each subscriber, in random order.
+        """Returns one function for each pair of sender and subscriber, in random order. Each sends a direct message.
 
         Every message is alone in its conversation. It therefore needs a push of its own, and no later push can hide
         that one was skipped.
@@ -117,7 +117,7 @@ class Push(PushTest):
         return [lambda sender=sender, to=to: self.notify(sender, [to], f"hello {to.name}", recipient=to.name) for sender, to in pairs]
 
     def announcement(self) -> Callable[[], Any]:
-        """Returns a send that notifies all subscribers, in a room that is created for it."""
+        """Creates a room, and returns a function that sends a message there that notifies all subscribers."""
         owner = self.senders[0]
         room = create_room(self.nodes, f"news {random.getrandbits(64):x}", [owner, *self.subscribers])
         return lambda: self.notify(owner, self.subscribers, "@all news", roomId=room)
@@ -170,7 +170,7 @@ class Push(PushTest):
               f"notifications is missing, and {pushes - len(self.due):,} pushes were repeats; the longest delay was {max(self.delays_s()):.1f} s")
 
     def test_pushes_leave_within_a_second(self) -> None:
-        """The subscribers are offline and each conversation gets one message, so no push waits on purpose."""
+        """The subscribers are offline and each conversation gets one message, so the leader holds no push back."""
         self.start_with_accounts(self.sending_cluster(3, tls=False))
         self.subscribe_everyone()
         at_steady_rate(self.direct_messages()[:30 * SENDS_PER_S])
@@ -235,7 +235,7 @@ class Push(PushTest):
         rounds = [self.measure_round(list(clusters.values())) for _ in range(COST_ROUNDS)]
         self.assertEqual(max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids), SUBSCRIBERS)
 
-        # The verdict uses the totals, because a median could leave out the rounds in which the pushes time out.
+        # Pass or fail depends on the totals, because a median could leave out the rounds in which the pushes time out.
         print(f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):")
         costs_us = {}
         baseline = next(iter(clusters))

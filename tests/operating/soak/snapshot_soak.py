@@ -2,7 +2,7 @@
 """Measures how fast a fourth node downloads the state of a cluster, and how that affects other clients' sends.
 
 Each transfer is paired with a baseline under the same conditions: the same file is sent over loopback, hashed with
-SHA-256, written and synced. A transfer counts from the start of the sender's copy until the new node has opened the state.
+SHA-256, written and synced. A transfer is timed from the start of the sender's copy until the new node opens the state.
 
 quiet: no client sends. steady: clients send 1,000 messages a second. busy: 64 clients send as fast as they can.
 20ms, 80ms: like quiet, with that round-trip time to the new node. Without an argument, all parts run.

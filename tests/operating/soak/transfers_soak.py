@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures uploads and downloads on three nodes, each beside its baseline, and prints the medians of several rounds.
+"""Measures uploads and downloads on three nodes, compares each with a baseline, and prints the medians of all rounds.
 
     transfers_soak.py [MB [SMALL_FILES [ROUNDS]]]
 

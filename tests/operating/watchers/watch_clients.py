@@ -47,7 +47,7 @@ class WatchClients:
         self.process.communicate(timeout=TIMEOUT_S)
 
     def open(self, members: list[Member]) -> None:
-        """Opens a watch for each member, and waits until all are served. Their rooms must not have been sent to yet."""
+        """Opens a watch for each member, and waits until all are served. Their rooms must have no messages yet."""
         for member in members:
             self.watches[member.room] += 1
             self.senders.setdefault(member.room, member.token)

@@ -109,7 +109,7 @@ export interface IntegrationAdmin {
   rotateToken(botId: bigint, tokenId: bigint): Promise<Outcome<Secret>>;
   revokeToken(botId: bigint, tokenId: bigint): Promise<Outcome>;
   hooks(): Promise<Outcome<ListPage<Hook>>>;
-  // First creates the hook's bot, and adds that bot to the hook's room, if either is necessary.
+  // Creates a hook. If necessary, first creates the hook's bot and adds that bot to the hook's room.
   createHook(hook: HookSettings): Promise<Outcome<Secret>>;
   updateHook(
     hookId: bigint,

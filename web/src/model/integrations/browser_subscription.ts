@@ -11,7 +11,7 @@ const kNoResponse =
 const kRefused =
   "The browser couldn't subscribe at its push service. Private windows and some privacy settings prevent that.";
 
-// Its message is a sentence for the user.
+// A failure of the browser's PushManager. The error's message is a sentence that can be shown to the user.
 export class BrowserPushError extends Error {}
 
 // What the cluster needs to send pushes to a subscription. The keys are in base64url.

@@ -61,7 +61,7 @@ async function createHook(caller: FailoverCaller, hook: HookSettings): Promise<S
   const botId = existing?.id ?? (await createBot(caller, hook.bot));
   if (room && !existing?.rooms.some(({ id }) => id === room.id))
     await setBotRoom(caller, botId, room.id, true);
-  // The form keeps what was typed for another kind of hook, but the cluster refuses fields that do not fit the kind.
+  // Clear the fields of other kinds of hook. The form keeps their values, but the cluster would refuse them.
   const { secret, position } = await writeOnce(caller, methods.createHook, {
     kind: kHookKinds[kind],
     botId,

@@ -8,7 +8,7 @@ interface InstallPrompt extends Event {
 // Set while the browser lets the web app open its installation dialog. Only browsers based on Chromium do that.
 export const installPrompt = signal<InstallPrompt | undefined>(undefined);
 
-// The browser fires its event once, shortly after the page has loaded, so call this at startup.
+// Call this at startup, because the browser fires `beforeinstallprompt` only once, soon after the page loads.
 export function watchInstallPrompt(): void {
   addEventListener('beforeinstallprompt', (event) => {
     installPrompt.value = event as InstallPrompt;

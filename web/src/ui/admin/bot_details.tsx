@@ -21,7 +21,7 @@ export interface BotProps extends AdminProps {
   readonly hideTokens: (ids: readonly bigint[]) => void; // Removes a token that no longer works from the screen.
 }
 
-// Like useAction, but also reloads the bots. It does so after a failure too, whose outcome may be unknown.
+// Like useAction, but then reloads the bots. It reloads even after a failure, as the outcome may be unknown.
 function useBotAction({ reload }: BotProps) {
   const { run, problem } = useAction();
   const change = <T,>(act: () => Promise<Outcome<T>>, then?: (value: T) => void): void =>

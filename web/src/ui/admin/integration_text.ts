@@ -8,8 +8,8 @@ const kMaxRateLimit = 1_000_000;
 
 export const roomLabel = ({ name }: BotRoom): string => (name === '' ? 'a private room' : `#${name}`);
 
-// Returns the title of a hook's entry in the list, and the details below it. A room can have several hooks,
-// so the title is the description, or else contains the id. A slash command's name is unique by itself.
+// Returns the title of a hook's entry in the list, and the details below it. To tell a room's hooks apart,
+// the title has the name of a slash command, or else the hook's description, or else the hook's id.
 export function hookLabels({ id, kind, room, command, bot, description }: Hook): {
   title: string;
   details: string;

@@ -29,7 +29,7 @@ interface FieldsProps {
   readonly edit: (change: Partial<HookSettings>) => void;
 }
 
-// The fields of the hooks for which the cluster calls a URL.
+// The form fields that only outgoing hooks and slash commands have.
 function ReceiverFields({ hook, problems, edit }: FieldsProps) {
   return (
     <>

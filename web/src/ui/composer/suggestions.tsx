@@ -105,7 +105,7 @@ function suggestCommands(typed: string, commands: readonly SlashCommand[]): Sugg
     );
 }
 
-// Loads a conversation's slash commands. Returns none without a conversation, and if the call fails.
+// Loads a conversation's slash commands. Returns an empty list if there is no conversation or the call fails.
 function useSlashCommands(conversationId: bigint | undefined): readonly SlashCommand[] {
   const { app } = useView();
   const load = async (id: bigint) => {
