@@ -13,12 +13,12 @@
 #include "base/ensure.h"
 #include "chat/apply/command_executor.h"
 #include "chat/commands/command.h"
+#include "chat/integrity/change_recorder.h"
 #include "chat/integrity/state_hasher.h"
 #include "chat/sqlite/background_checkpoint.h"
 #include "chat/sqlite/checksum_vfs.h"
 #include "chat/sqlite/sqlite.h"
 #include "chat/sqlite/state_copy.h"
-#include "chat/tables/change_recorder.h"
 #include "chat/tables/schema.h"
 #include "chat/tables/store.h"
 

@@ -18,7 +18,7 @@ parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
   DEPENDS chat_test_harness fmt::fmt)
 parley_test(chat_reader_cache_test
-  SOURCES reader_cache_test.cc
+  SOURCES query/reader_cache_test.cc
   DEPENDS chat_test_harness)
 parley_test(chat_state_test
   SOURCES

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "chat/integrity/change_recorder.h"
 #include "chat/integrity/row_hash_scan.h"
 #include "chat/sqlite/sqlite.h"
-#include "chat/tables/change_recorder.h"
 #include "chat/tables/row_hash.h"
 #include "chat/tables/state_row.h"
 

@@ -1,4 +1,4 @@
-#include "chat/tables/change_recorder.h"
+#include "chat/integrity/change_recorder.h"
 
 #include <sqlite3.h>
 
