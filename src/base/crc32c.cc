@@ -70,7 +70,7 @@ std::uint64_t join_stripes(std::uint64_t first, std::uint64_t second) {
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view bytes, std::uint32_t crc) {
   std::uint64_t state = ~crc;
   while (bytes.size() >= 3 * kStripeBytes) {
-    const std::string_view stripes(bytes.data(), 3 * kStripeBytes);
+    const std::string_view stripes = bytes.substr(0, 3 * kStripeBytes);
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (std::size_t at = 0; at < kStripeBytes; at += 8) {
