@@ -126,10 +126,10 @@ void IntegrationClient::change_token() {
 void IntegrationClient::send_as_bot() {
   const chat::SessionHash token = rng_.coin() ? tokens_.back() : rng_.pick(tokens_);
   const bool works = expected_.working_tokens.contains(token);
-  const chat::SendMessage message{.request = new_request(),
-                                  .principal = {first_bot().id, token},
-                                  .body = works ? expect_new_message() : "sent with a former token",
-                                  .room = room_};
+  chat::SendMessage message{.request = new_request(),
+                            .principal = {first_bot().id, token},
+                            .body = works ? expect_new_message() : "sent with a former token",
+                            .room = room_};
   write_expecting(works ? chat::Verdict::done : chat::Verdict::session_ended, [message] { return message; });
 }
 
@@ -225,7 +225,7 @@ void IntegrationClient::send_post(const chat::PostHookMessage& post, chat::Verdi
 
 // Creates the subscription of the person's session, or gives that subscription a new endpoint.
 void IntegrationClient::subscribe() {
-  const chat::SubscribePush command{
+  chat::SubscribePush command{
       new_request(), person_, {.endpoint = fmt::format("https://push.invalid/{}", operation_number())}};
   if (!expected_.settings.is_push_enabled) {
     write_expecting(chat::Verdict::push_disabled, [command] { return command; });
