@@ -11,6 +11,8 @@ namespace {
 
 constexpr const char* kSubscriberName = "subscriber";
 constexpr const char* kHookRoomName = "hooks";
+constexpr const char* kPushOrigin = "https://push.invalid";
+constexpr const char* kHookOrigin = "https://hook.invalid";
 constexpr std::int32_t kComparedMessages = 50;
 
 }  // namespace
@@ -137,7 +139,7 @@ void IntegrationClient::create_hook(chat::HookKind kind) {
   const chat::Hook hook{.kind = kind,
                         .bot = first_bot().id,
                         .room = room_,
-                        .url = kind == chat::HookKind::incoming ? "" : "https://hook.invalid/",
+                        .url = kind == chat::HookKind::incoming ? "" : kHookOrigin,
                         .secret = {new_session().bytes}};
   write(chat::CreateHook{.request = new_request(),
                          .kind = kind,
@@ -226,7 +228,7 @@ void IntegrationClient::send_post(const chat::PostHookMessage& post, chat::Verdi
 // Creates the subscription of the person's session, or gives that subscription a new endpoint.
 void IntegrationClient::subscribe() {
   chat::SubscribePush command{
-      new_request(), person_, {.endpoint = fmt::format("https://push.invalid/{}", operation_number())}};
+      new_request(), person_, {.endpoint = fmt::format("{}/{}", kPushOrigin, operation_number())}};
   if (!expected_.settings.is_push_enabled) {
     write_expecting(chat::Verdict::push_disabled, [command] { return command; });
     return;
@@ -277,10 +279,11 @@ void IntegrationClient::change_settings() {
 std::vector<chat::Receiver> IntegrationClient::expected_receivers() const {
   std::vector<chat::Receiver> receivers;
   if (const auto& subscription = expected_.subscription) {
-    receivers.push_back({subscription->id, subscription->version, chat::ReceiverKind::push, person_.account});
+    receivers.push_back(
+        {subscription->id, subscription->version, chat::ReceiverKind::push, person_.account, kPushOrigin});
   }
   if (const chat::Hook& hook = expected_.hooks.back(); hook.kind == chat::HookKind::outgoing) {
-    receivers.push_back({hook.id, hook.version, chat::ReceiverKind::hook, hook.bot});
+    receivers.push_back({hook.id, hook.version, chat::ReceiverKind::hook, hook.bot, kHookOrigin});
   }
   std::ranges::sort(receivers, {}, &chat::Receiver::id);
   return receivers;
