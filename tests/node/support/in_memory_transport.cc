@@ -1,6 +1,7 @@
 #include "tests/node/support/in_memory_transport.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/ensure.h"
 #include "node/peer/peer_codec.h"
@@ -24,6 +25,8 @@ struct InMemoryPacket {
   std::shared_ptr<InMemoryEndpoint> from;
   Hello hello;        // Set in `dial`, `accept` and `hello` packets.
   std::string bytes;  // The encoded frame, or the reason in a `refuse` packet.
+  std::optional<Hello> accepted_hello =
+      std::nullopt;  // In an `accept` packet, the Hello of the `dial` packet.
 };
 
 // The queue of incoming packets for one process run of a node.
@@ -284,8 +287,11 @@ void InMemoryTransport::handle_packet(InMemoryPacket& packet) {
       }
       admitted_[packet.from] = {.member = packet.hello.self, .process_run_id = packet.hello.process_run_id};
       const std::scoped_lock lock(mutex_);
-      static_cast<void>(
-          deliver(packet.from, {.kind = PacketKind::accept, .from = {}, .hello = hello_, .bytes = {}}));
+      static_cast<void>(deliver(packet.from, {.kind = PacketKind::accept,
+                                              .from = {},
+                                              .hello = hello_,
+                                              .bytes = {},
+                                              .accepted_hello = packet.hello}));
       return;
     }
     case PacketKind::accept: {
@@ -298,6 +304,11 @@ void InMemoryTransport::handle_packet(InMemoryPacket& packet) {
           return;
         }
         links_[packet.hello.self.id] = {packet.from, packet.hello.self};
+        // set_hello() reaches only established links, so send a Hello that has changed since the dial.
+        if (packet.accepted_hello != hello_) {
+          static_cast<void>(
+              deliver(packet.from, {.kind = PacketKind::hello, .from = {}, .hello = hello_, .bytes = {}}));
+        }
       }
       handler_->on_link_up({.member = packet.hello.self, .process_run_id = packet.hello.process_run_id});
       return;
