@@ -33,8 +33,8 @@ constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // Once SQLite's WAL is this many times larger than the checkpoint threshold, no further entry is applied
 // until the WAL has been checkpointed and emptied. This bounds the WAL's size.
 constexpr int kBlockingCheckpointFactor = 4;
-// A checkpoint that could not restart SQLite's WAL is retried once the WAL has grown by the checkpoint
-// threshold divided by this value.
+// Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again after the
+// WAL has grown by (checkpoint threshold / kCheckpointRetryDivisor) bytes.
 constexpr int kCheckpointRetryDivisor = 4;
 // SQLite cannot restart a WAL that is being read, and with overlapping reads that may always be the case. A
 // checkpoint therefore waits for the reads in progress. The short wait is enough for ordinary reads. A

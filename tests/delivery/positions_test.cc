@@ -51,8 +51,8 @@ TEST(DeliveryPositions, DamagedBytesAreRejected) {
     EXPECT_FALSE(decode_positions(bytes.substr(0, size))) << "cut to " << size << " bytes";
   }
   EXPECT_FALSE(decode_positions(bytes + "x"));
-  // Damage four bytes in turn: the version byte, and the most significant byte of each of the shared
-  // position, a list's length and a time.
+  // Each iteration damages one byte. The offsets are those of the version, and of the highest bytes of three
+  // numbers: the shared position, the length of a list, and a time.
   for (const std::size_t at : {std::size_t{0}, std::size_t{8}, std::size_t{12}, bytes.size() - 1}) {
     std::string damaged = bytes;
     damaged[at] = '\x7f';
