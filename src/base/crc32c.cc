@@ -37,12 +37,13 @@ constexpr Tables make_tables() {
 constexpr Tables kTables = make_tables();
 
 #if defined(__x86_64__)
-// The CRC instruction takes three cycles, but the processor can start one in every cycle. Long inputs are
-// therefore processed as three independent stripes at a time. Three stripes nearly fill a page of 4 KiB.
+// The CRC instruction takes three cycles, but the processor can start one in every cycle if they are
+// independent. A long input is therefore cut into stripes of this size. The CRCs of three stripes are
+// computed together, and then combined. Three stripes nearly fill a page of 4 KiB.
 constexpr std::size_t kStripeBytes = 1360;
 
-// tables[k][b] is the CRC state that results from processing kStripeBytes zero bytes, starting from a state
-// whose byte k is b and whose other bytes are zero.
+// join_stripes() uses these tables to advance a CRC state over kStripeBytes zero bytes in four lookups.
+// tables[k][b] is the result for the state whose byte k is b and whose other bytes are zero.
 using StripeTables = std::array<std::array<std::uint32_t, 256>, 4>;
 
 // A CRC is linear, so the entry for a byte is the XOR of the entries for its bits.
@@ -60,7 +61,8 @@ constexpr StripeTables make_stripe_tables() {
 
 constexpr StripeTables kStripeTables = make_stripe_tables();
 
-// Returns the state after two consecutive stripes. `second` must have been computed from a state of zero.
+// Combines the CRC states of two consecutive stripes into the state after both. `second` must have been
+// computed from an initial state of zero.
 std::uint64_t join_stripes(std::uint64_t first, std::uint64_t second) {
   for (std::size_t k = 0; k < kStripeTables.size(); ++k)
     second ^= kStripeTables[k][(first >> (8 * k)) & 0xff];

@@ -17,9 +17,10 @@ std::filesystem::path time_zone_folder() {
   return folder != nullptr && *folder != '\0' ? folder : "/usr/share/zoneinfo";
 }
 
-// Users choose the name, so only the plain name of a file in the database may reach Abseil. Abseil would open
-// any other path too. It also keeps every name that it was given until the process ends, with about 50 KB of
-// data for each spelling of a zone, such as "Europe//Berlin".
+// Returns whether `zone` is the plain name of a file in the time zone database. Users choose the name, so it
+// must pass this check before Abseil gets it, for two reasons. Abseil would open any path as a file. It also
+// caches every name until the process ends, with about 50 KB for a valid zone, so variants such as
+// "Europe//Berlin" could use up the memory.
 bool is_in_time_zone_database(const std::string& zone) {
   const bool is_plain_name = !zone.starts_with('/') && !zone.contains("//") &&
                              zone.find_first_of(std::string_view(".:\0", 3)) == std::string::npos;

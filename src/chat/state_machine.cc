@@ -36,9 +36,10 @@ constexpr int kBlockingCheckpointFactor = 4;
 // Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again after the
 // WAL has grown by (checkpoint threshold / kCheckpointRetryDivisor) bytes.
 constexpr int kCheckpointRetryDivisor = 4;
-// SQLite cannot restart a WAL that is being read, and with overlapping reads that may always be the case. A
-// checkpoint therefore waits for the reads in progress. The short wait is enough for ordinary reads. A
-// blocking checkpoint uses the long wait, which is enough for all but the slowest searches.
+// How long a checkpoint waits for the reads in progress. SQLite cannot restart a WAL that is being read, so
+// without a wait, overlapping reads could prevent the restart forever. The short wait is enough for ordinary
+// reads. The long wait applies once the WAL has reached the size that kBlockingCheckpointFactor sets, and is
+// enough for all but the slowest searches.
 constexpr int kShortReaderWait_ms = 20;
 constexpr int kLongReaderWait_ms = 1'000;
 
@@ -231,8 +232,9 @@ struct StateMachine::State {
     if (code == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE) {
       on_wal_restarted();
     }
-    // SQLITE_BUSY with all frames copied means only that a reader keeps the WAL from restarting. The numbers
-    // are negative if the checkpoint could not run at all.
+    // Judge the result by the frame counts, because SQLite also returns SQLITE_BUSY if it has copied all
+    // frames and a reader only keeps the WAL from restarting. The counts are negative if the checkpoint could
+    // not run at all.
     if (frames < 0 || frames != copied_frames) {
       return false;
     }

@@ -52,7 +52,8 @@ class AttemptScheduler {
   // Returns the candidate whose attempt should start now, or nullopt if the limits allow none.
   [[nodiscard]] std::optional<chat::ReceiverId> next() const;
 
-  // Both calls for one attempt must name the same group.
+  // Pass the same group to both functions for one attempt, even if the attempt's outcome has moved the
+  // receiver to another group.
   void on_attempt_started(const ReceiverGroup& group);
   void on_attempt_ended(const ReceiverGroup& group);
 
@@ -61,8 +62,9 @@ class AttemptScheduler {
     std::set<Rank> candidates;
     std::size_t in_flight = 0;
   };
-  // Maps the rank of each group's first candidate to the number of attempts that the group has in flight.
-  // There is one such map for each Responsiveness.
+  // Lets next() find the best candidate without visiting every group. The map has one entry for each group
+  // with candidates. The key is the group's lowest rank, and the value is the group's number of attempts in
+  // flight. There is one such map for each Responsiveness.
   using FirstCandidates = std::map<Rank, std::size_t>;
 
   // Calls `change` with the group's state, and updates `first_candidates_`.

@@ -51,8 +51,9 @@ Limits within_record_size(Limits limits) {
 // Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` so that no omitted
 // receiver is behind it. The next leader may then repeat deliveries to those receivers, but skips none.
 //
-// Hooks are listed first, even those that are up to date. Otherwise the outage of a large push service would
-// make the next leader repeat a day of slash commands. Subscriptions come next, the farthest behind first.
+// Hooks are listed first, even those that are up to date, so that they keep their own positions. The outage
+// of a large push service can lower `record.shared` by a day, and an unlisted hook would then get a day of
+// calls again after a failover. Subscriptions come next, the farthest behind first.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

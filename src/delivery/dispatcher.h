@@ -63,7 +63,8 @@ class Dispatcher {
  private:
   using TimeKey = std::pair<std::int64_t, chat::ReceiverId>;
 
-  // A receiver's queue, and the keys under which the receiver is in `waiting_`, `ready_` and `expiring_`.
+  // A receiver's queue, and copies of the receiver's current entries in `waiting_`, `ready_` and `expiring_`.
+  // schedule() needs the copies to remove those entries.
   struct Slot {
     ReceiverQueue queue;
     std::optional<TimeKey> waiting;
@@ -74,8 +75,9 @@ class Dispatcher {
     chat::ReceiverId receiver;
     ReceiverGroup group;  // The receiver's group when the attempt began.
   };
-  // The most urgent kind of progress that has not been saved yet. If a notice has finished, the positions are
-  // saved after `save_interval_ms`. If only the scan has advanced, after the longer `idle_save_interval_ms`.
+  // Says what has changed since the delivery positions were last saved, which determines when the next save
+  // is due. If a notice has finished, the save is due after `save_interval_ms`. If only the scan has
+  // advanced, it is due after the longer `idle_save_interval_ms`.
   enum class Unsaved : std::uint8_t { nothing, scanned_messages, finished_notices };
 
   void set_time(Now now);

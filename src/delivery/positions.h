@@ -35,7 +35,8 @@ struct Positions {
   };
 
   base::Position shared;  // The delivery position of every receiver that is not in `lagging`.
-  // The receivers whose delivery position is lower than `shared`, and the hooks whose position is higher.
+  // The receivers with a position of their own: those that are behind `shared`, and also the hooks that are
+  // ahead of it. A hook can be ahead if `shared` was lowered because this list was full.
   std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
   // The number of messages that all leaders so far have dropped because of their age, and the time of the

@@ -105,10 +105,12 @@ base::Position ReceiverQueue::taken_through(const chat::Notice& notice) const {
   return position;
 }
 
-// Appends the notice, and then merges the entries that have the same subject, where possible. Older entries
-// may merge with each other too, if their read waits have ended since they were added.
+// Appends the notice, and then merges the entries with the notice's subject whose read waits end at the same
+// time or have both ended. Two older entries can therefore merge too, although they could not when they were
+// added.
 bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
-  // A full queue briefly holds one extra entry. Reserve space for it, so that the vector does not double.
+  // The notice is appended before merging, so a full queue briefly holds one extra entry. Reserve exactly
+  // that much, because push_back() would double the vector's memory.
   if (entries_.size() == capacity()) {
     entries_.reserve(capacity() + 1);
   }

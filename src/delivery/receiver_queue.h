@@ -58,8 +58,9 @@ class ReceiverQueue {
   // Returns whether any notice was finished or set aside, so that the delivery position may have advanced.
   [[nodiscard]] bool end_attempt(const AttemptEnd& end, std::int64_t now_ms);
 
-  // Returns the time of the newest send or edit in the next notice to expire. The notice expires
-  // `lifetime_ms` after that time. Ignores the notices in flight, and returns nullopt if there are no others.
+  // Finds the notice that will expire first, and returns the time of its newest send or edit. The notice
+  // expires `lifetime_ms` after that time. Ignores the notices in flight, and returns nullopt if there are no
+  // others.
   [[nodiscard]] std::optional<std::int64_t> next_to_expire_unix_ms() const;
   // Drops the notices that are too old and are not in flight. Returns the number of their messages.
   [[nodiscard]] std::uint64_t drop_expired(Now now);

@@ -10,8 +10,9 @@
 
 namespace parley::web_push {
 
-// These limits apply to a value's size in JSON, where a quotation mark, for example, takes two bytes. Even if
-// all three values reach their limits, the start of the body still fits within either SizeLimit.
+// The limits for a notification's title, URL and tag. They apply to the size in JSON, where a quotation mark,
+// for example, takes two bytes. Even if all three values reach their limits, a push with either SizeLimit has
+// space left for the start of the body.
 inline constexpr std::size_t kMaxTitleBytes = 200;
 inline constexpr std::size_t kMaxNavigateBytes = 512;
 inline constexpr std::size_t kMaxTagBytes = 64;
@@ -29,8 +30,8 @@ enum class SizeLimit : std::uint8_t {
   reduced,  // For the retry after a push service has rejected a push as too large.
 };
 
-// Returns the most bytes that a push may have after encryption. Mozilla's bridge to Android needs fewer than
-// 2,744, which is the lowest known limit of any push service.
+// Returns the most bytes that a push may have after encryption. The normal limit is the lowest known limit of
+// any push service: Mozilla's service can forward a push to Android only if it has fewer than 2,744 bytes.
 [[nodiscard]] constexpr std::size_t max_push_bytes(SizeLimit limit) {
   return limit == SizeLimit::normal ? 2'743 : 1'024;
 }

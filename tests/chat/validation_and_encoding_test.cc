@@ -162,7 +162,8 @@ TEST(Tokens, OnlyUnmodifiedTokensOfThisClusterAreAccepted) {
   EXPECT_NE(make_token(key, random).hash, token.hash);
 }
 
-// A lenient decoder would read the changed byte as "_", and accept the token.
+// The test replaces a "_" in each token with a non-ASCII byte. libsodium 1.0.18 decodes such a byte as "_",
+// so without Parley's own check, the changed token would be accepted.
 TEST(Tokens, AByteOutsideAsciiIsNotADigit) {
   const auto with_high_byte = [](std::string token) { return token.replace(token.find('_'), 1, "\xc3"); };
   const TokenKey key = derive_token_key("seed");

@@ -170,7 +170,8 @@ class DeliverySimulation {
     }
   }
 
-  // Adds the crowd (see simulation.h). Its pushes hang from the start, or after some have been delivered.
+  // Adds the crowd: the many subscriptions at one origin that all begin to hang at once. They hang either
+  // from the start of the run, or from a random later time.
   void add_crowd() {
     for (std::size_t i = 0; i < crowd_size_; ++i) {
       const chat::ReceiverId id = chat_.add_receiver(chat::ReceiverKind::push, chat::AccountId(1), "crowd");
@@ -222,8 +223,8 @@ class DeliverySimulation {
     }
   }
 
-  // The failover happens a moment later, so that it can fall between any two rounds. The old leader sometimes
-  // keeps running for a while, like a real leader that has not yet detected that it was deposed.
+  // Schedules a failover after a random delay, so that it can fall between any two rounds. The old leader
+  // sometimes keeps running for a while, like a real leader that has not yet detected that it was deposed.
   void fail_over() {
     at(now_ms_ + between(0, 2 * limits_.save_interval_ms), [this] {
       ++result_.failovers;

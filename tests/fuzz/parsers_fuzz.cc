@@ -101,7 +101,8 @@ void fuzz_http(std::string_view bytes) {
     progress = reader.feed(bytes);
     bytes.remove_prefix(progress.consumed_bytes);
   } while (!progress.rejection && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
-  std::ignore = reader.path();  // A connection also reads the path of a request that it rejects.
+  // A real connection calls path() even for a request that it rejects, so that call must be safe too.
+  std::ignore = reader.path();
   if (!progress.is_done || progress.rejection) {
     return;
   }

@@ -298,7 +298,9 @@ class HookUrlWithOwnWorkers : public HookUrl {
       std::make_shared<gateway::IncomingHooks>(*api_.service, api_.node, loop_, workers_, limits_);
 };
 
-// A 503 makes the sender post again. That is harmless only if no attempt can have posted the message.
+// A 503 makes the sender post again, which is harmless only if no attempt can have posted the message. So
+// while the workers' queue is full, a new post gets a 503, but a post whose outcome is unknown keeps
+// retrying.
 TEST_F(HookUrlWithOwnWorkers, FullWorkersRefuseANewPostButNotOneThatMayHaveBeenPosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();

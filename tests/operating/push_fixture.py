@@ -32,7 +32,7 @@ def message_id_of(push: Any) -> int:
 
 
 class PushService:
-    """A connection to the push service. Threads that use it take turns."""
+    """A connection to the push service. It is thread-safe, and sends one request at a time."""
 
     def __init__(self, origin: str, tls: ssl.SSLContext) -> None:
         self.connection = http.client.HTTPSConnection(urllib.parse.urlsplit(origin).netloc, timeout=TIMEOUT_S, context=tls)

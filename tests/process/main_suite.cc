@@ -149,8 +149,8 @@ std::string wait_for_push_key(ApiUnderTest& api, const TestUser& user) {
   return response.server_key();
 }
 
-// Tests a bot and its token. The methods that return a secret have no request id, so this test and the next
-// one call them without ScriptedCalls, which would send them twice.
+// Tests a bot and its token. ScriptedCalls sends each write twice, but the methods that return a secret have
+// no request id, and would take effect twice. This test and the next therefore call those methods directly.
 TEST_P(MainSuite, BotsAndTokens) {
   TestUser admin(context_, kAdminName);
   PARLEY_ASSERT_OK(admin.log_in());
@@ -214,8 +214,9 @@ TEST_P(MainSuite, HooksAndRateLimits) {
                "^messages . id: $first .*disk full");
 }
 
-// Nobody sends a message to the subscriber, so the nodes never request the endpoint. The suites in
-// tests/operating cover the delivery of pushes, and the command EndReceiver, which only a delivery proposes.
+// Nobody sends a message to the subscriber, so the nodes never contact the subscription's endpoint. The
+// suites in tests/operating test the delivery of pushes. They also test EndReceiver, because a node proposes
+// that command only after an attempt at a delivery.
 TEST_P(MainSuite, PushSubscriptions) {
   TestUser admin(context_, kAdminName);
   TestUser ann(context_, prefix_ + "push.ann");

@@ -134,8 +134,9 @@ FieldTexts create_integrations(Api& api, const User& admin, const std::string& n
   return texts;
 }
 
-// Returns the fields that the method's requests need besides those of fill_valid(). First checks that such a
-// request succeeds. The check uses a separate room, bot and hook, because the request may delete them.
+// Returns the fields that a valid request for this method needs besides those that fill_valid() sets, such as
+// the id of an existing bot. First checks that a request with such fields succeeds. That request may delete
+// its room, bot or hook, so the check creates its own.
 FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
                                 const Message& prototype) {
   if (!is_integration_method(method)) {

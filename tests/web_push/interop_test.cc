@@ -160,7 +160,8 @@ TEST_F(WebPushInterop, AddressRulesKeepAPushFromAPrivateAddress) {
   EXPECT_TRUE(pushes().empty());
 }
 
-// The remaining cases also show that the push service really rejects invalid pushes.
+// The tests from here on send invalid pushes. They also prove that the test's push service does not simply
+// accept every push.
 TEST_F(WebPushInterop, ServiceRejectsAnotherKey) {
   VapidSigner signer(VapidKey::generate(), contact_);
   EXPECT_EQ(send(build_request(subscription_, notification_, signer, now_unix_s_).value()).outcome,

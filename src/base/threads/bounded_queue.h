@@ -127,7 +127,8 @@ class BoundedQueue {
       has_more = !items_.empty();
     }
     if (has_more) {
-      not_empty_.notify_one();  // try_push_some() may have woken only this consumer.
+      // try_push_some() wakes only one consumer for many items, so wake another one for the remaining items.
+      not_empty_.notify_one();
     }
     not_full_.notify_all();
     return taken;

@@ -5,9 +5,9 @@
 namespace parley::chat {
 namespace {
 
-// Returns true if nothing that a Reader keeps between read snapshots depends on the table. Only tables that
-// change often need to be listed. `file` is among them because a message with files is never cached, and
-// `seat` because memberships are always read from SQLite.
+// Returns true if no cache of a Reader depends on the table. Omitting such a table is safe, but each change
+// to it then clears all caches, so list the tables that change often. `file` is listed because a message with
+// files is never cached, and `seat` because room memberships are always read from SQLite.
 bool is_irrelevant_to_caches(ReplicatedTable table) {
   using enum ReplicatedTable;
   switch (table) {
@@ -51,8 +51,8 @@ void ChangeRecorder::record(ReplicatedTable table, int operation) {
   if (!journal_ || changes_.invalidates_everything || is_irrelevant_to_caches(table)) {
     return;
   }
-  // A cached message contains data of its accounts and of its conversation or room. It cannot depend on a new
-  // row of those tables, because ids are never reused.
+  // A cached message includes data from the rows of its accounts and of its conversation or room, so updating
+  // or deleting such a row can make the message stale. Inserting a row cannot, because ids are never reused.
   const bool may_change_messages = operation != SQLITE_INSERT;
   switch (table) {
     case ReplicatedTable::message:

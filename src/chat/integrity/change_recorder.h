@@ -1,6 +1,7 @@
 // ChangeRecorder collects the changes of the open transaction for the ChangeJournal. It learns of them from
-// SQLite's preupdate hook, which reports every changed row, so no command can change a row unnoticed. A
-// change invalidates all cached rows, unless this class knows which of them depend on the changed table.
+// SQLite's preupdate hook, which reports every changed row, so no command can change a row unnoticed. For the
+// tables that this class knows, it records which cached rows a change affects. A change to any other table
+// invalidates all cached rows.
 //
 // Private to src/chat. Used only on the apply thread.
 #pragma once
@@ -33,7 +34,8 @@ class ChangeRecorder {
 
   void record_message(int operation);
   void record_row_of_message(int operation);
-  // These functions read the row that the hook is reporting. A failure invalidates all cached rows.
+  // These functions read from the row that the preupdate hook is reporting. If SQLite cannot provide a value,
+  // they mark the transaction as invalidating all cached rows.
   [[nodiscard]] std::uint64_t column(Version version, int index);
   [[nodiscard]] MessageLocation location(Version version);
 

@@ -1,9 +1,10 @@
-// BoundedCache is an approximate LRU cache whose entries weigh at most about 2 × `limit` in total. By
-// default, each entry weighs 1. Private to src/chat. Not thread-safe.
+// BoundedCache is an approximate LRU cache. Each entry has a weight, which is 1 by default, and the total
+// weight is at most about 2 × `limit`. Private to src/chat. Not thread-safe.
 //
-// New and recently used entries are in the young generation. When that generation is full, it replaces the
-// old generation, whose entries are dropped. The cache only holds copies of database rows, so its owner must
-// clear it when a rollback makes the copies invalid.
+// The cache consists of two maps, called generations. New and recently used entries are in the young
+// generation. When its weight reaches `limit`, it replaces the old generation, whose entries are dropped. The
+// cache only holds copies of database rows, so its owner must clear it when a rollback makes the copies
+// invalid.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

@@ -49,9 +49,9 @@ Notice part_after(const Notice& notice, Position position) {
       id = MessageId();
     }
   }
-  // If `newest` is no longer full, it lists all messages after `position`, so the count is exact. Otherwise
-  // there may be more such messages than it lists. Only the notice's first message is then known to be
-  // excluded, so use the old count minus one as an upper bound.
+  // If the loop has removed an id, `newest` lists all messages after `position`, so `listed` is the exact
+  // count. Otherwise an unknown number of unlisted messages may follow `position` too. Only the notice's
+  // first message is certain not to follow it, so use the old count minus one as an upper bound.
   part.count = listed == part.newest.size() ? std::max(listed, notice.count - 1) : listed;
   if (part.count == 1) {
     part.first_unix_ms = part.last_unix_ms;

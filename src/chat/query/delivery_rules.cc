@@ -77,7 +77,8 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
     }
   }
   if (rows.empty()) {
-    // Every thread reply has a row of details. These messages have no such rows, so none is a thread reply.
+    // Skip the query for thread replies. Every thread reply has a row in the table `detail`, and none of
+    // these messages has one.
     return messages;
   }
   for (const DeliveryQueries::ThreadReply& reply :

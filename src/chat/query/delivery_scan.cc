@@ -23,8 +23,9 @@ Notice notice_of_send(const MessageFacts& message) {
           .newest = {message.location.id}};
 }
 
-// Lists one room's messages in one scan. The notices for members who are notified of all messages are built
-// from this list, in time roughly proportional to (messages + members) instead of (messages * members).
+// Holds the messages that one scan has found in one room, and builds the notices for the members who are
+// notified of all messages. Sharing this list makes the time roughly proportional to (messages + members)
+// instead of (messages * members).
 class RoomMessageList {
  public:
   // The messages must be added in order of id, and must outlive the list.

@@ -43,7 +43,8 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
   if (message.details) {
     entry.conditions = std::make_unique<const Conditions>(conditions_of(*message.details, store));
   }
-  // If the viewer does not meet the conditions, the encoding is specific to that viewer, so do not cache it.
+  // Do not cache the encoding if this viewer has reacted to the message or may not see a quoted message,
+  // because other viewers would need a different encoding.
   if (!entry.conditions || are_met(*entry.conditions, store, viewer)) {
     entries_.put(id, std::move(entry));
   }
@@ -66,7 +67,9 @@ bool EncodedMessageCache::are_met(const Conditions& conditions, Store& store, Ac
          std::ranges::all_of(conditions.quoted, is_unchanged_and_visible);
 }
 
-// Also adds the quoted messages to `quoted_`, from which invalidate() removes them when they change.
+// Returns the conditions under which a message with these details may be served from the cache. Also adds the
+// messages that it quotes to `quoted_`. invalidate() removes a message from there when it changes, which
+// makes are_met() fail for every cached message that quotes it.
 EncodedMessageCache::Conditions EncodedMessageCache::conditions_of(const MessageDetails& details,
                                                                    Store& store) {
   Conditions conditions{.encoded_at = store.state_row.applied};
@@ -76,7 +79,8 @@ EncodedMessageCache::Conditions EncodedMessageCache::conditions_of(const Message
   }
   for (const MessageId id :
        {details.reply_to.id, details.thread ? details.thread->last_reply.id : MessageId()}) {
-    // The quote of a deleted message is the same for all viewers, and never changes again.
+    // A quote of a deleted message needs no condition, because it is the same for all viewers and never
+    // changes again.
     const auto location = id.is_none() ? std::nullopt : store.messages.location(id);
     if (!location) {
       continue;

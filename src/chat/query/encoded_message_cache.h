@@ -2,9 +2,9 @@
 // (docs/state-machine.md, "The caches of readers"). It does not decide who may see a message: its caller
 // selects the messages.
 //
-// A message looks different to three kinds of viewers. Its author also gets the request id, which is stored
-// apart from the encoding. The cache is bypassed for an account that has reacted to the message, and for an
-// account that may not see a quoted message.
+// Three kinds of viewer need something other than the shared encoding. The author also gets the message's
+// request id, so the cache stores that id separately. An account that has reacted to the message, or that may
+// not see a message that it quotes, gets a newly built encoding.
 //
 // Private to src/chat. Not thread-safe.
 #pragma once

@@ -13,9 +13,11 @@ class MessageWriter {
  public:
   virtual ~MessageWriter() = default;
 
-  // Returns the encoding of `message`, whose request id is empty. The Reader caches the result and uses it
-  // for other viewers, and for other writers. The result may therefore depend on `viewer` only if `viewer`
-  // has reacted to the message, and all writers that are used with one Reader must encode alike.
+  // Returns the encoding of `message`. The Reader has cleared the message's request id, and passes it to
+  // add() instead.
+  //
+  // The Reader caches the result, and reuses it for every viewer who has not reacted to the message. So the
+  // result must be the same for all those viewers, and for all writers that are used with one Reader.
   [[nodiscard]] virtual std::string encode(const Message& message, AccountId viewer) = 0;
   // Adds the next message to the page. `encoded` is a result of encode(). `request_id` is empty unless the
   // viewer is the message's author.

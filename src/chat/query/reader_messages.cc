@@ -100,7 +100,8 @@ base::Result<MessagePage> Reader::messages(AccountId caller, const MessageQuery&
 base::Result<MessagePage> Reader::write_messages(AccountId caller, const MessageQuery& query,
                                                  MessageWriter& writer) {
   using enum EncodedMessageCache::OnMiss;
-  // A client that pages through a long history must not evict the newest messages of all conversations.
+  // Add only the messages of a first page to the cache. Otherwise a client that pages through a long history
+  // would evict the newest messages of all conversations.
   const auto on_miss = query.page.page_token.empty() ? add : bypass;
   return state_->list_messages(caller, query, [&](MessageId id) {
     return state_->encoded_messages.write(state_->store, id, caller, on_miss, writer);

@@ -73,8 +73,8 @@ struct Reader::State {
     });
   }
 
-  // Runs a query for one page of messages. `take(id)` must add that message to the page and return its size.
-  // The result has no items. Defined in reader_messages.cc.
+  // Selects one page of messages, and calls `take(id)` for each. `take` must output the message and return
+  // its size in bytes. The returned page's `items` stays empty. Defined in reader_messages.cc.
   template <class Take>
   base::Result<MessagePage> list_messages(AccountId caller, const MessageQuery& request, Take take);
 

@@ -15,7 +15,8 @@ namespace {
 // How often the task checks whether this node leads, and whether new entries have been applied.
 constexpr std::chrono::milliseconds kDeliveryPoll{200};
 constexpr std::chrono::milliseconds kRehearsalPoll{1'000};
-// Each scan forces an SQLite commit, so the limit is high enough that one scan suffices even in a busy chat.
+// Each scan makes the apply thread commit its transaction early, which slows down sends. This limit is
+// therefore high enough that a single scan reaches the newest entry even in a busy chat.
 constexpr std::size_t kMaxMessagesPerLiveScan = 10'000;
 constexpr std::int64_t kScanRetry_ms = 1'000;
 constexpr std::int64_t kStatsInterval_ms = 500;
@@ -133,8 +134,9 @@ std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeSt
   if (term.next_live_scan_ms > now.steady_ms) {
     wait_ms = std::min(wait_ms, term.next_live_scan_ms - now.steady_ms);
   }
-  // Work that becomes due later waits for the next poll. All retries that are due by then run in one round
-  // and share one read of the state, however many receivers are failing.
+  // Skip the wait if the dispatcher has work that is due already. Do not shorten the wait for work that
+  // becomes due later. All retries that are due by the next poll then run in one round and share one read of
+  // the state, however many receivers are failing.
   if (const auto due_ms = term.dispatcher.next_due_steady_ms(); due_ms && *due_ms <= now.steady_ms) {
     wait_ms = 0;
   }

@@ -164,7 +164,7 @@ base::Result<void> KeyStore::write(const IntegrationKeys& keys, base::Position v
 
 base::Result<KeysPtr> KeyStore::create(base::Position version) {
   const auto written = write(*IntegrationKeys::generate(contact_), version);
-  // Whatever the write's outcome, only the keys in the record count: another node may have stored its own.
+  // Read the keys back whatever the write's outcome, because another node may have stored its own keys first.
   const auto stored = read(node::ReadMode::linearizable);
   if (!stored) {
     return std::unexpected(stored.error());

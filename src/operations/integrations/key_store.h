@@ -59,7 +59,8 @@ class KeyStore final : public Task {
     base::Position version;
     bool is_from_copy = false;  // The record cannot be decrypted, and `keys` came from the restore copy.
   };
-  // The result of the last attempt to decrypt the restore copy, which is too slow to repeat for each call.
+  // Caches the result of the last attempt to decrypt the restore copy, because that decryption is too slow to
+  // repeat for each call.
   struct OpenedCopy {
     std::string sealed;
     std::string backup_key;

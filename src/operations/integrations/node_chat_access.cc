@@ -25,9 +25,10 @@ void write_with_new_id(node::ChatNode& node, Command command, std::int64_t reque
   node.write(std::move(command), std::chrono::steady_clock::now() + kWriteTimeout, std::move(done));
 }
 
-// A request id contains the time of its creation. After a clock has jumped, the state machine may refuse the
-// id and return an acceptable time. This function then retries once, with a new id that contains that time.
-// Applying `command` twice must be harmless.
+// Writes `command` with a new request id, which contains the current time. After a clock has jumped, the
+// state machine may refuse the id as too old or too new, and report a time that it would accept. This
+// function then retries once, with another id that contains the reported time. The two ids differ, so
+// applying `command` twice must be harmless.
 template <class Command>
 void write_repeatable(node::ChatNode& node, const Command& command, node::WriteCallback done) {
   auto on_result = [&node, command,

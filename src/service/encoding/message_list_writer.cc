@@ -40,7 +40,8 @@ std::string MessageListWriter::encode(const chat::Message& message, chat::Accoun
   return converted.SerializeAsString();
 }
 
-// Protobuf allows a message's fields in any order, so the request id can follow the shared encoding.
+// The cached encoding lacks the field `request_id`. Protobuf allows a message's fields in any order, so this
+// function can simply append that field to the encoding.
 void MessageListWriter::add(std::string_view encoded, std::string_view request_id) {
   constexpr std::size_t kTypicalPageBytes = 8UL * 1024;
   if (bytes_.empty()) {

@@ -35,9 +35,10 @@ base::Error subscription_error(const web_push::SubscriptionError& problem) {
   return error;
 }
 
-// A push links to the app's URL followed by a fragment. This function encodes a trial push with the URL, so
-// that no subscription is stored whose pushes cannot be built. Quotes and backslashes are refused because
-// they take two bytes in JSON, which could leave no space for the fragment.
+// Returns whether pushes can link to `url`, the web app's address. The check encodes a trial push, so that no
+// subscription is stored whose pushes cannot be built. A real push appends a fragment to the URL, and the
+// whole link has a size limit in JSON. Quotes and backslashes take two bytes there, so they are refused to
+// leave space for the fragment.
 bool is_app_url(const std::string& url) {
   return url.size() <= chat::kMaxAppUrlBytes && url.ends_with('/') &&
          url.find_first_of("?#\"\\") == std::string::npos &&

@@ -67,8 +67,9 @@ bool may_close_emphasis(std::string_view line, const MarkerRun& run) {
          (run.marker == '*' || run.length() == (run.marker == '~' ? 2U : 1U));
 }
 
-// Hides the markers of `closer` and the opening markers that they match, which it also removes from `open`.
-// One run can close several runs, as in "**bold *both***". Returns false if `closer` closes nothing.
+// Matches the markers of `closer` with the newest opening markers in `open`. Hides both markers of each pair,
+// and removes the opening one from `open`. One closing run can match several opening runs, as in "**bold
+// *both***". Returns false if `closer` matches nothing.
 bool close_emphasis(MarkerRun closer, std::vector<MarkerRun>& open, std::vector<ByteRole>& roles) {
   const std::size_t length = closer.length();
   while (closer.length() > 0 && !open.empty()) {

@@ -67,7 +67,8 @@ std::optional<std::string_view> find_emoji(std::string_view name) {
   if (const auto emoji = find_in_emoji_table(name)) {
     return emoji;
   }
-  // The table also lists each skin tone under its own name.
+  // The emoji has no variant with this tone, so use the plain emoji if the tone is valid. The table has a row
+  // for each valid tone, such as "skin-tone-2".
   const std::size_t split = name.find("::skin-tone-");
   const bool has_valid_tone = split != std::string_view::npos && find_in_emoji_table(name.substr(split + 2));
   return has_valid_tone ? find_in_emoji_table(name.substr(0, split)) : std::nullopt;

@@ -1,6 +1,8 @@
-// Converts Slack's shortcodes, such as ":warning:", to emoji. The names change with the data from which
-// Parley is built, so the state machine must never use them. The time is linear in the size of the text.
-// Thread-safe.
+// Converts Slack's shortcodes, such as ":warning:", to emoji. The running time is linear in the size of the
+// text. Thread-safe.
+//
+// The state machine must never call these functions. The known names come from an npm package, so nodes with
+// different builds could get different results.
 #pragma once
 
 #include <optional>

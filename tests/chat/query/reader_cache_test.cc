@@ -24,7 +24,8 @@ using testing::RandomWorkload;
 using testing::StatementTracer;
 using testing::User;
 
-// Stores each message in a list and uses its index as the encoding, so that tests can compare all fields.
+// A MessageWriter that keeps whole messages, so that tests can compare all their fields. encode() appends the
+// message to `encoded`, and returns its index there as the encoding.
 class ListWriter : public MessageWriter {
  public:
   std::string encode(const Message& message, AccountId viewer) override {

@@ -27,7 +27,8 @@ class SlowCheckpointVfs {
   SlowCheckpointVfs() : vfs_(*sqlite3_vfs_find(nullptr)) {
     vfs_.zName = kName;
     vfs_.xOpen = [](sqlite3_vfs* /*self*/, const char* path, sqlite3_file* file, int flags, int* out_flags) {
-      // Only the connection of a background checkpoint opens the database for writing without creating it.
+      // Recognize a background checkpoint by its flags: no other connection opens the database for writing
+      // without SQLITE_OPEN_CREATE.
       constexpr int kCheckpointFlags = SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_READWRITE;
       if ((flags & (kCheckpointFlags | SQLITE_OPEN_CREATE)) == kCheckpointFlags) {
         const std::string wal = std::string(path) + "-wal";

@@ -83,7 +83,8 @@ TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
   expect_messages_at(offline);
 }
 
-// The offline node has never seen the state format of bots and hooks, so the snapshot also raises its format.
+// The offline node stops before the cluster switches to the state format for bots and hooks, so installing
+// the snapshot must also raise that node's state format.
 TEST_F(Snapshots, CarryBotsHooksAndPushSubscriptions) {
   const std::uint32_t offline = cluster_.other_than(cluster_.wait_for_leader());
   cluster_.stop(offline);

@@ -304,7 +304,8 @@ void InMemoryTransport::handle_packet(InMemoryPacket& packet) {
           return;
         }
         links_[packet.hello.self.id] = {packet.from, packet.hello.self};
-        // set_hello() reaches only established links, so send a Hello that has changed since the dial.
+        // set_hello() sends a new Hello only over established links. If this node's Hello has changed while
+        // this link was being dialled, send it now.
         if (packet.accepted_hello != hello_) {
           static_cast<void>(
               deliver(packet.from, {.kind = PacketKind::hello, .from = {}, .hello = hello_, .bytes = {}}));

@@ -61,7 +61,8 @@ async function createHook(caller: FailoverCaller, hook: HookSettings): Promise<S
   const botId = existing?.id ?? (await createBot(caller, hook.bot));
   if (room && !existing?.rooms.some(({ id }) => id === room.id))
     await setBotRoom(caller, botId, room.id, true);
-  // Clear the fields of other kinds of hook. The form keeps their values, but the cluster would refuse them.
+  // Send only the fields that this kind of hook has. The form keeps the values that were typed for other
+  // kinds, but the cluster would refuse them.
   const { secret, position } = await writeOnce(caller, methods.createHook, {
     kind: kHookKinds[kind],
     botId,

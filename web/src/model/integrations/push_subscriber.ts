@@ -150,7 +150,8 @@ export class PushSubscriber implements Push {
     const wasSubscribed = await this.browser.unsubscribe().catch(() => false);
     if (token === undefined || !(wasSubscribed || wasRegistered)) return;
     await caller.write(methods.unsubscribePush, (requestId) => ({ requestId }), { token }).catch(toFailure);
-    // Assigning a new object makes the views reload the list of devices, which has only now changed.
+    // The state is 'off' already, but the cluster has only now removed this device. Assign a new object, so
+    // that the views reload the list of devices.
     if (this.state.peek().kind === 'off') this.state.value = { kind: 'off' };
   }
 }

@@ -46,7 +46,8 @@ export function SecretBox({ title, noun, secret, dismiss, children }: SecretBoxP
   const copy = async (): Promise<void> => {
     setCopyStatus((await copyText(secret)) ? 'Copied.' : `Select the ${noun} and copy it.`);
   };
-  // The focused button disappears with the box, so the focus moves to the first button of the section.
+  // Closing the box removes the button that has the focus, so first move the focus to the first button of the
+  // surrounding section.
   const close = (): void => {
     button.current?.closest('section')?.querySelector('button')?.focus();
     dismiss();
