@@ -8,8 +8,8 @@ that no cluster is always first.
 
 The output has each system's medians over the rounds. It also has the median, minimum and maximum of the ratios between
 systems within a round. On a noisy machine, rely on the ratios, and use more and shorter rounds. "CPU" is the time that
-all nodes spend on one operation. The clients' CPU time is shown too, because they share the machine. plots.py draws the
-figures that --json writes.
+all nodes spend on one operation. The clients' CPU time is shown too, because they share the machine. plots.py and
+../plot_ratios.py draw the figures that --json writes.
 
 The loads "read" and "read-spread" are linearizable reads of 20 such values: Parley lists a conversation's newest
 messages, and etcd reads a range of keys. If the matching load of writes ("leader" or "spread") runs too, the output also
@@ -81,7 +81,7 @@ def loads(clients: int) -> dict[str, Load]:
     return {"leader": Load(f"{clients} clients at the leader", clients, False),
             "spread": Load(f"{clients} clients spread over the nodes", clients, True),
             "single": Load("1 client at the leader", 1, False),
-            "many": Load("1,024 at once; Parley: 128 a call", 8, False, 128),
+            "many": Load("8 clients with 128 sends in a call, or 1,024 single writes", 8, False, 128),
             "read": Load(f"{clients} readers at the leader", clients, False, reads_beside="leader"),
             "read-spread": Load(f"{clients} readers spread over the nodes", clients, True, reads_beside="spread")} | {
             str(count): Load(f"{count} clients at the leader", count, False) for count in (4, 16, 256, 1024)}
@@ -177,6 +177,17 @@ def report_load(load: Load, rounds: Rounds, writes: Rounds, compared: list[tuple
     return {"clients": load.clients, "spread": load.spread, "rounds": rounds, "medians": medians, "ratios": quotients}
 
 
+def comparisons(chosen: dict[LoadKey, Load], found: dict[LoadKey, Rounds], compared: list[tuple[str, str]]) -> list[dict[str, object]]:
+    """Returns the rate and the CPU time of each load beside those of its baseline, in the form that bench/plot_ratios.py
+    reads.
+    """
+    return [{"name": f"{label}: {load.title} ({load.grpc_client} client)", "unit": unit,
+             "values": [figures[column] for figures in found[key][one]],
+             "baseline": other, "baseline_values": [figures[column] for figures in found[key][other]]}
+            for key, load in chosen.items() for one, other in compared if {one, other} <= set(found[key])
+            for column, label, unit in (("operations_per_s", "Throughput", "operations/s"), ("cpu_us", "CPU", "µs"))]
+
+
 def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], arguments: argparse.Namespace) -> dict[LoadKey, Rounds]:
     """Returns the figures by load, contestant and round. The contestants alternate, so that noise affects all alike."""
     found: dict[LoadKey, Rounds] = {key: {} for key in chosen}
@@ -210,7 +221,8 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     for (client, name), load in chosen.items():
         reports[client][name] = report_load(load, found[client, name], found.get((client, load.reads_beside), {}), pairs(everyone))
     return {"nodes": arguments.nodes, "seconds": arguments.seconds, "contestants": {one.name: one.program for one in everyone},
-            "loads": reports[arguments.grpc_clients[0]], "loads_by_grpc_client": reports}
+            "loads": reports[arguments.grpc_clients[0]], "loads_by_grpc_client": reports,
+            "comparisons": comparisons(chosen, found, pairs(everyone))}
 
 
 def exit_on_signal(number: int, _: object) -> None:
