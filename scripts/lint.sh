@@ -57,6 +57,7 @@ check_spelling() {
 }
 check_shell() { git ls-files -- dev .ci/run '*.sh' 'packaging/debian/p*' | xargs shellcheck -S warning; }
 check_python() { git ls-files -- '*.py' | xargs flake8 --extend-ignore=E501; }
+check_python_types() { git ls-files -- '*.py' ':!tests' | xargs mypy --no-error-summary; }
 check_proto() { proto/check.sh; }
 # Use /usr/bin/python3, because another Python on the PATH could not import Debian's package python3-protobuf.
 check_api_reference() { /usr/bin/python3 -B docs/tools/api_reference.py --check; }
@@ -68,7 +69,9 @@ run_checks() {
   return "$code"
 }
 
-lint_style() { run_checks format layers source_rules folder_sizes retired_terms doc_references spelling shell python; }
+lint_style() {
+  run_checks format layers source_rules folder_sizes retired_terms doc_references spelling shell python python_types
+}
 lint_api() { run_checks proto api_reference; }
 lint_web_app() {
   [[ -d web/node_modules ]] || (cd web && npm ci --no-audit --no-fund --loglevel=error) || return 1

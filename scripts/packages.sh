@@ -25,7 +25,7 @@ packages_test=(
 )
 packages_lint=(
   clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
-  python3-protobuf
+  mypy=mypy python3-protobuf
 )
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)

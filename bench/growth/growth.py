@@ -62,6 +62,7 @@ class Load:
 
     def step(self) -> Figures:
         """Waits for the next step of the load, and returns its sends per second and its p99."""
+        assert self.process.stdout
         line = self.process.stdout.readline()
         found = re.search(r"(\d+) sends/s.*p99 +([\d.]+)", line)
         assert found, f"unexpected output of parley_load: {line}"

@@ -17,10 +17,11 @@ PRODUCTS = {"parley": ("Parley", "#2563eb"), "etcd": ("etcd", "#c2410c"), "rabbi
 # The components into which the chart divides the CPU time. Each has a label, a colour and the names of its threads. The
 # names "…/ended" stand for threads that exited during the measurement, which are the ones that checkpoint the state.
 # The last component includes all remaining threads.
-PARTS = [("leader: calls, consensus", "#1e3a8a", ["leader/gateway"]),
-         ("followers: calls, consensus", "#60a5fa", ["followers/gateway"]),
-         ("states", "#f59e0b", ["leader/apply", "followers/apply", "leader/ended", "followers/ended"]),
-         ("logs, and the rest", "#a855f7", [])]
+PARTS: list[tuple[str, str, list[str]]] = [
+    ("leader: calls, consensus", "#1e3a8a", ["leader/gateway"]),
+    ("followers: calls, consensus", "#60a5fa", ["followers/gateway"]),
+    ("states", "#f59e0b", ["leader/apply", "followers/apply", "leader/ended", "followers/ended"]),
+    ("logs, and the rest", "#a855f7", [])]
 BARS = {"leader": "at the leader", "spread": "spread over the nodes", "many": "128 sends in a call"}
 TOP, HEIGHT, WIDTH = 35, 220, 320
 

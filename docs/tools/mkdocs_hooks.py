@@ -73,6 +73,10 @@ def on_files(files: Files, config: Any) -> Files:
     return site
 
 
+def unescape_bars_in_code(table_row: re.Match[str]) -> str:
+    return re.sub("`[^`]*`", lambda code: code[0].replace("\\|", "|"), table_row[0])
+
+
 def on_page_markdown(markdown: str, page: Page, **_: Any) -> str:
     source = Path(page.file.abs_src_path)
     if source.suffix != ".md":
@@ -80,7 +84,7 @@ def on_page_markdown(markdown: str, page: Page, **_: Any) -> str:
         return f"# `{page.title}`\n\n``````\n{source.read_text(encoding='utf-8')}``````\n"
     markdown = redirect_links(markdown, source)
     # In a table, GitHub needs a backslash before a "|" in code. Remove that backslash, because MkDocs would display it.
-    markdown = re.sub(r"^\|.*", lambda row: re.sub("`[^`]*`", lambda code: code[0].replace("\\|", "|"), row[0]), markdown, flags=re.MULTILINE)
+    markdown = re.sub(r"^\|.*", unescape_bars_in_code, markdown, flags=re.MULTILINE)
     # Unlike GitHub, MkDocs recognizes a list only after a blank line.
     return BLOCK_OR_LINE_BEFORE_LIST.sub(lambda match: match[0] + "\n" if match["line"] else match[0], markdown)
 
