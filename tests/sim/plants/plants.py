@@ -7,7 +7,8 @@ Each NAME.patch in this folder changes src/ so that it breaks a promise, which t
 is applied to a copy of the sources in build/plants and reverted afterwards. The copy keeps its build folder between
 runs.
 
---check only tests that the patches still apply. A change to the patched code must update the patch too.
+--check only tests that the patches still apply, and changes no file. A change to the patched code must update the
+patch too.
 """
 import argparse
 import os
@@ -21,9 +22,6 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 SCRATCH = ROOT / "build/plants"
 COPIED = ["CMakeLists.txt", "CMakePresets.json", "cmake", "proto", "src"]
-# This environment stops git from treating the copy of the sources in SCRATCH as part of the repository that surrounds
-# it.
-GIT_ENVIRONMENT = {**os.environ, "GIT_CEILING_DIRECTORIES": str(SCRATCH.parent)}
 
 
 def copy_source(names: list[str]) -> None:
@@ -45,10 +43,12 @@ def copy_source(names: list[str]) -> None:
                 copy.unlink()
 
 
-def apply_patch(patch: Path, *options: str) -> str:
-    """Applies the patch to the copy of the sources in SCRATCH. Returns an error message, or "" on success."""
+def apply_patch(patch: Path, folder: Path, *options: str) -> str:
+    """Applies the patch to the sources in the folder. Returns an error message, or "" on success."""
+    # This environment stops git from treating the folder as part of a repository that surrounds it.
+    environment = {**os.environ, "GIT_CEILING_DIRECTORIES": str(folder.parent)}
     done = subprocess.run(["git", "apply", "-C1", "--recount", *options, str(patch)],
-                          cwd=SCRATCH, env=GIT_ENVIRONMENT, capture_output=True, text=True)
+                          cwd=folder, env=environment, capture_output=True, text=True)
     return "" if done.returncode == 0 else "does not apply: " + done.stderr.strip()
 
 
@@ -81,7 +81,7 @@ def try_plant(patch: Path, seeds: int) -> tuple[bool, str]:
     copy_source(COPIED)
     # The patched build bypasses ccache. In a unity build the patched file is only included by another file, and ccache
     # may return the object code of the unpatched version.
-    error = build() or apply_patch(patch) or build(CCACHE_DISABLE="1")
+    error = build() or apply_patch(patch, SCRATCH) or build(CCACHE_DISABLE="1")
     return (False, error) if error else run_simulator(seeds)
 
 
@@ -95,18 +95,17 @@ def main() -> int:
     missing = [patch.stem for patch in patches if not patch.is_file()]
     if missing:
         parser.error(f"no planted bug is named {missing[0]}")
-    SCRATCH.mkdir(parents=True, exist_ok=True)
     failures = 0
     for patch in patches:
         if arguments.check:
-            copy_source(["src"])
-            error = apply_patch(patch, "--check")
+            error = apply_patch(patch, ROOT, "--check")
             passed, text = not error, error or "applies"
         else:
             passed, text = try_plant(patch, arguments.seeds)
         failures += not passed
         print(f"{patch.stem:<28} {text}", flush=True)
-    copy_source(COPIED if not arguments.check else ["src"])
+    if not arguments.check:
+        copy_source(COPIED)
     print(f"plants: {len(patches)}, {failures} failed" if failures else f"plants: {len(patches)}, all passed")
     return 1 if failures else 0
 
