@@ -12,6 +12,7 @@ Runs a test or a measurement that takes too long to run on every change.
 
 Randomized tests
   sim [SEEDS]               run the simulator from a random first seed (default 100,000 seeds); `nodes` is an alias
+  sim FROM..TO              run these seeds, such as the remaining seeds that an interrupted run printed last
   plants [NAME…]            plant known bugs one at a time, and check that the simulator finds each (default: all)
   raft [FACTOR]             run FACTOR times the usual number of randomized tests of the Raft core (default 50)
   wal [N]                   run N randomized tests of the log on a faulty disk (default 100,000)
@@ -101,8 +102,9 @@ run_python_soak() {
 # ---- Randomized tests
 
 soak_sim() {
-  local first=$((RANDOM * 1000000 + 1))
-  dev_sim --seeds "$first..$((first + ${1:-100000} - 1))"
+  local seeds=${1:-100000} first=$((RANDOM * 1000000 + 1))
+  [[ $seeds == *..* ]] || seeds=$first..$((first + seeds - 1))
+  dev_sim --seeds "$seeds"
 }
 soak_nodes() { soak_sim "$@"; }
 soak_plants() { python3 tests/sim/plants/plants.py "$@"; }

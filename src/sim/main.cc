@@ -63,6 +63,10 @@ void minimize_and_print_trace(const RunOptions& failing) {
 }
 
 int run(const Arguments& arguments) {
+  const SeedRange& seeds = arguments.seeds;
+  if (seeds.first != seeds.last) {
+    fmt::print("Running seeds {}..{}\n", seeds.first, seeds.last);
+  }
   const auto began = std::chrono::steady_clock::now();
   const auto spent_s = [began] {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
@@ -72,12 +76,15 @@ int run(const Arguments& arguments) {
     if (std::chrono::steady_clock::now() >= next_report) {
       next_report += kProgressEvery;
       print_total(so_far, spent_s());
+      if (so_far.resume_seed <= seeds.last) {
+        fmt::print("  remaining seeds: {}..{}\n", so_far.resume_seed, seeds.last);
+      }
       std::fflush(stdout);
     }
   };
   const TraceListener listener = [](const std::string& line) { fmt::print("{}\n", line); };
   const RunTotals total =
-      run_seed_range(arguments.seeds, progress, arguments.prints_trace ? listener : TraceListener());
+      run_seed_range(seeds, progress, arguments.prints_trace ? listener : TraceListener());
   print_total(total, spent_s());
   if (!total.failure) {
     for (const auto& [fault, times] : total.faults) {
@@ -85,7 +92,7 @@ int run(const Arguments& arguments) {
     }
     return 0;
   }
-  const RunOptions failing = arguments.seeds.options_for(total.failure->seed);
+  const RunOptions failing = seeds.options_for(total.failure->seed);
   fmt::print("FAILED with {} nodes at seed {}: {}\nreplay: {}\n", failing.nodes, failing.seed,
              total.failure->description, replay_command(failing));
   std::fflush(stdout);

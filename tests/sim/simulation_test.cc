@@ -98,6 +98,18 @@ TEST(Simulation, SameSeedGivesSameRun) {
   EXPECT_NE(once.hash, run_seed({.seed = 8}).hash);
 }
 
+// The first child process gets 50 seeds and the second only one, so the last seed finishes long before the
+// seeds below it.
+TEST(Simulation, ResumeSeedSkipsNoUnfinishedSeed) {
+  const SeedRange seeds{.options = {.nodes = 1, .fault_phase = Duration(0)}, .last = 51, .processes = 2};
+  const RunTotals total = run_seed_range(seeds, [](const RunTotals& so_far) {
+    EXPECT_GE(so_far.resume_seed, 1U);
+    EXPECT_LE(so_far.resume_seed, so_far.seeds < 50 ? 50U : so_far.seeds + 1);
+  });
+  expect_no_failure(total, seeds);
+  EXPECT_EQ(total.resume_seed, 52U);
+}
+
 // Runs the seeds in seeds.txt, each of which once failed, as regression tests.
 TEST(Simulation, RegressionSeedsPass) {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");
@@ -136,8 +148,10 @@ TEST(Simulation, MinimizesFailureToFewestFaults) {
 class PlantedBugTest : public testing::TestWithParam<PlantedBug> {};
 
 TEST_P(PlantedBugTest, IsFound) {
-  EXPECT_TRUE(
-      run_seed_range({.options = {.planted_bug = GetParam()}, .mixes_sizes = true, .last = 200}).failure);
+  const RunTotals total =
+      run_seed_range({.options = {.planted_bug = GetParam()}, .mixes_sizes = true, .last = 200});
+  ASSERT_TRUE(total.failure);
+  EXPECT_EQ(total.resume_seed, total.failure->seed);
 }
 
 INSTANTIATE_TEST_SUITE_P(Bugs, PlantedBugTest,

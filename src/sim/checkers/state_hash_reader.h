@@ -25,6 +25,7 @@ class StateHashReader {
   // Returns the committed position and hash. Returns nullopt if the file cannot be read now or its hash is
   // not up to date.
   [[nodiscard]] std::optional<CommittedState> read();
+  [[nodiscard]] bool is_open() const { return connection_ != nullptr; }
   // Closes the connection, so that the next read() opens `state`. Call this when the state file may have been
   // replaced.
   void reopen(chat::StateOptions state);

@@ -420,6 +420,14 @@ void SimulatedNode::ProcessRun::check_committed_state() {
   }
 }
 
+std::optional<base::Position> SimulatedNode::ProcessRun::peek_committed_position() {
+  if (!hash_reader_.is_open() || hash_reader_opening_ != state_file_.generation()) {
+    return std::nullopt;
+  }
+  const auto seen = hash_reader_.read();
+  return seen ? std::optional(seen->applied) : std::nullopt;
+}
+
 // ---- The simulated snapshot thread ----
 
 bool SimulatedNode::ProcessRun::submit_snapshot_job(node::SnapshotJob& job) {

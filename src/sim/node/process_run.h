@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -54,6 +55,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   }
   [[nodiscard]] const node::NodeStatus& status() const override { return status_; }
   [[nodiscard]] node::NodeStatus full_status() const;
+  [[nodiscard]] std::optional<base::Position> peek_committed_position();
   [[nodiscard]] bool is_frozen() const { return is_frozen_; }
   [[nodiscard]] BlobRunner& blobs() { return blobs_; }
   void write(const chat::Command& command, Duration timeout, node::WriteCallback done);

@@ -293,6 +293,10 @@ bool SimulatedNode::holds(const blobs::Blob& blob) const {
   return disk_->has_file(path) && disk_->content(path) == blob.data.view();
 }
 
+std::optional<base::Position> SimulatedNode::peek_committed_position() const {
+  return process_ ? process_->peek_committed_position() : std::nullopt;
+}
+
 node::NodeStatus SimulatedNode::full_status() const { return process_->full_status(); }
 const node::NodeStatus& SimulatedNode::status() const { return process_->status(); }
 const raft::Member& SimulatedNode::member() const { return process_->member(); }

@@ -114,6 +114,9 @@ class SimulatedNode {
   [[nodiscard]] chat::StateOptions state_options() const {
     return {.path = folder_ + "/" + state_file_, .vfs = sqlite_disk_->vfs()};
   }
+  // Returns the position that the state file has committed, if the running process can read it cheaply
+  // through a connection that is already open.
+  [[nodiscard]] std::optional<base::Position> peek_committed_position() const;
 
  private:
   class ProcessRun;

@@ -74,6 +74,7 @@ class RandomFaultRun {
   void require_progress(const std::string& failure_message);
   void require_equal_states();
   void require_all_files();
+  [[nodiscard]] bool is_any_voter_known_to_lag() const;
   [[nodiscard]] bool are_states_equal() const;
   void check_messages(const SimulatedNode& node);
   // Writes a summary of each node's state to the trace, to help find where the states differ.
@@ -142,6 +143,18 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
                {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
 
+// A shortcut for are_states_equal(), which opens new connections and so parses the schema of every state.
+bool RandomFaultRun::is_any_voter_known_to_lag() const {
+  std::set<base::Position> positions;
+  for (const SimulatedNode* const node : operator_.voters()) {
+    if (const auto position = node->peek_committed_position()) {
+      positions.insert(*position);
+    }
+  }
+  return positions.size() > 1 ||
+         (positions.size() == 1 && *positions.begin() < cluster_.history.highest_observed());
+}
+
 // Returns true if all voters have committed identical states that include every position that a client has
 // seen. A node responds before it commits its state, so this can be false for a moment.
 bool RandomFaultRun::are_states_equal() const {
@@ -207,7 +220,7 @@ void RandomFaultRun::require_equal_states() {
       return false;
     }
     next_check = cluster_.scheduler.now() + Duration(100'000);
-    return operator_.is_membership_settled() && are_states_equal();
+    return operator_.is_membership_settled() && !is_any_voter_known_to_lag() && are_states_equal();
   };
   if (!cluster_.run_until(are_equal, kProgressTimeout)) {
     cluster_.history.report_violation(operator_.is_membership_settled()

@@ -1,7 +1,6 @@
 #include "sim/scenarios/seed_runner.h"
 
 #include <fmt/format.h>
-#include <malloc.h>
 #include <poll.h>
 #include <spdlog/spdlog.h>
 #include <sqlite3.h>
@@ -60,14 +59,10 @@ void add(RunTotals& total, const RunResult& result) {
   }
 }
 
-// Makes malloc keep freed memory, because each node allocates and frees files of several megabytes. Also
-// turns off SQLite's mutexes and memory statistics, which the single-threaded simulator does not need.
+// Turns off SQLite's mutexes and memory statistics, which the single-threaded simulator does not need.
 void tune_for_speed() {
   ::sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
   ::sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-  constexpr int kKeptBytes = 1 << 30;
-  ::mallopt(M_MMAP_THRESHOLD, kKeptBytes);
-  ::mallopt(M_TRIM_THRESHOLD, kKeptBytes);
 }
 
 [[noreturn]] void run_child(const SeedRange& seeds, std::uint64_t first, std::uint64_t last, bool is_tracing,
@@ -120,6 +115,7 @@ class SeedRunner {
         return std::move(total_);
       }
       poll_children();
+      total_.resume_seed = lowest_seed_not_passed();
       if (progress_) {
         progress_(total_);
       }
@@ -127,6 +123,14 @@ class SeedRunner {
   }
 
  private:
+  [[nodiscard]] std::uint64_t lowest_seed_not_passed() const {
+    std::uint64_t lowest = total_.failure ? total_.failure->seed : next_;
+    for (const ChildProcess& child : children_) {
+      lowest = std::min(lowest, child.seed);
+    }
+    return lowest;
+  }
+
   void start_child() {
     const std::uint64_t first = next_;
     const std::uint64_t last = std::min(seeds_.last, first + kSeedsPerChild - 1);

@@ -31,6 +31,8 @@ struct RunTotals {
   // The failure with the lowest seed. Later seeds may not have been run.
   std::optional<SeedFailure> failure;
   std::uint64_t seeds = 0;  // The number of seeds that passed.
+  // The seed from which an interrupted run can continue. All lower seeds of the range have passed.
+  std::uint64_t resume_seed = 0;
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;
   std::uint64_t elections = 0;
