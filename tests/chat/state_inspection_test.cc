@@ -62,6 +62,17 @@ TEST_F(StateInspection, StopsWhenAStopIsRequested) {
   std::stop_source stop_source;
   stop_source.request_stop();
   EXPECT_FALSE(inspect_state({.path = path_}, stop_source.get_token()).has_value());
+  EXPECT_FALSE(inspect_state({.path = path_}, stop_source.get_token(), InspectionThreads::two).has_value());
+}
+
+TEST_F(StateInspection, TwoThreadsComputeTheSameHashAndFindAChangedRow) {
+  const auto found = inspect_state({.path = path_}, {}, InspectionThreads::two);
+  ASSERT_TRUE(found.has_value()) << found.error().what;
+  EXPECT_EQ(found->hash, harness_.machine().hash());
+  write(bytes().find("message 399"), "M");
+  const auto changed = inspect_state({.path = path_}, {}, InspectionThreads::two);
+  ASSERT_FALSE(changed.has_value());
+  EXPECT_THAT(changed.error().what, ::testing::HasSubstr("do not match the stored state hash"));
 }
 
 TEST_F(StateInspection, FindsDamageInAnyPage) {
@@ -70,9 +81,11 @@ TEST_F(StateInspection, FindsDamageInAnyPage) {
   ASSERT_GT(original.size(), 20 * kPage);
   for (std::size_t page = 0; page < original.size() / kPage; ++page) {
     write(page * kPage, std::string(64, '\x7f'));
-    const auto found = inspect_state({.path = path_});
-    ASSERT_FALSE(found.has_value()) << "page " << page;
-    EXPECT_TRUE(found.error().is_damaged) << found.error().what;
+    for (const InspectionThreads threads : {InspectionThreads::one, InspectionThreads::two}) {
+      const auto found = inspect_state({.path = path_}, {}, threads);
+      ASSERT_FALSE(found.has_value()) << "page " << page;
+      EXPECT_TRUE(found.error().is_damaged) << found.error().what;
+    }
     write(page * kPage, original.substr(page * kPage, kPage));
   }
   EXPECT_TRUE(inspect_state({.path = path_}).has_value());

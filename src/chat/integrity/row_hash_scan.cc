@@ -98,10 +98,38 @@ constexpr auto kEnd = static_cast<ReplicatedTable>(kScannedTables.size());
 
 std::size_t table_index(ReplicatedTable table) { return static_cast<std::size_t>(table); }
 
-std::string_view bytes_at(sqlite3_stmt* row, int column) {
-  const void* const bytes = sqlite3_column_blob(row, column);
+std::string_view column_bytes(sqlite3_value* value) {
+  const void* const bytes = sqlite3_value_blob(value);
   return {static_cast<const char*>(bytes),
-          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_column_bytes(row, column))};
+          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
+}
+
+// Reads each column through its sqlite3_value, which takes less time than two or three sqlite3_column_*()
+// calls. The value is not protected by a mutex, which is safe because only this thread uses the connection.
+std::uint64_t hash_of_current_row(ReplicatedTable table, sqlite3_stmt* row, int columns) {
+  RowHash hash(table);
+  for (int column = 0; column < columns; ++column) {
+    sqlite3_value* const value = sqlite3_column_value(row, column);
+    if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+      hash.add(std::int64_t{sqlite3_value_int64(value)});
+    } else {
+      hash.add(column_bytes(value));
+    }
+  }
+  return hash.value();
+}
+
+RowKey key_of_current_row(ReplicatedTable table, sqlite3_stmt* row) {
+  RowKey key;
+  for (int column = 0; column < key_columns(table); ++column) {
+    sqlite3_value* const value = sqlite3_column_value(row, column);
+    if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+      key.emplace_back(std::int64_t{sqlite3_value_int64(value)});
+    } else {
+      key.emplace_back(std::string(column_bytes(value)));
+    }
+  }
+  return key;
 }
 
 }  // namespace
@@ -180,18 +208,12 @@ int RowHashScan::hash_rows(int max_rows) {
   const int columns = sqlite3_column_count(rows);
   int row_count = 0;
   int code = sqlite3_step(rows);
-  for (; code == SQLITE_ROW; code = sqlite3_step(rows), ++row_count) {
-    RowHash hash(current_table_);
-    for (int column = 0; column < columns; ++column) {
-      const bool is_number = sqlite3_column_type(rows, column) == SQLITE_INTEGER;
-      const std::int64_t number = is_number ? sqlite3_column_int64(rows, column) : 0;
-      const std::string_view bytes = is_number ? std::string_view() : bytes_at(rows, column);
-      is_number ? hash.add(number) : hash.add(bytes);
-      if (const auto at = static_cast<std::size_t>(column); at < last_key_.size()) {
-        last_key_[at] = is_number ? RowKey::value_type(number) : std::string(bytes);
-      }
+  for (; code == SQLITE_ROW; code = sqlite3_step(rows)) {
+    sum_ += hash_of_current_row(current_table_, rows, columns);
+    // With fewer rows the table is finished, and no key is needed to continue.
+    if (++row_count == max_rows) {
+      last_key_ = key_of_current_row(current_table_, rows);
     }
-    sum_ += hash.value();
   }
   if (code != SQLITE_DONE) {
     throw SQLite::Exception(db_.getHandle(), code);

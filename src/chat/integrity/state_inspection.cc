@@ -2,6 +2,8 @@
 
 #include <sqlite3.h>
 
+#include <future>
+#include <memory>
 #include <utility>
 
 #include "chat/integrity/row_hash_scan.h"
@@ -20,6 +22,20 @@ void throw_if_stopped(const std::stop_token& stop) {
   }
 }
 
+std::unique_ptr<SQLite::Database> open_for_one_pass(const StateOptions& options) {
+  auto db = open_immutable(options);
+  // A pass over the whole file reads most pages only once. A small cache stays in the processor's caches, and
+  // makes the pass a third faster.
+  db->exec("PRAGMA cache_size = -256");
+  return db;
+}
+
+void check_structure(SQLite::Database& db) {
+  if (const std::string result = db.execAndGet("PRAGMA quick_check(1)").getString(); result != "ok") {
+    throw_damaged(result);
+  }
+}
+
 std::uint64_t sum_row_hashes(SQLite::Database& db, const std::stop_token& stop) {
   constexpr int kRowsPerStep = 100'000;
   RowHashScan scan(db);
@@ -29,21 +45,45 @@ std::uint64_t sum_row_hashes(SQLite::Database& db, const std::stop_token& stop) 
   return scan.sum();
 }
 
+// Checks the structure, and returns the sum of the row hashes.
+std::uint64_t check_and_sum_rows(SQLite::Database& db, const std::stop_token& stop) {
+  check_structure(db);
+  return sum_row_hashes(db, stop);
+}
+
+// Like check_and_sum_rows(), but hashes the rows on a second thread and connection, if a thread can be
+// started.
+std::uint64_t check_and_sum_rows_in_parallel(SQLite::Database& db, const StateOptions& options,
+                                             const std::stop_token& stop) {
+  std::stop_source stop_hashing;
+  const std::stop_callback forward_stop(stop, [&] { stop_hashing.request_stop(); });
+  auto sum = std::async(std::launch::async | std::launch::deferred, [&] {
+    return sum_row_hashes(*open_for_one_pass(options), stop_hashing.get_token());
+  });
+  try {
+    check_structure(db);
+  } catch (...) {
+    stop_hashing.request_stop();  // The scan of a damaged table might never end.
+    throw;
+  }
+  return sum.get();
+}
+
 }  // namespace
 
-StateResult<StateSummary> inspect_state(const StateOptions& options, const std::stop_token& stop) {
+StateResult<StateSummary> inspect_state(const StateOptions& options, const std::stop_token& stop,
+                                        InspectionThreads threads) {
   try {
-    const auto db = open_immutable(options);
+    const auto db = open_for_one_pass(options);
     const std::stop_callback interrupt(stop, [&db] { sqlite3_interrupt(db->getHandle()); });
     throw_if_stopped(stop);
     require_schema(*db);
-    if (const std::string check_result = db->execAndGet("PRAGMA quick_check(1)").getString();
-        check_result != "ok") {
-      throw_damaged(check_result);
-    }
+    const std::uint64_t row_sum = threads == InspectionThreads::two
+                                      ? check_and_sum_rows_in_parallel(*db, options, stop)
+                                      : check_and_sum_rows(*db, stop);
     StateRowTable rows(*db);
     const StateRow row = rows.load();
-    const StateHash hash{.version = kStateHashVersion, .value = hash_of(row) + sum_row_hashes(*db, stop)};
+    const StateHash hash{.version = kStateHashVersion, .value = hash_of(row) + row_sum};
     if (has_hash_columns(*db)) {
       const StoredHash stored = rows.load_hash();
       if (stored.position == row.applied && stored.hash.version == hash.version && stored.hash != hash) {

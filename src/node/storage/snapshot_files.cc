@@ -6,9 +6,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <future>
 #include <string_view>
+#include <system_error>
 
 #include "base/crc32c.h"
+#include "base/threads/thread_priority.h"
 #include "chat/integrity/state_inspection.h"
 #include "node/api/disk_space_level.h"
 
@@ -18,9 +21,9 @@ namespace {
 constexpr std::string_view kIncomingSnapshotFile = "incoming.db";
 constexpr std::string_view kStateFilePrefix = "state-";
 constexpr std::string_view kCopyFilePrefix = "copy-";
-// An incoming snapshot is synced in steps of this size. One large sync at the end would block the log's syncs
-// for its whole duration.
-constexpr std::uint64_t kSnapshotSyncInterval_bytes = 32ULL * 1024 * 1024;
+// An incoming snapshot is synced in steps of this size. The log is on the same disk, and its syncs wait while
+// a step is being written.
+constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
 
 // Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt
 // for any other name.
@@ -44,6 +47,24 @@ std::string_view strip_companion_suffix(std::string_view file) {
     }
   }
   return file;
+}
+
+// Verifies a received snapshot on threads of low priority. The snapshot thread keeps its own priority,
+// because it shares locks with the network thread.
+chat::StateResult<chat::StateSummary> verify_snapshot(const chat::StateOptions& file,
+                                                      const std::stop_token& stop) {
+  if (!file.vfs.empty()) {
+    return chat::inspect_state(file, stop);  // The simulator's VFS must be used by only one thread.
+  }
+  try {
+    auto verified = std::async(std::launch::async, [&] {
+      base::lower_thread_priority();
+      return chat::inspect_state(file, stop, chat::InspectionThreads::two);
+    });
+    return verified.get();
+  } catch (const std::system_error&) {
+    return chat::inspect_state(file, stop);  // No thread could be started.
+  }
 }
 
 }  // namespace
@@ -161,7 +182,7 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(FinalizeSnapshot& job, const std::
     return files_.sync_folder(folder_);
   };
   const auto inspected =
-      chat::inspect_state({.path = path_of(std::string(kIncomingSnapshotFile)), .vfs = sqlite_vfs_}, stop);
+      verify_snapshot({.path = path_of(std::string(kIncomingSnapshotFile)), .vfs = sqlite_vfs_}, stop);
   std::string failure;
   if (!inspected) {
     failure = inspected.error().what;

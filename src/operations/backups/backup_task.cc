@@ -2,13 +2,12 @@
 
 #include <sodium.h>
 #include <spdlog/spdlog.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <future>
 #include <utility>
 
+#include "base/threads/thread_priority.h"
 #include "operations/backups/backup_attempt.h"
 #include "operations/backups/backup_schedule.h"
 #include "operations/cluster/restore_guard.h"
@@ -18,14 +17,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kBackupPollInterval = std::chrono::seconds(1);
 constexpr const char* kAbandonedBackupError = "the node stopped or lost contact during the backup";
-
-// Lowers the priority of the calling thread and of the threads that it starts, so that hashing and encrypting
-// do not delay consensus on a machine with few cores.
-void lower_thread_priority() {
-  constexpr int kNiceness = 10;
-  const auto thread = static_cast<id_t>(::gettid());
-  ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);
-}
 
 bool is_fit_for_backup(const node::NodeStatus& status) {
   return status.writable && status.trouble.empty() && status.blob_state == node::BlobState::current;
@@ -229,7 +220,7 @@ class BackupTask::Scheduler {
     const BackupAttempt attempt{*settings_, sender_, open_source_, [this] { return cluster_.now_unix_s(); },
                                 claimed};
     auto running = std::async(std::launch::async, [&] {
-      lower_thread_priority();
+      base::lower_thread_priority();
       return run_backup_attempt(attempt, cancel.get_token());
     });
     std::int64_t renewed_unix_s = cluster_.now_unix_s();

@@ -1,0 +1,31 @@
+// Counts the disk operations with which SnapshotFiles writes a received snapshot.
+#include "node/storage/snapshot_files.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "sim/environment/faulty_file_system.h"
+
+namespace parley::node::testing {
+namespace {
+
+// Larger steps would delay the log's syncs on the same disk, and smaller steps would slow the transfer.
+TEST(SnapshotFilesTest, SyncsIncomingSnapshotOnceForEveryTwoMebibytes) {
+  constexpr std::uint64_t kPiecesPerSync = 16;
+  sim::FaultyFileSystem disk(1);
+  ASSERT_TRUE(disk.make_folder("data").has_value());
+  SnapshotFiles files(disk, "data", {});
+  const base::Payload data(std::string(kSnapshotPieceBytes, 'x'));
+  for (std::uint64_t piece = 0; piece < 3 * kPiecesPerSync; ++piece) {
+    const SnapshotFiles::Outcome outcome = files.run(
+        WriteSnapshotPiece{.snapshot_id = 1, .offset_bytes = piece * kSnapshotPieceBytes, .data = data});
+    ASSERT_TRUE(std::holds_alternative<SnapshotPieceWritten>(outcome));
+    ASSERT_EQ(disk.sync_count(), (piece + 1) / kPiecesPerSync) << "after piece " << piece;
+  }
+}
+
+}  // namespace
+}  // namespace parley::node::testing
