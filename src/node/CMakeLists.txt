@@ -4,7 +4,7 @@ parley_library(parley_node
     replica_components.cc replica_core_ports.cc replica_direct_channel.cc replica_watch_ports.cc request_intake.cc
     api/readiness.cc api/status_board.cc
     apply/applier.cc apply/apply_entry.cc apply/reader_pool.cc apply/searcher.cc apply/state_comparison.cc
-    apply/state_verdict.cc
+    apply/state_verdict.cc apply/copy_pace.cc
     core/address_announcer.cc core/apply_batcher.cc core/bootstrap_driver.cc core/core_inbox.cc
     core/core_loop.cc core/core_thread.cc core/heartbeat_reports.cc core/leader_history.cc
     core/maintenance_proposer.cc core/peer_directory.cc core/removal_tracker.cc core/status_reporter.cc
@@ -19,7 +19,7 @@ parley_library(parley_node
     requests/call_forwarding.cc requests/direct_requests.cc requests/forwarded_call_server.cc requests/group_commit.cc
     requests/read_barrier.cc requests/write_forwarding.cc
     snapshot/download_window.cc snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc
-    snapshot/snapshot_receiver.cc snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc
+    snapshot/piece_request_queue.cc snapshot/snapshot_receiver.cc snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc
     storage/data_folder.cc storage/data_folder_checks.cc storage/disk_quota.cc storage/disk_writer.cc
     storage/free_space_monitor.cc storage/log_fetcher.cc storage/log_write_queue.cc storage/snapshot_files.cc
     watch/event_ring.cc watch/replay_plan.cc watch/watch_hub.cc watch/watch_replay.cc

@@ -20,12 +20,6 @@ namespace {
 constexpr std::size_t kEntriesPerFlush = 128;
 constexpr std::chrono::milliseconds kMaxReopenDelay{30'000};
 constexpr std::chrono::seconds kStateFileCheckInterval{1};
-constexpr int kPagesPerCopyStep = 512;  // 2 MiB, which takes about a millisecond to copy.
-constexpr std::chrono::milliseconds kCopyStepInterval{1};
-// Each step of copying the state must first commit the open transaction. Each entry in that transaction
-// postpones the step by this long, up to the transaction's age limit. The copy thus runs at full speed on a
-// quiet node, while a busy node spends most of the apply thread's time on applying entries.
-constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
 // Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
 constexpr int kRowsPerHashStep = 500;
 constexpr std::chrono::milliseconds kHashStepInterval{2};
@@ -34,10 +28,6 @@ constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
 chat::StateError diverged_state_error() {
   return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
           .is_diverged = true};
-}
-
-SteadyTime::duration copy_step_delay(const chat::StateMachine& state) {
-  return kCopyDelayPerEntry * static_cast<std::int64_t>(state.uncommitted_entries());
 }
 
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
@@ -291,7 +281,7 @@ SteadyTime Applier::next_wakeup(SteadyTime now) const {
     next = std::min(next, *reopen_at_);
   }
   if (copy_ && state_) {
-    next = std::min(next, copy_->next_step + copy_step_delay(*state_));
+    next = std::min(next, copy_->pace.next_step(state_->uncommitted_entries()));
   }
   if (state_ && state_->needs_rehash()) {
     next = std::min(next, next_hash_step_);
@@ -511,11 +501,12 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
     return;
   }
   fail_copy(kBusyWithSnapshot);
-  copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .next_step = now};
+  const std::uint64_t size_bytes = state_ ? state_->size_bytes() : 0;
+  copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .pace = CopyPace(size_bytes, now)};
   if (!state_ || is_replaying_) {
     fail_copy("this node cannot apply committed entries");
-  } else if (auto space_error = ports_.check_free_space(state_->size_bytes())) {
-    fail_copy(*std::move(space_error), state_->size_bytes());
+  } else if (auto space_error = ports_.check_free_space(size_bytes)) {
+    fail_copy(*std::move(space_error), size_bytes);
   } else if (const auto begun = state_->begin_copy(copy_->path); !begun) {
     fail_copy(begun.error().what);
   }
@@ -524,16 +515,17 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
 // Copies the next pages of the state for a snapshot or a backup, if that is due. Pages cannot be copied while
 // a transaction is open.
 void Applier::continue_copy() {
-  if (!copy_ || !state_ || now_ < copy_->next_step + copy_step_delay(*state_)) {
+  write_activity_.observe(received_, now_);
+  if (!copy_ || !state_ || now_ < copy_->pace.next_step(state_->uncommitted_entries())) {
     return;
   }
   if (transaction_started_at_ && !commit()) {
     return;
   }
-  copy_->next_step = now_ + kCopyStepInterval;
+  const int pages = copy_->pace.begin_step(write_activity_.is_busy(now_), state_->size_bytes(), now_);
   if (auto space_error = ports_.check_free_space(0)) {
     fail_copy(*std::move(space_error), state_->size_bytes());
-  } else if (const auto copied = state_->copy_some(kPagesPerCopyStep); !copied) {
+  } else if (const auto copied = state_->copy_some(pages); !copied) {
     fail_copy(copied.error().what);
   } else if (*copied) {
     finish_copy(**copied);

@@ -25,10 +25,12 @@
 #include <vector>
 
 #include "chat/state_machine.h"
+#include "node/apply/copy_pace.h"
 #include "node/apply/live_state_file.h"
 #include "node/requests/pending_requests.h"
 #include "node/requests/stale_read_age.h"
 #include "node/storage/snapshot_job.h"
+#include "node/util/write_activity.h"
 
 namespace parley::node {
 
@@ -193,7 +195,7 @@ class Applier {
   struct CopyInProgress {
     std::uint64_t id = 0;
     std::string path;
-    SteadyTime next_step;
+    CopyPace pace;
   };
   void continue_hashing();
   void continue_copy();
@@ -222,6 +224,7 @@ class Applier {
   SteadyTime next_file_check_;
   std::vector<ReadyReads> waiting_reads_;
   std::optional<CopyInProgress> copy_;
+  WriteActivity write_activity_;
   SteadyTime next_hash_step_;
   base::Position last_hashed_;  // The position of the last hash reported for the current file.
   bool is_diverged_ = false;    // The current file differs from the majority's state.

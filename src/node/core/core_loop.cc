@@ -107,6 +107,7 @@ void CoreLoop::run_iteration(std::deque<CoreEvent> events, SteadyTime now) {
   maybe_finish_bootstrap();
   apply_batcher_.maybe_submit(log_status_, now_);
   ports_.flush();
+  snapshot_manager_.send_due_pieces(now_);
   status_reporter_.publish_if_due(now_);
 }
 

@@ -34,6 +34,7 @@ class SnapshotManager {
   void on_request(const raft::Member& from, const SnapshotRequest& request, SteadyTime now) {
     sender_.on_request(from, request, log_.core(), now);
   }
+  void send_due_pieces(SteadyTime now) { sender_.send_due_pieces(log_.core().commit_index(), now); }
   void on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap, SteadyTime now);
   [[nodiscard]] bool is_sending() const { return sender_.log_hold().has_value(); }
 

@@ -72,7 +72,8 @@ void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest&
   }
   if (ready != nullptr) {
     ready->last_requested_at = now;
-    send_piece(from, *ready, request.snapshot_id == ready->id ? request.offset_bytes : 0);
+    const std::uint64_t offset_bytes = request.snapshot_id == ready->id ? request.offset_bytes : 0;
+    ready->requests.add({.from = from, .offset_bytes = offset_bytes}, now);
     return;
   }
   if (std::holds_alternative<std::monostate>(snapshot_)) {
@@ -80,6 +81,18 @@ void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest&
   }
   if (auto* creating = std::get_if<Creating>(&snapshot_)) {
     creating->waiting.insert_or_assign(from.id, from);
+  }
+}
+
+void SnapshotSender::send_due_pieces(raft::Index commit_index, SteadyTime now) {
+  write_activity_.observe(commit_index, now);
+  auto* ready = std::get_if<Ready>(&snapshot_);
+  if (ready == nullptr) {
+    return;
+  }
+  const bool is_paced = write_activity_.is_busy(now) && !ready->is_urgent;
+  while (const auto request = ready->requests.take_due(is_paced, now)) {
+    send_piece(request->from, *ready, request->offset_bytes);
   }
 }
 
@@ -116,8 +129,14 @@ void SnapshotSender::on_copied(const StateCopied& copied, std::optional<raft::Co
 }
 
 void SnapshotSender::tick(SteadyTime now) {
-  const auto* ready = std::get_if<Ready>(&snapshot_);
-  if (ready != nullptr && now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
+  auto* ready = std::get_if<Ready>(&snapshot_);
+  if (ready == nullptr) {
+    return;
+  }
+  // For the entries after the snapshot, the log may exceed its limit by the snapshot's size. A slow transfer
+  // may use half of that allowance. If it used all, the receiver would need another snapshot afterwards.
+  ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
+  if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();
   }
 }

@@ -4,6 +4,8 @@
 // requested it for a while. Until then the log keeps the entries after the snapshot, because otherwise a
 // receiver would immediately need another snapshot.
 //
+// While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue).
+//
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
 
@@ -13,8 +15,10 @@
 #include <string>
 #include <variant>
 
+#include "node/snapshot/piece_request_queue.h"
 #include "node/snapshot/snapshot_ports.h"
 #include "node/util/steady_time.h"
+#include "node/util/write_activity.h"
 #include "raft/core.h"
 
 namespace parley::node {
@@ -30,6 +34,8 @@ class SnapshotSender {
   // Handles the result of copying the state. `point` is the copy's position in the log, or nullopt if the
   // copy is unusable.
   void on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point, SteadyTime now);
+  // Answers the requests whose turn has come. Call it in every iteration of the core loop.
+  void send_due_pieces(raft::Index commit_index, SteadyTime now);
   void tick(SteadyTime now);
 
   // Asks the LogCompactor to keep the entries after `after`, for a snapshot that exists or is being created.
@@ -52,6 +58,9 @@ class SnapshotSender {
     raft::CompactionPoint point;
     std::uint64_t size_bytes = 0;
     SteadyTime last_requested_at;
+    PieceRequestQueue requests{};
+    // The log has grown so much that the pieces are sent at full speed, although clients are writing.
+    bool is_urgent = false;
   };
 
   void create_snapshot(const raft::Core& core, SteadyTime now);
@@ -65,6 +74,7 @@ class SnapshotSender {
   SnapshotPorts& ports_;
   std::uint64_t next_id_;
   std::variant<std::monostate, Creating, Ready> snapshot_;
+  WriteActivity write_activity_;
   SteadyTime retry_at_;  // After a failure, no snapshot is created before this time.
   // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
   std::uint64_t needed_bytes_ = 0;

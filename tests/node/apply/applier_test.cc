@@ -60,7 +60,7 @@ class FakeApplierPorts final : public ApplierPorts {
   }
   void submit_read(PendingRead read) override { reads.push_back(std::move(read)); }
   void report_apply_health(const ApplyHealth& health) override { failure_reason = health.reason; }
-  void on_state_copied(const StateCopied&) override {}
+  void on_state_copied(const StateCopied& copy) override { copied = copy; }
   void on_state_hashed(const chat::RecomputedHash& state) override { hashes.push_back(state); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override {
     ++log_reads;
@@ -74,6 +74,7 @@ class FakeApplierPorts final : public ApplierPorts {
   [[nodiscard]] base::ClusterId cluster_id() const override { return cluster; }
 
   const ApplyProgress& progress;
+  std::optional<StateCopied> copied;
   base::ClusterId cluster;
   std::vector<raft::Entry> log;
   std::ptrdiff_t entries_per_read = 1'000;  // The most entries that one read_log() call returns.
@@ -441,6 +442,34 @@ TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
   applier_->run_pending_work(now + 25ms);
   EXPECT_EQ(progress_.committed, 100U);
   EXPECT_GT(fs::file_size(folder_.path() + "/copy-1.db"), 0U);
+}
+
+TEST_F(ApplierTest, CopyOfStateSlowsDownOnlyWhileEntriesArrive) {
+  start(true, 0);
+  SteadyTime now = std::chrono::steady_clock::now();
+  apply(1, 100);
+  applier_->run_pending_work(now);
+  applier_->copy_state(1, "copy-1.db", now += 50ms);
+  applier_->run_pending_work(now += 1ms);
+  EXPECT_FALSE(ports_.copied) << "a busy node copies only a few pages in a millisecond";
+  applier_->run_pending_work(now += 1s);
+  EXPECT_TRUE(std::exchange(ports_.copied, std::nullopt));
+  applier_->copy_state(2, "copy-2.db", now);
+  applier_->run_pending_work(now);
+  ASSERT_TRUE(ports_.copied) << "a quiet node copies a small state in one step";
+  EXPECT_EQ(ports_.copied->position, base::Position(100));
+}
+
+TEST(CopyPaceTest, BusyNodeCopiesAtAFixedRatePlusTheGrowthOfTheState) {
+  constexpr std::uint64_t kPageBytes = 4'096;
+  const SteadyTime start{1h};
+  CopyPace pace(1'000 * kPageBytes, start);
+  EXPECT_EQ(pace.begin_step(true, 1'000 * kPageBytes, start + 8ms), 40);
+  EXPECT_EQ(pace.next_step(0), start + 16ms);
+  EXPECT_EQ(pace.begin_step(true, 1'500 * kPageBytes, start + 18ms), 550);
+  EXPECT_EQ(pace.begin_step(true, 1'500 * kPageBytes, start + 10s), 256) << "a step is never long";
+  EXPECT_EQ(pace.begin_step(false, 1'500 * kPageBytes, start + 10s + 8ms), 256);
+  EXPECT_EQ(pace.next_step(0), start + 10s + 9ms);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/crc32c.h"
+#include "node/snapshot/download_window.h"
 #include "node/snapshot/snapshot_receiver.h"
 #include "node/snapshot/snapshot_sender.h"
 #include "tests/node/support/fake_log.h"
@@ -15,6 +16,7 @@
 namespace parley::node::testing {
 namespace {
 
+using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr std::uint64_t kGigabyte = 1'000'000'000;
@@ -26,7 +28,9 @@ class RecordingSnapshotPorts final : public SnapshotPorts {
     return true;
   }
   [[nodiscard]] bool compact(const raft::CompactionPoint& /*point*/) override { return true; }
-  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t /*size_bytes*/) override { return {}; }
+  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t size_bytes) override {
+    return raft::Index(size_bytes <= log_bytes_after_entry_8 ? 8 : 0);
+  }
   [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override {
     jobs.push_back(std::move(job));
     return true;
@@ -53,6 +57,7 @@ class RecordingSnapshotPorts final : public SnapshotPorts {
   std::uint64_t copy_id = 0;
   std::string copy_file;
   std::uint64_t free_bytes = UINT64_MAX;
+  std::uint64_t log_bytes_after_entry_8 = 0;
 };
 
 class SnapshotSenderTest : public ::testing::Test {
@@ -70,7 +75,25 @@ class SnapshotSenderTest : public ::testing::Test {
     return {.index = raft::Index(7), .term = raft::Term(1)};
   }
 
+  void request_pieces(const raft::Member& from, std::uint64_t count) {
+    for (std::uint64_t piece = 0; piece < count; ++piece) {
+      sender_.on_request(from, {.snapshot_id = 17, .offset_bytes = piece * kSnapshotPieceBytes}, core_, now_);
+    }
+  }
+  // Runs iterations of the core loop that are `gap` apart and commit `entries` each. Returns the number of
+  // pieces that are sent.
+  std::size_t run_loop(int iterations, milliseconds gap, std::uint64_t entries) {
+    ports_.jobs.clear();
+    for (int i = 0; i < iterations; ++i, now_ += gap) {
+      commit_index_ += entries;
+      sender_.tick(now_);
+      sender_.send_due_pieces(raft::Index(commit_index_), now_);
+    }
+    return ports_.jobs.size();
+  }
+
   SteadyTime now_{std::chrono::hours(1)};
+  std::uint64_t commit_index_ = 0;
   RecordingSnapshotPorts ports_;
   const raft::Core core_{{.self = member(1), .seed = 1}, {}, {}};
   SnapshotSender sender_{ports_, 17};
@@ -100,6 +123,43 @@ TEST_F(SnapshotSenderTest, SendsFirstPieceToWaitingPeersAsSoonAsTheCopyIsComplet
     EXPECT_EQ(std::get<ReadSnapshotPiece>(job).piece.offset_bytes, 0U);
   }
   EXPECT_EQ(receivers, (std::vector{member(2), member(3)}));
+}
+
+TEST_F(SnapshotSenderTest, SendsAWindowOfPiecesAtOnceWhileNobodyWrites) {
+  create_snapshot(kGigabyte, point());
+  request_pieces(member(2), 2 * DownloadWindow::kMaxPieces);
+  EXPECT_EQ(run_loop(1, milliseconds(1), 0), DownloadWindow::kMaxPieces) << "further requests are dropped";
+}
+
+TEST_F(SnapshotSenderTest, SpreadsPiecesOverTimeUntilTheWritesEnd) {
+  create_snapshot(kGigabyte, point());
+  request_pieces(member(2), 100);
+  EXPECT_EQ(run_loop(60, milliseconds(1), 1), 10U);
+  for (std::size_t piece = 0; piece < ports_.jobs.size(); ++piece) {
+    EXPECT_EQ(std::get<ReadSnapshotPiece>(ports_.jobs[piece]).piece.offset_bytes,
+              piece * kSnapshotPieceBytes);
+  }
+  EXPECT_EQ(run_loop(4, milliseconds(20), 20), 11U) << "fewer iterations of the loop do not lower the rate";
+  now_ += WriteActivity::kMaxBusyTime;
+  EXPECT_EQ(run_loop(1, milliseconds(1), 0), 79U);
+}
+
+TEST_F(SnapshotSenderTest, PacesEachReceiverSeparatelyAndAllowsNoBurstAfterAPause) {
+  create_snapshot(kGigabyte, point());
+  request_pieces(member(2), 1);
+  EXPECT_EQ(run_loop(1'000, milliseconds(1), 1), 1U);
+  request_pieces(member(2), 100);
+  request_pieces(member(3), 100);
+  EXPECT_EQ(run_loop(60, milliseconds(1), 1), 20U);
+}
+
+TEST_F(SnapshotSenderTest, StopsPacingBeforeTheLogOutgrowsItsAllowanceForTheSnapshot) {
+  create_snapshot(kGigabyte, point());
+  request_pieces(member(2), 100);
+  ports_.log_bytes_after_entry_8 = kGigabyte / 2 - 1;
+  EXPECT_EQ(run_loop(1, milliseconds(1), 1), 1U);
+  ports_.log_bytes_after_entry_8 = kGigabyte / 2;
+  EXPECT_EQ(run_loop(1, milliseconds(1), 1), 99U);
 }
 
 // A receiver rejects a snapshot by requesting the offset at its end.

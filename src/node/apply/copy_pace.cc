@@ -1,0 +1,38 @@
+#include "node/apply/copy_pace.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace parley::node {
+namespace {
+
+constexpr std::uint64_t kStatePageBytes = 4096;
+constexpr std::int64_t kMaxPagesPerCopyStep = 256;  // 1 MiB, which takes 1 to 3 ms to copy.
+constexpr std::chrono::milliseconds kQuietCopyStepInterval{1};
+constexpr std::chrono::milliseconds kBusyCopyStepInterval{8};
+// A busy node copies one page in this time, which is about 20 MB/s.
+constexpr std::chrono::microseconds kBusyCopyTimePerPage{200};
+// Each step must first commit the open transaction, and frequent commits make applying more expensive. Each
+// entry in that transaction therefore postpones the step by this long, up to the transaction's age limit.
+constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
+
+}  // namespace
+
+SteadyTime CopyPace::next_step(std::uint64_t uncommitted_entries) const {
+  return next_step_ + kCopyDelayPerEntry * static_cast<std::int64_t>(uncommitted_entries);
+}
+
+int CopyPace::begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now) {
+  const std::int64_t pages =
+      is_busy ? std::clamp<std::int64_t>((now - last_step_) / kBusyCopyTimePerPage, 1, kMaxPagesPerCopyStep)
+              : kMaxPagesPerCopyStep;
+  // Also copy as many pages as the state has gained. Otherwise a state that grows fast could stay ahead of
+  // its copy forever.
+  const std::uint64_t new_pages = (std::max(state_bytes, state_bytes_) - state_bytes_) / kStatePageBytes;
+  state_bytes_ = state_bytes;
+  last_step_ = now;
+  next_step_ = now + (is_busy ? kBusyCopyStepInterval : kQuietCopyStepInterval);
+  return static_cast<int>(pages) + static_cast<int>(new_pages);
+}
+
+}  // namespace parley::node

@@ -1,0 +1,41 @@
+// PieceRequestQueue holds the requests for pieces of one snapshot until the SnapshotSender may answer them.
+//
+// Pieces pass through the network thread, which also runs Raft. While clients are writing, the queue
+// therefore releases each receiver's requests one at a time and at a limited rate. To the receiver this looks
+// like a slow link, so it works with receivers of every release.
+//
+// Passive. Used only by the SnapshotSender.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "node/util/steady_time.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+class PieceRequestQueue {
+ public:
+  struct Request {
+    raft::Member from;
+    std::uint64_t offset_bytes = 0;
+  };
+
+  // Drops the request if a whole window of this receiver's requests is waiting already.
+  void add(const Request& request, SteadyTime now);
+  // Removes and returns a request that may be answered now. Unless `is_paced`, every request may be.
+  [[nodiscard]] std::optional<Request> take_due(bool is_paced, SteadyTime now);
+
+ private:
+  struct Receiver {
+    std::deque<Request> requests;
+    SteadyTime next_piece_at;
+  };
+
+  std::map<base::NodeId, Receiver> receivers_;
+};
+
+}  // namespace parley::node
