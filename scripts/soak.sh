@@ -72,6 +72,7 @@ Measurements
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
   snapshot [PART…]          measure how fast a new node takes the state: quiet, over 20ms or 80ms, or beside a steady or
                             busy load (default: all five parts)
+  distance [MS…]            measure sends and reads with MS of round trip between three nodes (default 0, 20 and 80)
   transfers [MB [N [R]]]    measure a large upload, its download and N small uploads, R times (default 200, 2,000, 5)
 END
 }
@@ -270,5 +271,9 @@ soak_watchers() {
 soak_rooms() { run_python_soak rooms "$@"; }
 soak_activity() { run_python_soak activity "$@"; }
 soak_snapshot() { run_python_soak snapshot "$@"; }
+soak_distance() {
+  build_targets release parleyd peer_load
+  /usr/bin/python3 -B bench/peers/distance.py "$@"
+}
 soak_files() { run_python_soak files "$@"; }
 soak_transfers() { run_python_soak transfers "$@"; }

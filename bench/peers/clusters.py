@@ -16,6 +16,7 @@ from typing import Self
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/support"))
 import local_cluster  # noqa: E402
+from delayed_link import DelayedLink  # noqa: E402, F401
 from local_cluster import free_port, wait_until  # noqa: E402
 
 LOG_TAIL_BYTES = 2_000

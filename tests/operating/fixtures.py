@@ -19,6 +19,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
+from delayed_link import DelayedLink  # noqa: E402, F401
 from local_cluster import TIMEOUT_S, Cluster, Refused, free_port, memory_mib, wait_until  # noqa: E402, F401
 
 BUILD = Path(os.environ["PARLEY_BINARY_DIR"])

@@ -12,6 +12,7 @@ The chat is created once, and is kept in build/soak-data for later runs.
 import argparse
 import contextlib
 import hashlib
+import json
 import os
 import random
 import re
@@ -25,8 +26,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from delayed_link import DelayedLink
-from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, free_port, register, send, wait_until
+from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, register, send, wait_until
 
 Figures = dict[str, float]  # The measurements of one transfer and its baseline, by name.
 
@@ -34,6 +34,7 @@ MEMBERS = (1, 2, 3)
 PHASES = ("copy", "transfer", "verify", "install")
 LOADS = {"steady": ["--rate", "1000"], "busy": []}  # The options of `parley bench send`.
 ROUND_TRIPS_S = {"20ms": 0.02, "80ms": 0.08}
+USUAL_S = 2  # The usual speed of sends is measured for this long before each transfer, and again after it.
 PARTS = ["quiet", *ROUND_TRIPS_S, *LOADS]
 
 
@@ -96,33 +97,35 @@ def replace_leader(cluster: Cluster) -> int:
     return int(wait_until(cluster.leader, "a leader is known"))
 
 
-def time_when(condition: Callable[[], object]) -> float:
-    """Polls more often than wait_until(), and returns the time at which the condition became true."""
-    give_up_at = time.monotonic() + TIMEOUT_S
+def time_when(condition: Callable[[], object], interval_s: float) -> float:
+    """Polls the condition, and returns the time at which it became true."""
+    give_up_at = time.monotonic() + 10 * TIMEOUT_S
     while not condition():
         assert time.monotonic() < give_up_at, "the transfer is stuck"
-        time.sleep(0.003)
+        time.sleep(interval_s)
     return time.monotonic()
 
 
-class SendMeter:
-    """Measures the sends that the members acknowledge between this object's creation and stop()."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
-        self.start = self.totals()
-
-    def totals(self) -> list[float]:
-        text = b"".join(self.cluster.request(node, "GET", "/metrics")[2] for node in MEMBERS).decode()
-        return [time.monotonic(), *(sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
-                                    for total in ("count", "sum"))]
-
-    def stop(self, name: str) -> Figures:
-        elapsed_s, sends, latency_s = (end - start for start, end in zip(self.start, self.totals()))
-        return {f"{name} rate": sends / elapsed_s, f"{name} latency": 1_000 * latency_s / max(sends, 1)}
+def send_totals(cluster: Cluster) -> list[float]:
+    """Returns the time, the number of sends that the members have acknowledged, and the sum of their latencies."""
+    text = b"".join(cluster.request(node, "GET", "/metrics")[2] for node in MEMBERS).decode()
+    return [time.monotonic(), *(sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
+                                for total in ("count", "sum"))]
 
 
-def time_transfer(cluster: Cluster, leader: int, node: int) -> tuple[Path, Figures]:
+def sends_between(before: list[float], after: list[float], name: str) -> Figures:
+    elapsed_s, sends, latency_s = (end - start for start, end in zip(before, after))
+    return {f"{name} rate": sends / elapsed_s, f"{name} latency": 1_000 * latency_s / max(sends, 1)}
+
+
+def usual_sends(cluster: Cluster) -> Figures:
+    """Measures the sends while no snapshot is being transferred."""
+    before = send_totals(cluster)
+    time.sleep(USUAL_S)
+    return sends_between(before, send_totals(cluster), "usual")
+
+
+def time_transfer(cluster: Cluster, leader: int, node: int, has_load: bool) -> tuple[Path, Figures]:
     """Follows the transfer to a node that has just been launched. Returns the leader's snapshot, and the figures."""
     sender, receiver = cluster.data_folder(leader), cluster.data_folder(node)
 
@@ -132,16 +135,24 @@ def time_transfer(cluster: Cluster, leader: int, node: int) -> tuple[Path, Figur
         except FileNotFoundError:
             return (receiver / "state-2.db").exists()
 
-    times = [time_when(lambda: any(sender.glob("copy-*.db")))]
-    meter = SendMeter(cluster)
+    interval_s = 0.02 if has_load else 0.005  # Frequent polling would itself delay the sends.
+    times = [time_when(lambda: any(sender.glob("copy-*.db")), interval_s)]
     snapshot = next(sender.glob("copy-*.db"))
-    times.append(time_when(lambda: is_received(0)))
-    size_bytes = snapshot.stat().st_size
-    times.append(time_when(lambda: is_received(size_bytes)))
-    times.append(time_when((receiver / "state-2.db").exists))
-    times.append(time_when(lambda: cluster.metric(node, "parley_applied_index") > 0))
+    ends: list[Callable[[], object]] = [
+        lambda: is_received(0), lambda: is_received(snapshot.stat().st_size), (receiver / "state-2.db").exists,
+        lambda: cluster.metric(node, "parley_applied_index") > 0]
+    totals = [send_totals(cluster)] if has_load else []
+    for has_ended in ends:
+        times.append(time_when(has_ended, interval_s))
+        if has_load:
+            totals.append(send_totals(cluster))
+    size_mb = snapshot.stat().st_size / 1e6
     figures = {phase: end - start for phase, start, end in zip(PHASES, times, times[1:])}
-    return snapshot, figures | {"MB": size_bytes / 1e6, "speed": size_bytes / 1e6 / (times[-1] - times[0])} | meter.stop("transfer")
+    for phase, before, after in zip(PHASES, totals, totals[1:]):
+        figures |= sends_between(before, after, phase)
+    if has_load:
+        figures |= sends_between(totals[0], totals[-1], "snapshot")
+    return snapshot, figures | {"MB": size_mb, "speed": size_mb / (times[-1] - times[0])}
 
 
 def time_baseline(source: Path, target: Path) -> float:
@@ -167,9 +178,7 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
     figures: Figures = {}
     if part in LOADS:
         time.sleep(0.5)  # The clients reconnect during this pause.
-        meter = SendMeter(cluster)
-        time.sleep(1)
-        figures = meter.stop("usual")
+        figures = usual_sends(cluster)
     with contextlib.ExitStack() as stack:
         if part in ROUND_TRIPS_S:
             # The link delays only the direction in which the pieces travel, so its delay is the whole round-trip time.
@@ -179,10 +188,13 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
         cluster.build = new_node_build
         cluster.launch(node)
         cluster.build = BUILD
-        snapshot, transfer = time_transfer(cluster, leader, node)
+        snapshot, transfer = time_transfer(cluster, leader, node, part in LOADS)
         cluster.kill_node(node)
-    meter = SendMeter(cluster)
-    figures |= transfer | {"baseline": time_baseline(snapshot, cluster.data_folder(node) / "baseline")} | meter.stop("baseline")
+    if part in LOADS:
+        figures = {name: (figures[name] + later) / 2 for name, later in usual_sends(cluster).items()}
+    before = send_totals(cluster)
+    figures |= transfer | {"baseline": time_baseline(snapshot, cluster.data_folder(node) / "baseline")}
+    figures |= sends_between(before, send_totals(cluster), "baseline")
     run(BUILD / "parley", "cluster", "remove", node, "--force", "--data", cluster.data_folder(leader))
     shutil.rmtree(cluster.data_folder(node))
     return figures
@@ -191,11 +203,11 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
 @contextlib.contextmanager
 def sending(cluster: Cluster, options: list[str]) -> Iterator[None]:
     servers = ",".join(f"127.0.0.1:{cluster.client[node]}" for node in MEMBERS)
-    meter = SendMeter(cluster)
+    sent_before = send_totals(cluster)[1]
     with subprocess.Popen([BUILD / "parley", "--servers", servers, "bench", "send", "--seconds", "3600", *options],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as load:
         try:
-            wait_until(lambda: meter.stop("load")["load rate"], "the clients send")
+            wait_until(lambda: send_totals(cluster)[1] > sent_before, "the clients send")
             yield
         finally:
             load.kill()
@@ -209,9 +221,22 @@ def report(part: str, pairs: list[Figures]) -> None:
           f"ratio {median('speed', 'baseline'):.2f}; " + ", ".join(f"{phase} {median(phase):.2f} s" for phase in PHASES), flush=True)
     if part in LOADS:
         print(f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node")
-        for name in ("transfer", "baseline"):
-            print(f"  during the {name}: {median(f'{name} rate', 'usual rate'):.2f} times the rate, "
+        for name, title in (("snapshot", "all phases"), *zip(PHASES[:3], PHASES), ("baseline", "baseline")):
+            print(f"  {title}: {median(f'{name} rate', 'usual rate'):.2f} times the rate, "
                   f"{median(f'{name} latency', 'usual latency'):.2f} times the latency", flush=True)
+
+
+def comparisons(part: str, pairs: list[Figures]) -> list[dict[str, object]]:
+    """Returns each measurement of the part beside its baseline, in the form from which the plots are drawn."""
+    def compare(name: str, unit: str, key: str, baseline: str, baseline_key: str) -> dict[str, object]:
+        return {"name": f"{name} ({part})", "unit": unit, "values": [pair[key] for pair in pairs],
+                "baseline": baseline, "baseline_values": [pair[baseline_key] for pair in pairs]}
+
+    found = [compare("A new node takes the state", "MB/s", "speed", "copying, hashing and syncing the file", "baseline")]
+    if part in LOADS:
+        found.append(compare("Sends during a snapshot", "sends/s", "snapshot rate", "no snapshot", "usual rate"))
+        found.append(compare("Latency of sends during a snapshot", "ms", "snapshot latency", "no snapshot", "usual latency"))
+    return found
 
 
 def main() -> None:
@@ -220,17 +245,23 @@ def main() -> None:
     parser.add_argument("--pairs", type=int, default=5)
     parser.add_argument("--messages", type=int, default=300_000)
     parser.add_argument("--new-node-build", type=Path, default=BUILD, help="the folder of the new node's parleyd, such as an older release")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures of all pairs to this file")
     arguments = parser.parse_args()
     if not set(arguments.parts) <= set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     prepared = prepared_folder(arguments.messages)
+    found: dict[str, list[Figures]] = {}
     with tempfile.TemporaryDirectory(prefix="parley-snapshot-") as folder, Cluster(BUILD, folder, 1) as cluster:
         start_members(cluster, prepared)
         for number, part in enumerate(arguments.parts or PARTS):
             first_node = len(MEMBERS) + 1 + number * arguments.pairs
             with sending(cluster, LOADS[part]) if part in LOADS else contextlib.nullcontext():
-                report(part, [measure_pair(cluster, node, part, arguments.new_node_build)
-                              for node in range(first_node, first_node + arguments.pairs)])
+                found[part] = [measure_pair(cluster, node, part, arguments.new_node_build)
+                               for node in range(first_node, first_node + arguments.pairs)]
+            report(part, found[part])
+    if arguments.json:
+        compared = [one for part, pairs in found.items() for one in comparisons(part, pairs)]
+        arguments.json.write_text(json.dumps({"comparisons": compared, "pairs": found}, indent=1) + "\n")
 
 
 if __name__ == "__main__":
