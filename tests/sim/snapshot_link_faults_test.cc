@@ -10,8 +10,9 @@ namespace {
 constexpr Duration kSnapshotArrivesWithin{60'000'000};
 constexpr raft::Index kEntriesForSeveralPieces{5'000};
 
-// Returns the number of pieces that the network has disturbed.
-std::uint64_t catch_up_over_faulty_links(std::uint64_t seed) {
+// Returns the number of pieces that the network has disturbed. With `keeps_writing`, the clients avoid the
+// lagging node, so that their writes continue and the sender paces its copy and its pieces.
+std::uint64_t catch_up_over_faulty_links(std::uint64_t seed, bool keeps_writing) {
   SimulatedCluster cluster({.seed = seed}, {});
   cluster.start();
   const auto has_large_state = [&] {
@@ -21,6 +22,11 @@ std::uint64_t catch_up_over_faulty_links(std::uint64_t seed) {
   const std::vector<SimulatedNode*> nodes = cluster.all_nodes();
   SimulatedNode* const late = nodes.front() == cluster.leader() ? nodes.back() : nodes.front();
   const raft::Index old_log_end = late->log_end();
+  if (keeps_writing) {
+    std::vector<SimulatedNode*> others = nodes;
+    std::erase(others, late);
+    cluster.clients->use_only(others);
+  }
   late->crash(CrashKind::killed);
   const auto needs_snapshot = [&] {
     return cluster.leader() != nullptr && cluster.leader()->compacted_index() > old_log_end;
@@ -42,7 +48,7 @@ TEST(SnapshotLinkFaults, NodeInstallsSnapshotDespiteLostRepeatedAndReorderedPiec
   std::uint64_t disturbed_pieces = 0;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     SCOPED_TRACE(seed);
-    disturbed_pieces += catch_up_over_faulty_links(seed);
+    disturbed_pieces += catch_up_over_faulty_links(seed, seed != 1);
   }
   EXPECT_GT(disturbed_pieces, kRuns);
 }
