@@ -6,13 +6,12 @@
 
 namespace parley::base {
 
-// Lowers the scheduling priority of the calling thread, and of the threads that it starts later. Such a
-// thread gets about a tenth of a core that another thread wants too. It must not hold locks that other
-// threads wait for. An unprivileged process cannot undo this call.
-inline void lower_thread_priority() {
-  constexpr int kNiceness = 10;
+// Adds `niceness` to that of the calling thread, and of the threads that it starts later. Of a core that a
+// normal thread wants too, such a thread gets a quarter with niceness 5, and a tenth with niceness 10. It
+// must not hold locks that other threads wait for. An unprivileged process cannot undo this call.
+inline void lower_thread_priority(int niceness) {
   const auto thread = static_cast<id_t>(::gettid());
-  ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);
+  ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + niceness);
 }
 
 }  // namespace parley::base

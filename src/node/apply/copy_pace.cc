@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::uint64_t kStatePageBytes = 4096;
 constexpr std::int64_t kMaxPagesPerCopyStep = 256;  // 1 MiB, which takes 1 to 3 ms to copy.
+constexpr std::uint64_t kMaxNewPagesPerCopyStep = 1024;
 constexpr std::chrono::milliseconds kQuietCopyStepInterval{1};
 constexpr std::chrono::milliseconds kBusyCopyStepInterval{8};
 // A busy node copies one page in this time, which is about 20 MB/s.
@@ -27,9 +28,10 @@ int CopyPace::begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now
       is_busy ? std::clamp<std::int64_t>((now - last_step_) / kBusyCopyTimePerPage, 1, kMaxPagesPerCopyStep)
               : kMaxPagesPerCopyStep;
   // Also copy as many pages as the state has gained. Otherwise a state that grows fast could stay ahead of
-  // its copy forever.
-  const std::uint64_t new_pages = (std::max(state_bytes, state_bytes_) - state_bytes_) / kStatePageBytes;
-  state_bytes_ = state_bytes;
+  // its copy forever. A sudden large gain is spread over several steps.
+  const std::uint64_t new_pages = std::min(
+      (std::max(state_bytes, state_bytes_) - state_bytes_) / kStatePageBytes, kMaxNewPagesPerCopyStep);
+  state_bytes_ += new_pages * kStatePageBytes;
   last_step_ = now;
   next_step_ = now + (is_busy ? kBusyCopyStepInterval : kQuietCopyStepInterval);
   return static_cast<int>(pages) + static_cast<int>(new_pages);

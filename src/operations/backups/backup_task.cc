@@ -16,6 +16,8 @@ namespace parley::operations {
 namespace {
 
 constexpr std::chrono::milliseconds kBackupPollInterval = std::chrono::seconds(1);
+// Hashing and encrypting must not delay consensus on a machine with few cores.
+constexpr int kBackupNiceness = 10;
 constexpr const char* kAbandonedBackupError = "the node stopped or lost contact during the backup";
 
 bool is_fit_for_backup(const node::NodeStatus& status) {
@@ -220,7 +222,7 @@ class BackupTask::Scheduler {
     const BackupAttempt attempt{*settings_, sender_, open_source_, [this] { return cluster_.now_unix_s(); },
                                 claimed};
     auto running = std::async(std::launch::async, [&] {
-      base::lower_thread_priority();
+      base::lower_thread_priority(kBackupNiceness);
       return run_backup_attempt(attempt, cancel.get_token());
     });
     std::int64_t renewed_unix_s = cluster_.now_unix_s();

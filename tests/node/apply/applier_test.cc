@@ -470,6 +470,8 @@ TEST(CopyPaceTest, BusyNodeCopiesAtAFixedRatePlusTheGrowthOfTheState) {
   EXPECT_EQ(pace.begin_step(true, 1'500 * kPageBytes, start + 10s), 256) << "a step is never long";
   EXPECT_EQ(pace.begin_step(false, 1'500 * kPageBytes, start + 10s + 8ms), 256);
   EXPECT_EQ(pace.next_step(0), start + 10s + 9ms);
+  EXPECT_EQ(pace.begin_step(false, 3'000 * kPageBytes, start + 11s), 256 + 1'024);
+  EXPECT_EQ(pace.begin_step(false, 3'000 * kPageBytes, start + 12s), 256 + 476);
 }
 
 }  // namespace
