@@ -145,6 +145,18 @@ struct StateMachine::State {
     }
   }
 
+  void commit_transaction() {
+    if (!options.disk) {
+      db->exec("COMMIT");
+      return;
+    }
+    const std::string path = file();
+    options.disk->set_committing(path, true);
+    const int code = db->tryExec("COMMIT");
+    options.disk->set_committing(path, false);
+    db->check(code);
+  }
+
   void roll_back() {
     try {
       if (sqlite3_get_autocommit(db->getHandle()) == 0) {
@@ -210,7 +222,7 @@ struct StateMachine::State {
     store.flush_pending_rows();
     store.state_row_table.store(store.state_row, hasher.state_hash(store.state_row).value_or(StateHash{}));
     recorder.publish(store.state_row.applied);
-    db->exec("COMMIT");
+    commit_transaction();
     in_transaction = false;
     uncommitted = 0;
   }

@@ -7,6 +7,7 @@
 #include <random>
 
 #include "tests/chat/chat_harness.h"
+#include "tests/chat/statement_tracer.h"
 
 namespace parley::chat {
 namespace {
@@ -63,6 +64,31 @@ TEST_P(InsertBufferTest, BufferingChangesNoResultHashOrRow) {
 // The parameter is the limit on stored results. The three values are a limit below the insert buffer's
 // capacity, one above that capacity, and one that the test never reaches.
 INSTANTIATE_TEST_SUITE_P(Kept, InsertBufferTest, ::testing::Values(40, 400, 1'000'000));
+
+// Concurrent clients send ids that are slightly out of order. The number of sends makes the result table
+// start its filter of recent ids anew.
+TEST(RecentRequestIds, SendsOutOfOrderNeedFewQueriesAndEveryRetryIsRecognized) {
+  constexpr std::size_t kSends = 5'000;
+  testing::StatementTracer tracer;
+  testing::ChatHarness harness;
+  const testing::User ada = harness.create_account("ada");
+  const std::uint64_t first = harness.position().next().value();
+  std::mt19937_64 random(1);
+  tracer.start();
+  for (std::size_t i = 0; i < kSends; ++i) {
+    const std::int64_t now_ms = ++harness.timestamp().wall_unix_ms;
+    auto id = harness.request_id_at(now_ms - static_cast<std::int64_t>(random() % 200));
+    id.bytes[14] = static_cast<std::uint8_t>(random());
+    (void)harness.apply(SendMessage{
+        .request = {.id = id}, .principal = ada.principal(), .recipient = "ada", .body = "hello"});
+  }
+  tracer.stop();
+  const auto is_lookup = [](const std::string& sql) { return sql.starts_with("SELECT owner"); };
+  EXPECT_LT(std::ranges::count_if(tracer.statements, is_lookup), kSends / 10);
+  for (std::uint64_t entry = first; entry < first + kSends; ++entry) {
+    ASSERT_TRUE(harness.apply_again(entry).is_retry) << entry;
+  }
+}
 
 }  // namespace
 }  // namespace parley::chat

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "chat/commands/command.h"
 #include "chat/commands/for_each_field.h"
+#include "chat/commands/plain_send_codec.h"
 #include "parley/internal/v1/command.pb.h"
 
 namespace parley::chat {
@@ -23,10 +24,7 @@ using ProtoField = google::protobuf::FieldDescriptor;
 
 // The size of the protobuf arena's first block. It is enough for a decoded command, apart from its strings.
 constexpr std::size_t kArenaBytes = 2048;
-
-static_assert(CheckedFields<SendMessage>::kCount == 11 && CheckedFields<RequestKey>::kCount == 2 &&
-                  CheckedFields<Principal>::kCount == 2,
-              "add the new field to encode_send_message() and decode_send_message()");
+constexpr const char* kUnparsableCommand = "this version cannot parse the command";
 
 std::string to_byte_string(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
 
@@ -67,27 +65,6 @@ void encode_field(ProtoMessage& out, int number, const T& value) {
   }
 }
 
-// Most commands are SendMessage, so this fast path avoids reflection.
-void encode_send_message(pb::SendMessage& out, const SendMessage& send) {
-  out.mutable_request()->set_id(to_byte_string(send.request.id));
-  out.mutable_request()->set_content_digest(send.request.content_digest);
-  out.mutable_authority()->set_account(send.principal.account.value());
-  out.mutable_authority()->set_session(to_byte_string(send.principal.session));
-  out.set_recipient(send.recipient);
-  out.set_recipient_id(send.recipient_id.value());
-  out.set_body(send.body);
-  out.set_room(send.room.value());
-  out.set_reply_to(send.reply_to.value());
-  for (const FileId file : send.files) {
-    out.add_files(file.value());
-  }
-  out.set_thread(send.thread.value());
-  out.set_also_to_room(send.also_to_room);
-  if (send.mentions) {
-    encode_field(out, pb::SendMessage::kMentionsFieldNumber, *send.mentions);
-  }
-}
-
 // Converts a parsed protobuf message to a Command, and keeps the first error that occurs.
 class CommandDecoder {
  public:
@@ -96,8 +73,6 @@ class CommandDecoder {
     Command command;
     if (const int number = from.command_case(); number == pb::Command::COMMAND_NOT_SET) {
       fail("the entry contains no command that this version supports");
-    } else if (from.has_send_message()) {
-      decode_send_message(from.send_message(), command.emplace<SendMessage>());
     } else {
       boost::mp11::mp_with_index<kNewestCommand>(static_cast<std::size_t>(number - 1), [&](auto index) {
         decode_field(from, number, command.emplace<index>());
@@ -147,28 +122,6 @@ class CommandDecoder {
       }
     }
   }
-  void decode_send_message(const pb::SendMessage& from, SendMessage& send) {
-    reject_unknown_fields(from);
-    reject_unknown_fields(from.request());
-    reject_unknown_fields(from.authority());
-    decode_bytes(from.request().id(), send.request.id);
-    send.request.content_digest = from.request().content_digest();
-    send.principal.account = AccountId(from.authority().account());
-    decode_bytes(from.authority().session(), send.principal.session);
-    send.recipient = from.recipient();
-    send.recipient_id = AccountId(from.recipient_id());
-    send.body = from.body();
-    send.room = RoomId(from.room());
-    send.reply_to = MessageId(from.reply_to());
-    for (const std::uint64_t file : from.files()) {
-      send.files.emplace_back(file);
-    }
-    send.thread = MessageId(from.thread());
-    send.also_to_room = from.also_to_room();
-    if (from.has_mentions()) {
-      decode_field(from, pb::SendMessage::kMentionsFieldNumber, send.mentions.emplace());
-    }
-  }
   void decode_bytes(const std::string& from, IsBytes auto& to) {
     if (from.size() != to.bytes.size()) {
       fail("an id or hash has " + std::to_string(from.size()) + " bytes instead of " +
@@ -193,38 +146,47 @@ class CommandDecoder {
   std::string error_;
 };
 
-}  // namespace
-
-std::string encode(const Command& command) {
-  const auto validity = check_well_formed(command);
-  base::ensure(validity.has_value(), validity ? "" : validity.error());
-  pb::Command out;
-  if (const auto* const send = std::get_if<SendMessage>(&command)) {
-    encode_send_message(*out.mutable_send_message(), *send);
-  } else {
-    std::visit([&out]<class T>(const T& c) { encode_field(out, static_cast<int>(T::kNumber), c); }, command);
-  }
-  return out.SerializeAsString();
-}
-
-std::expected<Command, std::string> decode_command(std::string_view bytes) {
+std::expected<Command, std::string> decode_by_reflection(std::string_view bytes) {
   std::array<char, kArenaBytes> first_block{};
   google::protobuf::ArenaOptions options;
   options.initial_block = first_block.data();
   options.initial_block_size = first_block.size();
   google::protobuf::Arena arena(options);
   auto& from = *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
-  if (bytes.size() > base::kMaxRequestBytes ||
-      !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return std::unexpected("this version cannot parse the command");
+  if (!from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return std::unexpected(kUnparsableCommand);
   }
   CommandDecoder decoder;
   Command command = decoder.decode(from);
   if (!decoder.error().empty()) {
     return std::unexpected(decoder.error());
   }
-  if (const auto validity = check_well_formed(command); !validity) {
-    return std::unexpected(validity.error());
+  return command;
+}
+
+}  // namespace
+
+std::string encode(const Command& command) {
+  const auto validity = check_well_formed(command);
+  base::ensure(validity.has_value(), validity ? "" : validity.error());
+  if (const auto* const send = std::get_if<SendMessage>(&command); send != nullptr && is_plain(*send)) {
+    return encode_plain_send(*send);
+  }
+  pb::Command out;
+  std::visit([&out]<class T>(const T& c) { encode_field(out, static_cast<int>(T::kNumber), c); }, command);
+  return out.SerializeAsString();
+}
+
+std::expected<Command, std::string> decode_command(std::string_view bytes) {
+  if (bytes.size() > base::kMaxRequestBytes) {
+    return std::unexpected(kUnparsableCommand);
+  }
+  auto send = decode_plain_send(bytes);
+  auto command = send ? std::expected<Command, std::string>(*std::move(send)) : decode_by_reflection(bytes);
+  if (command) {
+    if (auto validity = check_well_formed(*command); !validity) {
+      command = std::unexpected(std::move(validity).error());
+    }
   }
   return command;
 }

@@ -96,7 +96,10 @@ std::uint64_t content_digest(const Command& command) {
   if (request_key(command) == nullptr) {
     return 0;
   }
-  CanonicalEncoding canonical{std::string(1, static_cast<char>(command.index() + 1))};
+  constexpr std::size_t kTypicalBytes = 512;
+  CanonicalEncoding canonical;
+  canonical.encoded.reserve(kTypicalBytes);
+  canonical.encoded.push_back(static_cast<char>(command.index() + 1));
   std::visit([&canonical](const auto& c) { canonical.add(c); }, command);
   std::array<char, crypto_generichash_BYTES_MIN> digest{};
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),

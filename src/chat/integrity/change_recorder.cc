@@ -47,7 +47,7 @@ bool is_irrelevant_to_caches(ReplicatedTable table) {
 
 }  // namespace
 
-void ChangeRecorder::record(ReplicatedTable table, int operation) {
+void ChangeRecorder::record(ReplicatedTable table, int operation, const RowHint* hint) {
   if (!journal_ || changes_.invalidates_everything || is_irrelevant_to_caches(table)) {
     return;
   }
@@ -56,7 +56,7 @@ void ChangeRecorder::record(ReplicatedTable table, int operation) {
   const bool may_change_messages = operation != SQLITE_INSERT;
   switch (table) {
     case ReplicatedTable::message:
-      record_message(operation);
+      record_message(operation, hint);
       break;
     case ReplicatedTable::detail:
     case ReplicatedTable::reaction:
@@ -88,7 +88,11 @@ void ChangeRecorder::record(ReplicatedTable table, int operation) {
   }
 }
 
-void ChangeRecorder::record_message(int operation) {
+void ChangeRecorder::record_message(int operation, const RowHint* hint) {
+  if (operation == SQLITE_INSERT && hint != nullptr) {
+    changes_.lanes.push_back({.location = hint->new_message, .is_added = true});
+    return;
+  }
   if (operation != SQLITE_INSERT) {
     const MessageLocation before = location(Version::before);
     changes_.lanes.push_back({.location = before, .is_added = false});

@@ -25,14 +25,15 @@ class ChangeRecorder {
   // Discards the recorded changes. Call it after opening the state and after a rollback.
   void reset(Position committed) { changes_ = {.from = committed}; }
   // Must be called from the preupdate hook. `operation` is SQLITE_INSERT, SQLITE_UPDATE or SQLITE_DELETE.
-  void record(ReplicatedTable table, int operation);
+  // `hint` may be null.
+  void record(ReplicatedTable table, int operation, const RowHint* hint);
   // Appends the recorded changes to the journal, as the commit of all entries up to `applied`.
   void publish(Position applied);
 
  private:
   enum class Version : std::uint8_t { before, after };
 
-  void record_message(int operation);
+  void record_message(int operation, const RowHint* hint);
   void record_row_of_message(int operation);
   // These functions read from the row that the preupdate hook is reporting. If SQLite cannot provide a value,
   // they mark the transaction as invalidating all cached rows.

@@ -141,10 +141,11 @@ void StateHasher::on_change(int operation, const char* name) {
   if (!table) {
     return;
   }
-  recorder_.record(*table, operation);
-  if (hints_.table == *table && !hints_.deltas.empty()) {
-    apply_delta(*table, true, hints_.deltas.front());
-    hints_.deltas = hints_.deltas.subspan(1);
+  const RowHint* const hint = hints_.table == *table && !hints_.rows.empty() ? hints_.rows.data() : nullptr;
+  recorder_.record(*table, operation, hint);
+  if (hint != nullptr) {
+    apply_delta(*table, true, hint->hash_delta);
+    hints_.rows = hints_.rows.subspan(1);
     return;
   }
   if (operation != SQLITE_INSERT) {

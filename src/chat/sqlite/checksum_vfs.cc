@@ -20,6 +20,7 @@
 #include "base/little_endian.h"
 #include "chat/sqlite/page_checksums.h"
 #include "chat/sqlite/vfs_file.h"
+#include "chat/sqlite/wal_write_buffer.h"
 
 namespace parley::chat {
 namespace {
@@ -29,8 +30,6 @@ constexpr std::string_view kChecksumFileSuffix = "-sums";
 constexpr std::string_view kMagic = "PARLSUM1";
 constexpr std::size_t kChecksumHeaderBytes = 16;  // Magic, the WAL's salt, and a CRC of both.
 // Sizes and offsets from the section "The WAL File Format" of SQLite's documentation.
-constexpr std::size_t kWalHeaderBytes = 32;
-constexpr std::size_t kFrameHeaderBytes = 24;
 constexpr std::size_t kFrameBytes = kFrameHeaderBytes + PageChecksums::kPageBytes;
 constexpr std::size_t kSaltOffset = 16;
 // The WAL index begins with two copies of its header. See "The WAL-Index File Format" in SQLite's
@@ -66,6 +65,7 @@ struct DatabaseChecksums {
   // The salt in the header of SQLite's current WAL, or zero if there is no WAL.
   std::atomic<std::uint32_t> salt = 0;
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
+  std::atomic<bool> is_committing = false;
   std::atomic<bool> is_checked = false;
   std::atomic<bool> is_damaged = false;
   // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
@@ -126,6 +126,7 @@ struct ChecksumVfs::State::Callbacks {
     // connection that runs background checkpoints.
     bool syncs_incrementally = false;
     std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
+    WalWriteBuffer wal_buffer{};     // Empty except during a commit.
   };
   struct Slot {
     sqlite3_file base;
@@ -172,8 +173,11 @@ struct ChecksumVfs::State::Callbacks {
   }
 
   static int read(sqlite3_file* file, void* to, int size, sqlite3_int64 offset) {
+    OpenFile& open = open_file(file);
+    if (const int code = open.wal_buffer.flush(*real(file)); code != SQLITE_OK) {
+      return code;
+    }
     const int code = real(file)->pMethods->xRead(real(file), to, size, offset);
-    const OpenFile& open = open_file(file);
     if (code != SQLITE_OK || open.kind == Kind::other) {
       return code;
     }
@@ -219,16 +223,18 @@ struct ChecksumVfs::State::Callbacks {
   }
 
   static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
-    const OpenFile& open = open_file(file);
-    int code = real(file)->pMethods->xWrite(real(file), from, size, offset);
+    OpenFile& open = open_file(file);
+    const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
+    const auto at = static_cast<std::size_t>(offset);
+    int code = open.kind == Kind::wal && open.database->is_committing
+                   ? open.wal_buffer.write(*real(file), at, bytes)
+                   : real(file)->pMethods->xWrite(real(file), from, size, offset);
     if (open.kind == Kind::other) {
       return code;
     }
     if (code == SQLITE_OK && open.syncs_incrementally) {
       code = sync_if_due(file, size);
     }
-    const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
-    const auto at = static_cast<std::size_t>(offset);
     PageChecksums& checksums = open.kind == Kind::wal ? open.database->frames : open.database->pages;
     const auto page = open.kind == Kind::wal ? frame_at(at, bytes.size()) : page_at(at, bytes.size());
     if (page && code == SQLITE_OK) {
@@ -446,6 +452,12 @@ void ChecksumVfs::reset_wal_index(const std::string& path) {
   if (void volatile* const index = database ? database->wal_index.load() : nullptr) {
     auto* const header = static_cast<unsigned char volatile*>(index);
     std::fill_n(header, kWalIndexHeaderBytes, static_cast<unsigned char>(0));
+  }
+}
+
+void ChecksumVfs::set_committing(const std::string& path, bool is_committing) {
+  if (const auto database = state_->find(path)) {
+    database->is_committing = is_committing;
   }
 }
 

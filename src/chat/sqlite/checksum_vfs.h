@@ -33,6 +33,9 @@ class ChecksumVfs {
   // failed sync, frames that SQLite counts as checkpointed may be missing from the disk. The database at
   // `path` must be open, and no connection may be writing to it.
   void reset_wal_index(const std::string& path);
+  // The writer passes true just before it runs COMMIT, and false afterwards. In between, the VFS combines the
+  // writes to SQLite's WAL (chat/sqlite/wal_write_buffer.h).
+  void set_committing(const std::string& path, bool is_committing);
   // Whether any connection has read a page of this database that did not match its checksum.
   [[nodiscard]] bool is_damaged(const std::string& path) const;
 

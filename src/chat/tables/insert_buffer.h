@@ -5,6 +5,7 @@
 // only on the thread that uses the table.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -33,38 +34,48 @@ class InsertBuffer {
         insert_one_(db, insert_sql(name, 1)),
         insert_many_(db, insert_sql(name, kRowsPerInsert)) {}
 
-  void add(Row row) {
-    hashes_.push_back(
-        std::apply([this](const auto&... values) { return hash_of_row(table_, values...); }, row.columns()));
-    hash_ += hashes_.back();
-    rows_.push_back(std::move(row));
-  }
+  void add(Row row) { rows_.push_back(std::move(row)); }
   [[nodiscard]] std::span<const Row> rows() const { return rows_; }
   [[nodiscard]] bool is_full() const { return rows_.size() >= kMaxBufferedRows; }
   // The amount that the buffered rows will add to the state hash when they are flushed.
-  [[nodiscard]] std::uint64_t hash() const { return hash_; }
+  [[nodiscard]] std::uint64_t hash() const {
+    std::uint64_t sum = 0;
+    for (const Row& row : rows_) {
+      sum += hint_for(row).hash_delta;
+    }
+    return sum;
+  }
 
+  // Changes the order in which flush() inserts the rows.
+  void sort(auto key_of_row) { std::ranges::sort(rows_, {}, key_of_row); }
   void flush() {
     for (std::size_t at = 0; at < rows_.size();) {
       const std::size_t count = rows_.size() - at >= kRowsPerInsert ? kRowsPerInsert : 1;
       StatementRun run(count == 1 ? insert_one_ : insert_many_);
+      row_hints_.clear();
       for (const Row& row : rows().subspan(at, count)) {
         std::apply([&run](const auto&... values) { run.bind_next(values...); }, row.columns());
+        row_hints_.push_back(hint_for(row));
       }
-      execute_with_hints(run, hints_, {.table = table_, .deltas = std::span(hashes_).subspan(at, count)});
+      execute_with_hints(run, hints_, {.table = table_, .rows = row_hints_});
       at += count;
     }
     discard();
   }
   // Discards the buffered rows without writing them. Call it after a rollback.
-  void discard() {
-    rows_.clear();
-    hashes_.clear();
-    hash_ = 0;
-  }
+  void discard() { rows_.clear(); }
 
  private:
   static constexpr std::size_t kRowsPerInsert = 32;
+
+  [[nodiscard]] RowHint hint_for(const Row& row) const {
+    const auto hash_columns = [this](const auto&... values) { return hash_of_row(table_, values...); };
+    RowHint hint{.hash_delta = std::apply(hash_columns, row.columns())};
+    if constexpr (requires { row.location; }) {
+      hint.new_message = row.location;
+    }
+    return hint;
+  }
 
   // With OR FAIL, SQLite needs no statement journal to undo a partly executed INSERT. That is safe because
   // any error rolls back the whole transaction.
@@ -85,8 +96,7 @@ class InsertBuffer {
   PreparedStatement insert_one_;
   PreparedStatement insert_many_;
   std::vector<Row> rows_;
-  std::vector<std::uint64_t> hashes_;  // One for each element of rows_.
-  std::uint64_t hash_ = 0;
+  std::vector<RowHint> row_hints_;  // For the rows of the running INSERT.
 };
 
 }  // namespace parley::chat

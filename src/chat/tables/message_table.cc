@@ -124,9 +124,9 @@ void MessageTable::insert(MessageRow row) {
 
 void MessageTable::move_to_lane(const MessageLocation& from, Lane lane) {
   const auto id = static_cast<std::int64_t>(from.id.value());
-  const std::uint64_t change = RowHash::hash_of_lane(id, lane) - RowHash::hash_of_lane(id, from.lane);
+  const RowHint hint{.hash_delta = RowHash::hash_of_lane(id, lane) - RowHash::hash_of_lane(id, from.lane)};
   StatementRun run(flushed(move_), lane, from.id);
-  execute_with_hints(run, hints_, {.table = ReplicatedTable::message, .deltas = {&change, 1}});
+  execute_with_hints(run, hints_, {.table = ReplicatedTable::message, .rows = {&hint, 1}});
 }
 
 void MessageTable::set_body(MessageId id, const std::string& body) {

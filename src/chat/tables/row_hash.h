@@ -12,6 +12,7 @@
 
 #include "base/little_endian.h"
 #include "base/strong_id.h"
+#include "chat/model/lanes.h"
 #include "chat/sqlite/sqlite.h"
 
 namespace parley::chat {
@@ -159,12 +160,18 @@ template <class... Values>
   return hash.value();
 }
 
-// The amounts by which the next statement's row changes will change the state hash, one for each row. A table
-// supplies these hints if it already has the values: reading each row back from SQLite would add 7% to the
-// cost of a send, and 30% to that of marking a message as read. A hinted change must not alter the row's key.
+// What a table already knows about the change of one row.
+struct RowHint {
+  std::uint64_t hash_delta = 0;  // The amount by which the change alters the state hash.
+  MessageLocation new_message;   // Set only if the change inserts a message.
+};
+
+// The hints for the next statement, one for each row that it changes. A table supplies hints if it already
+// has the values: reading each row back from SQLite would add 7% to the cost of a send, and 30% to that of
+// marking a message as read. A hinted change must not alter the row's key.
 struct RowHashHints {
   ReplicatedTable table = ReplicatedTable::state;
-  std::span<const std::uint64_t> deltas;
+  std::span<const RowHint> rows;
 };
 
 // Executes a statement whose effect on the state hash is already known (see RowHashHints). While `run`

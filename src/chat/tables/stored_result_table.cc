@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/ensure.h"
 #include "base/limits.h"
@@ -198,6 +199,9 @@ ResultTable::ResultTable(SQLite::Database& db, RowHashHints& hints)
 
 namespace {
 
+// The filter of recent ids starts anew at this size, at which it wrongly matches about 6% of all other ids.
+constexpr std::size_t kMaxRecentIds = 4'096;
+
 std::size_t id_suffix(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }
 
 StoredResult read_result(const StatementRun& run) {
@@ -218,42 +222,56 @@ void ResultTable::flush_pending_rows() {
   if (!lowest_pending_) {
     return;
   }
-  for (const Row& row : pending_.rows()) {
-    highest_written_ = std::max(highest_written(), row.id);
-  }
+  // SQLite needs no search from the root of the B-tree for a key that belongs at its end.
+  pending_.sort(&Row::id);
+  WrittenBounds& bounds = written_bounds();
+  bounds.all = std::max(bounds.all, pending_.rows().back().id);
   pending_.flush();
-  pending_id_suffixes_.reset();
   lowest_pending_.reset();
+  if (recent_id_count_ >= kMaxRecentIds) {
+    clear_recent_ids();
+    bounds.not_recent = bounds.all;
+  }
 }
 
 void ResultTable::clear_cache() {
   pending_.discard();
-  pending_id_suffixes_.reset();
+  clear_recent_ids();
   lowest_pending_.reset();
-  highest_written_.reset();
+  written_bounds_.reset();
   lowest_known_ = false;
 }
 
-const base::RequestId& ResultTable::highest_written() {
-  if (!highest_written_) {
-    StatementRun run(highest_);
-    highest_written_ = run.step() ? base::RequestId{.bytes = run.array<decltype(base::RequestId::bytes)>(0)}
-                                  : base::RequestId{};
+void ResultTable::clear_recent_ids() {
+  if (std::exchange(recent_id_count_, 0) > 0) {
+    recent_id_suffixes_.reset();
   }
-  return *highest_written_;
+}
+
+ResultTable::WrittenBounds& ResultTable::written_bounds() {
+  if (!written_bounds_) {
+    StatementRun run(highest_);
+    base::RequestId highest;
+    if (run.step()) {
+      highest.bytes = run.array<decltype(highest.bytes)>(0);
+    }
+    written_bounds_ = {.all = highest, .not_recent = highest};
+  }
+  return *written_bounds_;
 }
 
 // Returns the stored result of the request, if there is one. Request ids begin with a timestamp, so a new id
-// is usually higher than all ids in SQLite and needs no query.
+// is usually higher than all ids in SQLite except the most recent ones, and needs no query.
 std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
-  if (pending_id_suffixes_.test(id_suffix(id))) {
+  const bool may_be_recent = recent_id_suffixes_.test(id_suffix(id));
+  if (may_be_recent) {
     for (const Row& row : pending_.rows()) {
       if (row.id == id && row.stored.owner == owner) {
         return row.stored;
       }
     }
   }
-  if (id > highest_written()) {
+  if (const WrittenBounds& bounds = written_bounds(); id > (may_be_recent ? bounds.all : bounds.not_recent)) {
     return std::nullopt;
   }
   StatementRun run(find_, to_sql_blob(id.bytes), owner.key);
@@ -273,7 +291,8 @@ void ResultTable::insert(const base::RequestId& id, StoredResult row) {
                         (id == lowest_key_->id && row.owner.key < lowest_key_->owner.key))) {
     lowest_key_ = Key{.id = id, .owner = row.owner, .cluster_time_ms = row.cluster_time_ms};
   }
-  pending_id_suffixes_.set(id_suffix(id));
+  recent_id_suffixes_.set(id_suffix(id));
+  ++recent_id_count_;
   lowest_pending_ = std::min(lowest_pending_.value_or(id), id);
   pending_.add({.id = id, .stored = std::move(row)});
   if (pending_.is_full()) {

@@ -89,16 +89,23 @@ class ResultTable {
     }
   };
 
-  [[nodiscard]] const base::RequestId& highest_written();
+  // Upper bounds on the request ids in SQLite.
+  struct WrittenBounds {
+    base::RequestId all;
+    base::RequestId not_recent;  // Bounds only the ids that `recent_id_suffixes_` does not cover.
+  };
+
+  [[nodiscard]] WrittenBounds& written_bounds();
+  void clear_recent_ids();
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
   InsertBuffer<Row> pending_;
-  // A filter that lets most lookups skip the scan of the buffer. The last two bytes of a request id select
-  // one bit, which is set when that id is buffered. If the bit is clear, the id is not in the buffer.
-  std::bitset<1U << 16U> pending_id_suffixes_;
+  // A filter over the ids of the latest few thousand results, which include all buffered ones. The last two
+  // bytes of a request id select one bit. If that bit is clear, the id is not among those results.
+  std::bitset<1U << 16U> recent_id_suffixes_;
+  std::size_t recent_id_count_ = 0;
   std::optional<base::RequestId> lowest_pending_;  // The lowest buffered id. Absent if the buffer is empty.
-  // An upper bound on the ids in SQLite. Absent until it is first needed.
-  std::optional<base::RequestId> highest_written_;
+  std::optional<WrittenBounds> written_bounds_;    // Absent until it is first needed.
   PreparedStatement find_;
   PreparedStatement find_by_owner_or_session_;
   PreparedStatement highest_;

@@ -1,0 +1,34 @@
+// WalWriteBuffer combines the writes of one commit to SQLite's WAL. SQLite writes each frame with two system
+// calls, one for its header and one for its page, and those calls cost more than copying the bytes.
+//
+// The header of a commit's last frame flushes the buffer. When SQLite makes the commit visible to readers,
+// all frames are therefore in the file, and SQLite has seen any error. Private to src/chat. Not thread-safe.
+#pragma once
+
+#include <sqlite3.h>
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace parley::chat {
+
+// Sizes from the section "The WAL File Format" of SQLite's documentation.
+inline constexpr std::size_t kWalHeaderBytes = 32;
+inline constexpr std::size_t kFrameHeaderBytes = 24;
+
+// The methods return a SQLite result code. After an error, the buffer is empty.
+class WalWriteBuffer {
+ public:
+  // Writes `bytes` at offset `at` of `file`, possibly later. Use this only while SQLite is committing,
+  // because other writes are not followed by a frame that flushes the buffer.
+  [[nodiscard]] int write(sqlite3_file& file, std::size_t at, std::string_view bytes);
+  // Must be called before `file` is read.
+  [[nodiscard]] int flush(sqlite3_file& file);
+
+ private:
+  std::string bytes_;
+  std::size_t offset_bytes_ = 0;  // The offset in the file at which `bytes_` belongs.
+};
+
+}  // namespace parley::chat
