@@ -1,15 +1,36 @@
 #include "base/request_id.h"
 
 #include <cstddef>
-
-#include "base/hex.h"
+#include <optional>
 
 namespace parley::base {
 namespace {
 
 constexpr std::size_t kTextChars = 36;
+// The offset in the text of each byte's two digits.
+constexpr std::array<std::uint8_t, 16> kTextOffsets = {0,  2,  4,  6,  9,  11, 14, 16,
+                                                       19, 21, 24, 26, 28, 30, 32, 34};
 
 constexpr bool is_dash_offset(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
+
+// The value of each character as a hexadecimal digit, or -1. The digits of a request id are random, so the
+// processor would mispredict comparisons with the ranges of digits and letters.
+constexpr auto kHexValues = [] {
+  std::array<int, 256> values{};
+  values.fill(-1);
+  for (std::size_t value = 0; value < 16; ++value) {
+    for (const std::string_view digits : {"0123456789abcdef", "0123456789ABCDEF"}) {
+      values[static_cast<unsigned char>(digits[value])] = static_cast<int>(value);
+    }
+  }
+  return values;
+}();
+
+std::optional<std::uint8_t> hex_byte(char first, char second) {
+  const int high = kHexValues[static_cast<unsigned char>(first)];
+  const int low = kHexValues[static_cast<unsigned char>(second)];
+  return high < 0 || low < 0 ? std::nullopt : std::optional(static_cast<std::uint8_t>(high * 16 + low));
+}
 
 }  // namespace
 
@@ -39,23 +60,18 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
     return std::unexpected("request_id must be a UUIDv7 of 36 characters, not " +
                            std::to_string(text.size()));
   }
-  std::string digits;
-  digits.reserve(kTextChars);
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (is_dash_offset(i) != (text[i] == '-')) {
       return std::unexpected("request_id must be a UUIDv7 with its digits grouped 8-4-4-4-12");
     }
-    if (text[i] != '-') {
-      digits.push_back(text[i]);
-    }
-  }
-  const auto raw = from_hex(digits);
-  if (!raw || raw->size() != 16) {
-    return std::unexpected("request_id must be a UUIDv7 in hexadecimal digits");
   }
   RequestId id;
   for (std::size_t i = 0; i < id.bytes.size(); ++i) {
-    id.bytes[i] = static_cast<std::uint8_t>((*raw)[i]);
+    const auto byte = hex_byte(text[kTextOffsets[i]], text[kTextOffsets[i] + 1U]);
+    if (!byte) {
+      return std::unexpected("request_id must be a UUIDv7 in hexadecimal digits");
+    }
+    id.bytes[i] = *byte;
   }
   if ((id.bytes[6] >> 4) != 7 || (id.bytes[8] >> 6) != 2) {
     return std::unexpected("request_id must be a version 7 UUID (RFC 9562)");
@@ -65,8 +81,6 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
 
 std::string to_string(const RequestId& id) {
   constexpr std::string_view kHex = "0123456789abcdef";
-  constexpr std::array<std::uint8_t, 16> kTextOffsets = {0,  2,  4,  6,  9,  11, 14, 16,
-                                                         19, 21, 24, 26, 28, 30, 32, 34};
   std::string text(kTextChars, '-');
   for (std::size_t i = 0; i < id.bytes.size(); ++i) {
     text[kTextOffsets[i]] = kHex[id.bytes[i] >> 4U];

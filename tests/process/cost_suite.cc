@@ -162,7 +162,7 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
     fmt::print("node {}{}: {:.0f} allocations, {:.1f} calls of sockets, {:.1f} of files, {:.1f} frames\n",
                node, node == leader ? " leads" : "", per_send.allocations, per_send.socket_calls,
                per_send.file_calls, per_send.frames);
-    EXPECT_LT(per_send.allocations, node == leader ? 300 : 110);
+    EXPECT_LT(per_send.allocations, node == leader ? 210 : 90);
     EXPECT_LT(per_send.socket_calls, node == leader ? 28 : 15);
     EXPECT_LT(per_send.file_calls, 3);
     // The leader sends the client three frames (headers, message and trailers), and each follower two (the
@@ -170,6 +170,28 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
     EXPECT_LT(per_send.frames, node == leader ? 9 : 3);
     EXPECT_GT(counted.totals().frames, 0);
   }
+}
+
+// A single node receives, logs and applies many messages in each call, so the costs of a batch hardly count.
+TEST(CostSuite, BulkSendStaysWithinAllocationBudget) {
+  constexpr int kMessagesPerCall = 500;
+  const CountedNode counted;
+  Cluster cluster({.nodes = 1, .wrapper = [&counted](int) { return counted.wrapper(); }});
+  const auto client = cluster.client({cluster.wait_for_leader()});
+  v1::CreateAccountRequest account;
+  account.set_name("ann");
+  account.set_password("correct horse");
+  client->set_token(std::get<0>(client->create_account(account)).response.token());
+  v1::SendMessagesRequest request;
+  for (int i = 0; i < kMessagesPerCall; ++i) {
+    v1::SendMessageRequest& message = *request.add_messages();
+    message.set_recipient("ann");
+    message.set_body(std::string(200, 'x'));
+  }
+  const Cost per_call =
+      cost_of(counted, 10, {}, [&] { EXPECT_TRUE(client->read<v1::SendMessagesResponse>(request)); });
+  fmt::print("a message of a bulk send: {:.1f} allocations\n", per_call.allocations / kMessagesPerCall);
+  EXPECT_LT(per_call.allocations / kMessagesPerCall, 36);
 }
 
 // A page of recently listed messages comes from the readers' caches, so its cost hardly depends on its size.

@@ -1,5 +1,7 @@
 #include "node/peer/peer_codec.h"
 
+#include <google/protobuf/arena.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -753,7 +755,8 @@ static_assert(kSnapshotPieceBytes + 4096 < kMaxFrame_bytes);
 }  // namespace
 
 std::string encode_frame(std::span<const PeerMessage> messages) {
-  wire::PeerFrame frame;
+  google::protobuf::Arena arena;
+  auto& frame = *google::protobuf::Arena::CreateMessage<wire::PeerFrame>(&arena);
   frame.mutable_messages()->Reserve(static_cast<int>(messages.size()));
   for (const PeerMessage& message : messages) {
     put(message, *frame.add_messages());
@@ -767,7 +770,8 @@ std::expected<std::vector<PeerMessage>, std::string> decode_frame(std::string_vi
   if (bytes.size() > kMaxFrame_bytes) {
     return std::unexpected("frame is too large");
   }
-  wire::PeerFrame frame;
+  google::protobuf::Arena arena;
+  auto& frame = *google::protobuf::Arena::CreateMessage<wire::PeerFrame>(&arena);
   if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return std::unexpected("frame cannot be parsed");
   }

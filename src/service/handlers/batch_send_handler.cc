@@ -36,8 +36,9 @@ struct BatchSend {
   BatchSend(const BatchSend&) = delete;
   BatchSend& operator=(const BatchSend&) = delete;
 
-  [[nodiscard]] chat::Command command(std::size_t message_index, const chat::Principal& principal) const {
-    chat::SendMessage message = messages[message_index];
+  // Moves the message out of `messages`, so it may be called only once for each index.
+  [[nodiscard]] chat::Command take_command(std::size_t message_index, const chat::Principal& principal) {
+    chat::SendMessage message = std::move(messages[message_index]);
     message.principal = principal;
     return with_content_digest(std::move(message));
   }
@@ -75,6 +76,7 @@ bool is_call_wide_error(const std::vector<std::optional<base::Error>>& errors) {
 void respond_with_results(const BatchSend& batch) {
   const SendMessagesCall& call = batch.call;
   std::vector<std::optional<base::Error>> errors;
+  errors.reserve(batch.results.size());
   for (const WriteResult& result : batch.results) {
     errors.push_back(error_of_result(call, result));
   }
@@ -132,7 +134,7 @@ void send_group(const BatchSendPtr& batch, const chat::Principal& principal, std
         });
       }
     };
-    batch->call->node().write(batch->command(message_index, principal), batch->call->deadline(),
+    batch->call->node().write(batch->take_command(message_index, principal), batch->call->deadline(),
                               std::move(on_result));
   }
 }
@@ -152,7 +154,8 @@ void send_all(const BatchSendPtr& batch, const chat::Principal& principal) {
 void respond_from_stored_results(const BatchSendPtr& batch, const chat::SessionHash& session,
                                  chat::Reader& reader) {
   for (std::size_t message_index = 0; message_index < batch->messages.size(); ++message_index) {
-    auto stored_result = reader.stored_result(batch->command(message_index, {chat::AccountId(), session}));
+    auto stored_result =
+        reader.stored_result(batch->take_command(message_index, {chat::AccountId(), session}));
     if (!stored_result) {
       batch->results[message_index] = std::unexpected(std::move(stored_result).error());
     } else if (*stored_result) {
@@ -182,14 +185,18 @@ void propose_batch(const BatchSendPtr& batch) {
 // message's index, as in "messages[3].body".
 base::Result<chat::SendMessage> validate_message(v1::SendMessageRequest& request, const node::ChatNode& node,
                                                  std::size_t message_index) {
-  const std::string field = "messages[" + std::to_string(message_index) + "].";
   if (request.request_id().empty()) {
     request.set_request_id(base::to_string(new_request_id(node)));
   }
   auto message = check_send_request(request, {});
-  const auto request_id = chat::check_request_id(request.request_id(), field + "request_id");
+  const auto request_id = chat::check_request_id(request.request_id());
   if (!message || !request_id) {
-    return message ? std::unexpected(request_id.error()) : check_send_request(request, field);
+    // Repeat the failed check with the field's full name, which is too costly to build for every message.
+    const std::string field = "messages[" + std::to_string(message_index) + "].";
+    if (!message) {
+      return check_send_request(request, field);
+    }
+    return std::unexpected(chat::check_request_id(request.request_id(), field + "request_id").error());
   }
   message->request.id = *request_id;
   return message;
@@ -214,6 +221,7 @@ void send_messages(const SendMessagesCall& call) {
     return;
   }
   std::vector<chat::SendMessage> messages;
+  messages.reserve(static_cast<std::size_t>(call->request().messages_size()));
   for (v1::SendMessageRequest& request : *call->request().mutable_messages()) {
     auto message = validate_message(request, call->node(), messages.size());
     if (fail_if_error(*call, message)) {
