@@ -126,7 +126,7 @@ struct ChecksumVfs::State::Callbacks {
     // connection that runs background checkpoints.
     bool syncs_incrementally = false;
     std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
-    WalWriteBuffer wal_buffer{};     // Empty except during a commit.
+    WalWriteBuffer wal_buffer{};     // Only a commit adds to this buffer.
   };
   struct Slot {
     sqlite3_file base;
@@ -222,13 +222,24 @@ struct ChecksumVfs::State::Callbacks {
     return real(file)->pMethods->xSync(real(file), SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
   }
 
-  static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
+  static int write_or_buffer(sqlite3_file* file, std::size_t at, std::string_view bytes) {
     OpenFile& open = open_file(file);
+    if (open.kind == Kind::wal && open.database->is_committing) {
+      return open.wal_buffer.write(*real(file), at, bytes);
+    }
+    // If a failed commit has left frames in the buffer, they must not reach the file after this write.
+    if (const int code = open.wal_buffer.flush(*real(file)); code != SQLITE_OK) {
+      return code;
+    }
+    return real(file)->pMethods->xWrite(real(file), bytes.data(), static_cast<int>(bytes.size()),
+                                        static_cast<sqlite3_int64>(at));
+  }
+
+  static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
+    const OpenFile& open = open_file(file);
     const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
     const auto at = static_cast<std::size_t>(offset);
-    int code = open.kind == Kind::wal && open.database->is_committing
-                   ? open.wal_buffer.write(*real(file), at, bytes)
-                   : real(file)->pMethods->xWrite(real(file), from, size, offset);
+    int code = write_or_buffer(file, at, bytes);
     if (open.kind == Kind::other) {
       return code;
     }

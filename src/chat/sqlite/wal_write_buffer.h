@@ -23,7 +23,7 @@ class WalWriteBuffer {
   // Writes `bytes` at offset `at` of `file`, possibly later. Use this only while SQLite is committing,
   // because other writes are not followed by a frame that flushes the buffer.
   [[nodiscard]] int write(sqlite3_file& file, std::size_t at, std::string_view bytes);
-  // Must be called before `file` is read.
+  // Must be called before `file` is read, or written in any other way.
   [[nodiscard]] int flush(sqlite3_file& file);
 
  private:
