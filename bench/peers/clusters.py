@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import sys
+import time
 import urllib.request
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -21,6 +22,12 @@ from local_cluster import free_port, wait_until  # noqa: E402
 
 LOG_TAIL_BYTES = 2_000
 START_TIMEOUT_S = 600
+# A cluster is idle once every sample of this period has shown less than this share of a core. A Parley node starts to
+# index new messages for search up to 2 seconds after a load has ended, so the period must be longer than that.
+IDLE_PERIOD_S = 2.5
+IDLE_SHARE_OF_CORE = 0.2
+IDLE_SAMPLE_S = 0.5
+IDLE_TIMEOUT_S = 1_800
 RABBITMQ = Path("/usr/lib/rabbitmq/bin")  # The wrappers in PATH insist on running as the user rabbitmq.
 
 
@@ -43,6 +50,22 @@ class Cluster:
                 ticks[f"{role}/{name}"] += own
                 ticks[f"{role}/ended"] -= own
         return ticks
+
+    def wait_until_idle(self) -> float:
+        """Waits until the nodes have finished their background work, and returns its CPU time in seconds."""
+        deadline = time.monotonic() + IDLE_TIMEOUT_S
+        busy_since = time.monotonic()
+        work_s = 0.0
+        ticks = self.cpu_by_thread().total()
+        while time.monotonic() < busy_since + IDLE_PERIOD_S:
+            assert time.monotonic() < deadline, f"the cluster is still busy {IDLE_TIMEOUT_S} s after its load ended"
+            time.sleep(IDLE_SAMPLE_S)
+            before, ticks = ticks, self.cpu_by_thread().total()
+            spent_s = (ticks - before) / os.sysconf("SC_CLK_TCK")
+            if spent_s > IDLE_SHARE_OF_CORE * IDLE_SAMPLE_S:
+                busy_since = time.monotonic()
+                work_s += spent_s
+        return work_s
 
 
 def name_and_ticks(task: Path) -> tuple[str, int]:

@@ -4,7 +4,8 @@
     peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many,read] [--json FILE]
 
 All clusters run the whole time, and each round loads one after the other. Every second round uses the reverse order, so
-that no cluster is always first.
+that no cluster is always first. After each load, the benchmark waits until that cluster is idle. "later CPU" is the time
+that the nodes spend meanwhile, for each operation. Parley uses it to index the new messages for search.
 
 The output has each system's medians over the rounds. It also has the median, minimum and maximum of the ratios between
 systems within a round. On a noisy machine, rely on the ratios, and use more and shorter rounds. "CPU" is the time that
@@ -50,8 +51,9 @@ GRPC_CLIENTS = ["lean", "stock"]
 # to end, so that an earlier load does not slow it.
 BULK_THROTTLE_S = 10
 COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
-           "clients_cpu_us": "clients' CPU, µs"}
-DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1}
+           "clients_cpu_us": "clients' CPU, µs", "later_cpu_us": "later CPU, µs"}
+COMPARED_COLUMNS = [key for key in COLUMNS if key != "later_cpu_us"]  # The later CPU time is often zero.
+DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1, "later_cpu_us": 1}
 
 # The keys are those of COLUMNS, and keys such as "cpu_us/leader/apply" for the CPU time by role and thread.
 Figures = dict[str, float]
@@ -156,7 +158,7 @@ def pairs(everyone: list[Contestant]) -> list[tuple[str, str]]:
 
 def ratios(one: list[Figures], other: list[Figures]) -> dict[str, list[float]]:
     """Returns the ratio of each figure in each round."""
-    return {key: [a[key] / b[key] for a, b in zip(one, other, strict=True)] for key in COLUMNS}
+    return {key: [a[key] / b[key] for a, b in zip(one, other, strict=True)] for key in COMPARED_COLUMNS}
 
 
 def describe(values: list[float]) -> str:
@@ -188,6 +190,13 @@ def comparisons(chosen: dict[LoadKey, Load], found: dict[LoadKey, Rounds], compa
             for column, label, unit in (("operations_per_s", "Throughput", "operations/s"), ("cpu_us", "CPU", "µs"))]
 
 
+def measure_until_idle(generator: LoadGenerator, load: Load, arguments: argparse.Namespace) -> Figures:
+    """Measures one load, and then the background work that it leaves, which would otherwise slow the next contestant."""
+    figures = generator.measure(load, arguments.nodes)
+    operations = figures["operations_per_s"] * (arguments.warmup_seconds + arguments.seconds)
+    return figures | {"later_cpu_us": generator.cluster.wait_until_idle() * 1e6 / operations}
+
+
 def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], arguments: argparse.Namespace) -> dict[LoadKey, Rounds]:
     """Returns the figures by load, contestant and round. The contestants alternate, so that noise affects all alike."""
     found: dict[LoadKey, Rounds] = {key: {} for key in chosen}
@@ -195,7 +204,7 @@ def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], argume
         for load, rounds in zip(chosen.values(), found.values(), strict=True):
             for generator in generators if number % 2 == 0 else reversed(generators):
                 if generator.supports(load):
-                    rounds.setdefault(generator.name, []).append(generator.measure(load, arguments.nodes))
+                    rounds.setdefault(generator.name, []).append(measure_until_idle(generator, load, arguments))
             rates = (f"{name} {own[-1]['operations_per_s']:,.0f}/s" for name, own in rounds.items())
             print(f"round {number + 1} of {arguments.rounds}, {load.title}, {load.grpc_client} client: {', '.join(rates)}", flush=True)
     return found
@@ -216,6 +225,8 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
             (data := folder / f"cluster-{number}").mkdir()
             cluster = running.enter_context(one.start(data, arguments.nodes))
             generators.append(running.enter_context(LoadGenerator(program, one, cluster, arguments)))
+        for generator in generators:
+            generator.cluster.wait_until_idle()
         found = measure(generators, chosen, arguments)
     reports: dict[str, dict[str, object]] = {client: {} for client in arguments.grpc_clients}
     for (client, name), load in chosen.items():
