@@ -9,6 +9,7 @@
 #include "chat/model/text_normalization.h"
 #include "chat/search/search_index.h"
 #include "tests/chat/chat_harness.h"
+#include "tests/support/read_file_or_empty.h"
 
 namespace parley::chat {
 namespace {
@@ -247,8 +248,9 @@ TEST_F(Rooms, SearchFindsOnlyVisibleMessagesAndDropsDeletedText) {
   EXPECT_EQ(search(bob_, "doomed"), Texts());
   harness_.sweep_all();
   EXPECT_EQ(search(bob_, "word"), Texts{"word new"});
+  EXPECT_FALSE(index_->purge_step().value());
   index_.reset();
-  EXPECT_FALSE(testing::dump(file_).contains("doomed"));
+  EXPECT_FALSE(parley::testing::read_file_or_empty(file_).contains("doomed"));
 
   std::ofstream(file_) << std::string(8'192, 'x');
   index_.emplace(file_);

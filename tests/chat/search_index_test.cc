@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <random>
 #include <sstream>
@@ -65,7 +66,7 @@ TEST(SearchWords, DoNotChangeTheStoredKeysOfDisplayNames) {
 
 class SearchIndexTest : public ::testing::Test {
  protected:
-  static constexpr std::size_t kSmallShardBytes = 8'000;
+  static constexpr std::size_t kSmallShardBytes = 3'000;
 
   MessageId post(const std::string& body) { return harness_.send_to_room(ann_, room_, body).message.id; }
   std::vector<MessageId> post_many(int count) {
@@ -117,6 +118,11 @@ class SearchIndexTest : public ::testing::Test {
     purge();
     tracer_.stop();
     return tracer_.steps;
+  }
+  // Returns how many of the traced statements have looked up a message in the state.
+  [[nodiscard]] std::ptrdiff_t message_lookups() const {
+    return std::ranges::count_if(
+        tracer_.statements, [](const std::string& sql) { return sql.contains("FROM message WHERE id = ?"); });
   }
 
   testing::StatementTracer tracer_;
@@ -236,8 +242,10 @@ TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal)
   harness_.send(loner, loner, "6noteword");
   const MessageId kept = harness_.send(eve, ann_, "7keptword");
   update_index();
-  const std::vector<std::string> suffixes = {"retractedword", "editedword", "deletedword",
-                                             "receivedword",  "sentword",   "noteword"};
+  change(edited, MessageChange::edit, "9interimword");
+  update_index();
+  const std::vector<std::string> suffixes = {"retractedword", "editedword", "deletedword", "receivedword",
+                                             "sentword",      "noteword",   "interimword"};
   EXPECT_THAT(suffixes, ::testing::Each(
                             ::testing::Truly([&](auto& word) { return index_file_bytes().contains(word); })));
 
@@ -293,6 +301,137 @@ TEST_F(SearchIndexTest, FindsExactlyTheRemainingMessagesAfterRandomChangesAndPur
   }
 }
 
+using Words = std::vector<std::string>;
+
+// A naive model of search, which compares the phrase with the text word by word at every position.
+bool contains_phrase(const Words& text, const Words& phrase, bool ends_in_prefix) {
+  for (std::size_t start = 0; start + phrase.size() <= text.size(); ++start) {
+    const auto from = text.begin() + static_cast<std::ptrdiff_t>(start);
+    const std::string& last = text[start + phrase.size() - 1];
+    if (std::equal(phrase.begin(), phrase.end() - 1, from) &&
+        (ends_in_prefix ? last.starts_with(phrase.back()) : last == phrase.back())) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::string joined_by_spaces(const Words& words) {
+  std::string text;
+  std::ranges::for_each(words, [&text](const std::string& word) { text += word + ' '; });
+  return text.substr(0, text.size() - 1);
+}
+
+// Many of the words start with the same three bytes, so their pairs have the same hash. Searches run both
+// before and after purges, because an edited message keeps its old terms until a purge.
+TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestarts) {
+  const Words vocabulary = {"a",    "of",  "the", "then", "they", "theory",
+                            "that", "c++", "会",  "議",   "не",   "нет"};
+  std::mt19937_64 random(1);
+  const auto random_words = [&](std::size_t max_count) {
+    Words words(1 + random() % max_count);
+    std::ranges::generate(words, [&] { return vocabulary[random() % vocabulary.size()]; });
+    return words;
+  };
+  std::map<MessageId, Words, std::greater<>> model;
+  for (int round = 0; round < 20; ++round) {
+    for (int i = 0; i < 20; ++i) {
+      const Words words = random_words(12);
+      model.emplace(post(joined_by_spaces(words)), words);
+    }
+    for (int i = 0; i < 10; ++i) {
+      const auto victim = std::next(model.begin(), static_cast<std::ptrdiff_t>(random() % model.size()));
+      if (random() % 3 == 0) {
+        change(victim->first, MessageChange::retract);
+        model.erase(victim);
+      } else {
+        victim->second = random_words(12);
+        change(victim->first, MessageChange::edit, joined_by_spaces(victim->second));
+      }
+      if (random() % 3 == 0) {
+        update_index();
+      }
+    }
+    if (round % 3 == 2) {
+      EXPECT_TRUE(index_->purge_step().has_value());
+    }
+    if (round % 4 == 3) {
+      index_.emplace(file_, kSmallShardBytes);
+    }
+    for (int i = 0; i < 15; ++i) {
+      const Words phrase = random_words(3);
+      const Words word = random_words(1);
+      const bool is_prefix = phrase.back().size() >= 3 && random() % 2 == 0;
+      std::vector<MessageId> expected;
+      for (const auto& [id, text] : model) {
+        if (contains_phrase(text, phrase, is_prefix) && contains_phrase(text, word, false)) {
+          expected.push_back(id);
+        }
+      }
+      const std::string query =
+          '"' + joined_by_spaces(phrase) + (is_prefix ? "\"* \"" : "\" \"") + word[0] + '"';
+      ASSERT_EQ(find(query), expected) << query << " in round " << round;
+    }
+  }
+}
+
+// Without the terms for pairs of words, each of these searches would have to read all 1,000 messages.
+TEST_F(SearchIndexTest, PhraseOfCommonWordsReadsOnlyTheMessagesThatHaveItsPairs) {
+  const MessageId id = post("the of about would");
+  for (int i = 0; i < 1'000; ++i) {
+    post("would about of the");
+  }
+  update_index();
+  for (const char* query : {"\"the of\"", "\"about would\"", "\"of abo\"*"}) {
+    tracer_.start();
+    EXPECT_THAT(find(query), ElementsAre(id)) << query;
+    tracer_.stop();
+    EXPECT_LT(message_lookups(), 10) << query;
+  }
+}
+
+// The index applies a prefix only if the rest of the query has many candidates, so this tests few and many.
+TEST_F(SearchIndexTest, PrefixNarrowsBothRareAndCommonWords) {
+  const MessageId id = post("rare planet talk");
+  post("rare talk");
+  post_many(1'000);
+  EXPECT_THAT(find("rare plan*"), ElementsAre(id));
+  tracer_.start();
+  EXPECT_THAT(find("talk plan*"), ElementsAre(id));
+  tracer_.stop();
+  EXPECT_LT(message_lookups(), 50);
+}
+
+TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
+  const MessageId id = post("they know");
+  for (int i = 0; i < 5'400; ++i) {  // More than the limits on candidates of both queries together.
+    post("know they knot");          // "they knot" has the same hash as "they know".
+  }
+  update_index();
+  const auto page =
+      index_->find(harness_.read(), ann_.id, parse_search("\"they know\"", 0).value(), {}).value();
+  ASSERT_EQ(page.items.size(), 1U);
+  EXPECT_EQ(page.items[0].message.id, id);
+  EXPECT_EQ(page.next_page_token, "");
+}
+
+TEST_F(SearchIndexTest, TakesLessThanHalfTheSpaceOfTheText) {
+  constexpr std::size_t kMessages = 2'000;
+  constexpr std::size_t kBodyBytes = 200;
+  index_.emplace(file_);
+  std::mt19937_64 random(1);
+  for (std::size_t i = 0; i < kMessages; ++i) {
+    std::string body;
+    while (body.size() < kBodyBytes) {
+      body += "word" + std::to_string(random() % (1U << random() % 12)) + ' ';
+    }
+    post(body);
+  }
+  update_index();
+  index_.reset();
+  EXPECT_LT(index_file_bytes().size(), kMessages * kBodyBytes / 2);
+}
+
 TEST_F(SearchIndexTest, PurgeRewritesOneShardRegardlessOfRetractionCountAndIndexSize) {
   const std::vector<MessageId> oldest = post_many(400);
   update_index();
@@ -319,9 +458,7 @@ TEST_F(SearchIndexTest, AccountDeletionLooksUpOnlyThatAccountsMessages) {
     harness_.delete_account(leaver);
     harness_.sweep_all();
     steps_to_catch_up();
-    const auto lookups = std::ranges::count_if(
-        tracer_.statements, [](const std::string& sql) { return sql.contains("FROM message WHERE id = ?"); });
-    EXPECT_EQ(lookups, received);
+    EXPECT_EQ(message_lookups(), received);
     EXPECT_FALSE(index_file_bytes().contains("farewellword"));
   }
 }
@@ -341,6 +478,8 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   EXPECT_EQ(find("see this"), ids);
   purge();
   EXPECT_FALSE(index_file_bytes().contains("layoffs"));
+  EXPECT_EQ(find("see this"), ids);
+  EXPECT_FALSE(index_->needs_purge()) << "each message must be reindexed only once";
 }
 
 // search_words() has a shortcut for ASCII text. Appending a non-ASCII dash adds no word, but makes it apply

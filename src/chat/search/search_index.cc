@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
-#include <ranges>
 #include <vector>
 
 #include "base/hex.h"
@@ -18,25 +18,24 @@
 #include "chat/query/lane_merge.h"
 #include "chat/query/reader_state.h"
 #include "chat/search/search_shards.h"
+#include "chat/search/search_terms.h"
 #include "chat/search/search_words.h"
-#include "chat/search/word_forms.h"
 
 namespace parley::chat {
 namespace {
 
-// An index of another version is discarded and rebuilt. Raise the version when search_words(), the tags or
-// the tables change.
-constexpr const char* kIndexVersion = "4 ";
+// An index of another version is discarded and rebuilt. Raise the version when search_words(), index_terms(),
+// the tags or the tables change.
+constexpr const char* kIndexVersion = "5 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerClear = 1'000;
-// The most index matches of the exact query that are checked for one page of hits. A search first tries an
-// unscoped query, which ignores who may see a message, and then the exact query, which covers only the
-// caller's conversations (see FtsQueries).
+// The most candidates of the exact query that one page of hits may use up, as hits or as messages that the
+// caller cannot see. A search first tries an unscoped query, which ignores who may see a message, and then
+// the exact query, which covers only the caller's conversations (see FtsQueries).
 constexpr std::size_t kMaxExactCandidates = 5'000;
 // The same limit for the unscoped query, which also matches messages that the caller cannot see.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
-constexpr std::size_t kShortWordBytes = 3;  // Examples of short words are "the" and "会".
 // The most profiles that a from: filter examines when it looks for a display name.
 constexpr std::size_t kMaxSenderCandidates = 2'000;
 constexpr std::size_t kMaxSenders = 50;
@@ -65,64 +64,11 @@ struct AccountToClear {
 
 // Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
 // `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
-// A tag starts with '_', which real words never contain. A query can therefore search all columns for it,
-// which is twice as fast as restricting the search to the tags' column.
+// A tag starts with '_', which real words never contain.
 std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
-std::vector<std::string_view> split_words(std::string_view words) {
-  std::vector<std::string_view> result;
-  for (const auto word : std::views::split(words, ' ')) {
-    if (!word.empty()) {
-      result.emplace_back(word.begin(), word.end());
-    }
-  }
-  return result;
-}
-
-bool is_short(std::string_view word) { return word.size() <= kShortWordBytes; }
-
-// Returns a tag for each pair of adjacent short words, such as " __one_of __of_the". Short words are common,
-// so a phrase query for them would scan most messages. Their pairs are much rarer.
-std::string short_word_pairs(const std::vector<std::string_view>& words) {
-  std::string pairs;
-  std::size_t last = 0;  // The index of the previous pair's second word.
-  for (std::size_t at = 1; at < words.size(); ++at) {
-    if (is_short(words[at - 1]) && is_short(words[at])) {
-      // A "_" between two tags keeps them from matching as a phrase. It is needed if the previous pair ends
-      // with the word that this pair begins with, but at another place in the text. For example, "one of ...
-      // of the" must not match the phrase "one of the".
-      const bool needs_separator = last != at - 1 && words[last] == words[at - 1];
-      pairs.append(needs_separator ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
-      last = at;
-    }
-  }
-  return pairs;
-}
-
-// Extends the FTS5 expression in `expression` with `operand`.
-void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand) {
-  if (!expression.empty()) {
-    expression.append(" ").append(fts_operator).append(" ");
-  }
-  expression.append(operand);
-}
-
-// Returns the FTS5 expression that matches `phrase`.
-std::string to_fts_query(const SearchQuery::Phrase& phrase) {
-  if (phrase.is_prefix) {
-    return '"' + phrase.words + "\"*";
-  }
-  const auto words = split_words(phrase.words);
-  if (words.size() > 1 || phrase.is_exact) {
-    const bool has_pairs = words.size() > 1 && std::ranges::all_of(words, is_short);
-    return '"' + (has_pairs ? short_word_pairs(words) : phrase.words) + '"';
-  }
-  std::string forms;
-  for (const std::string& form : word_forms(phrase.words)) {
-    append_operand(forms, "OR", '"' + form + '"');
-  }
-  return '(' + forms + ')';
-}
+// Returns the tag of a message that was indexed after `count` of its files had been deleted.
+std::string deleted_files_tag(std::size_t count) { return "_d" + std::to_string(count); }
 
 std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
   return store.accounts.find_alive(fold_name(input.substr(input.starts_with('@') ? 1 : 0)));
@@ -165,7 +111,7 @@ base::Result<std::string> sender_filter(Store& store, AccountId caller, const st
   for (const AccountId sender : senders) {
     append_operand(tags, "OR", make_tag('s', sender));
   }
-  return '(' + tags + ')';
+  return tags;
 }
 
 // Returns the caller's room whose name differs from `name` only in quotation marks, or none. This is needed
@@ -211,31 +157,36 @@ base::Result<std::string> conversation_filter(Store& store, AccountId caller, co
 
 // The two FTS5 queries for one search.
 struct FtsQueries {
-  std::string exact;  // Includes the filter for the conversations to search.
+  FtsQuery exact;  // Includes the filter for the conversations to search.
   // The same query without the filter for the caller's conversations. It is faster, because each conversation
   // in that filter slows down the search, but it also matches messages that the caller cannot see. It is
-  // tried first, and suffices if there are few matches or the caller can see most of them. Empty if only
+  // tried first, and suffices if there are few matches or the caller can see most of them. Nullopt if only
   // `exact` can be used.
-  std::string unscoped;
+  std::optional<FtsQuery> unscoped;
 };
 
 base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const SearchQuery& query) {
-  std::string match;
+  FtsQuery match;
   for (const SearchQuery::Phrase& phrase : query.phrases) {
-    append_operand(match, "AND", to_fts_query(phrase));
+    match.add_phrase(phrase);
   }
   if (!query.from.empty()) {
     const auto senders = sender_filter(store, caller, query.from);
     if (!senders) {
       return std::unexpected(senders.error());
     }
-    append_operand(match, "AND", *senders);
+    match.add_filter(*senders);
   }
   auto filter = conversation_filter(store, caller, query.in);
   if (!filter) {
     return std::unexpected(filter.error());
   }
-  return FtsQueries{match + (match.empty() ? "(" : " AND (") + *filter + ")", query.in.empty() ? match : ""};
+  FtsQueries queries{.exact = match};
+  queries.exact.add_filter(*filter);
+  if (query.in.empty() && !match.expression().empty()) {
+    queries.unscoped = std::move(match);
+  }
+  return queries;
 }
 
 // Finds, by binary search, the id of the last message that was sent before `unix_ms`. The result is exact
@@ -272,26 +223,50 @@ bool is_readable(Store& store, const MessageLocation& place) {
   return is_room_lane(place.lane) || set_event_audience(event, store, place);
 }
 
-// Returns the index entry for a message, or nullopt if search must not find the message.
-std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) {
+// The text in which a search looks for its phrases.
+struct SearchableText {
+  std::string words;  // The words of the body, followed by those of the files' names.
+  std::size_t deleted_files = 0;
+};
+
+// Returns nullopt if the message is retracted.
+std::optional<SearchableText> searchable_text_of(Store& store, const MessageRow& row) {
   const auto details = store.details.find(row.location.id);
-  if ((details && details->is_retracted) || !is_readable(store, row.location)) {
+  if (details && details->is_retracted) {
     return std::nullopt;
   }
-  std::string tags = make_tag('c', row.location.conversation) + ' ' + make_tag('s', row.sender);
-  if (!is_room_lane(row.location.lane)) {
-    const AccountPair pair = store.conversations.members(row.location.conversation).value_or(AccountPair());
-    tags += ' ' + make_tag('p', pair.low) + ' ' + make_tag('p', pair.high);
-  }
-  std::string words = search_words(row.body);
+  SearchableText text{.words = search_words(row.body)};
   if (details) {  // Every message with files has a details row.
     for (const File& file : store.files.used_by(holder(row.location.id))) {
-      words += ' ' + search_words(file.metadata.name);
+      text.deleted_files += file.is_deleted() ? 1 : 0;
+      if (const std::string name = search_words(file.metadata.name); !name.empty()) {
+        text.words.append(text.words.empty() ? "" : " ").append(name);
+      }
     }
   }
-  tags += short_word_pairs(split_words(words));
-  return SearchEntry{.id = row.location.id, .words = std::move(words), .tags = std::move(tags)};
+  return text;
 }
+
+// Returns the index entry for a message, or nullopt if search must not find the message.
+std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) {
+  const auto text = searchable_text_of(store, row);
+  if (!text || !is_readable(store, row.location)) {
+    return std::nullopt;
+  }
+  std::string terms = index_terms(text->words);
+  terms += ' ' + make_tag('c', row.location.conversation) + ' ' + make_tag('s', row.sender);
+  if (!is_room_lane(row.location.lane)) {
+    const AccountPair pair = store.conversations.members(row.location.conversation).value_or(AccountPair());
+    terms += ' ' + make_tag('p', pair.low) + ' ' + make_tag('p', pair.high);
+  }
+  if (text->deleted_files > 0) {
+    terms += ' ' + deleted_files_tag(text->deleted_files);
+  }
+  return SearchEntry{.id = row.location.id, .terms = std::move(terms)};
+}
+
+// For each of some messages, the number of its files that have been deleted.
+using DeletedFileCounts = std::map<MessageId, std::size_t>;
 
 }  // namespace
 
@@ -343,25 +318,22 @@ class SearchIndex::IndexFile {
     return may_clear && next_account_to_clear() ? Progress::cleaning_up : Progress::complete;
   }
 
-  // Reindexes those hits that have a deleted file, so that search no longer finds the file's name, and
-  // returns whether the index changed. Normally the event of the file's deletion updates the index. But that
-  // event may still be to come, and the state formats before 4 have no such event.
-  bool drop_deleted_file_names(Store& store, const std::vector<SearchHit>& hits) {
-    if (store.state_row.applied < progress_.events) {
-      return false;  // A failed commit has rolled the state back, so the state is older than the index.
+  // Reindexes those of the messages that were indexed before one of their files was deleted, so that the
+  // file's name is purged. Normally the event of the file's deletion updates the index, but the state formats
+  // before 4 have no such event.
+  void drop_deleted_file_names(Store& store, const DeletedFileCounts& messages) {
+    // After a failed commit has rolled the state back, the state can be older than the index.
+    if (messages.empty() || store.state_row.applied < progress_.events) {
+      return;
     }
     SQLite::Transaction transaction(*db_);
-    bool has_changed = false;
-    for (const SearchHit& hit : hits) {
-      const SharedDetails& details = hit.message.details;
-      if (details && std::ranges::any_of(details->files, &chat::File::is_deleted) &&
-          update(store, hit.message.id)) {
-        has_changed = true;
+    for (const auto& [id, count] : messages) {
+      if (!shards_.has_term(id, deleted_files_tag(count))) {
+        update(store, id);
       }
     }
     shards_.save();
     transaction.commit();
-    return has_changed;
   }
 
   [[nodiscard]] bool needs_purge() const { return shards_.next_dirty({}).has_value(); }
@@ -383,7 +355,7 @@ class SearchIndex::IndexFile {
 
   // Calls `take` for the matches with an id in (above, below), newest first, until `take` returns false.
   // Throws SQLITE_INTERRUPT if the query runs for longer than kMaxSearchTime.
-  void for_each_match(const std::string& match, MessageId above, MessageId below,
+  void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take) {
     using Clock = std::chrono::steady_clock;
     Clock::time_point until = Clock::now() + kMaxSearchTime;
@@ -393,7 +365,7 @@ class SearchIndex::IndexFile {
     sqlite3_progress_handler(db_->getHandle(), kDeadlineCheckInterval, is_late, &until);
     const std::shared_ptr<sqlite3> handler_guard(
         db_->getHandle(), [](sqlite3* db) { sqlite3_progress_handler(db, 0, nullptr, nullptr); });
-    shards_.for_each_match(match, above, below, take);
+    shards_.for_each_match(query, above, below, take);
   }
 
  private:
@@ -457,10 +429,11 @@ class SearchIndex::IndexFile {
       return;
     }
     std::vector<MessageId> ids;
-    shards_.for_each_match(make_tag('p', next->account), {}, next->below, [&ids](MessageId id) {
-      ids.push_back(id);
-      return ids.size() < kRowsPerClear;
-    });
+    shards_.for_each_match({.fast_part = make_tag('p', next->account)}, {}, next->below,
+                           [&ids](MessageId id) {
+                             ids.push_back(id);
+                             return ids.size() < kRowsPerClear;
+                           });
     std::ranges::for_each(ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     if (ids.size() < kRowsPerClear) {
       sql_.execute("DELETE FROM deleted_account WHERE account = ?", next->account);
@@ -469,24 +442,24 @@ class SearchIndex::IndexFile {
     }
   }
 
-  // If the message is in the index, rewrites its index entry to match the message's current row, or erases
-  // the entry if the message is no longer searchable. Returns whether the index changed.
-  bool update(Store& store, MessageId id) {
-    const auto indexed = shards_.words_of(id);
-    if (!indexed) {
-      return false;
+  [[nodiscard]] bool is_indexed(MessageId id) const { return id.value() <= progress_.messages.value(); }
+
+  // If the message has been indexed, rewrites its index entry to match the message's current row, or erases
+  // the entry if the message is no longer searchable.
+  void update(Store& store, MessageId id) {
+    if (!is_indexed(id)) {
+      return;
     }
-    step_bytes_ += sizeof(MessageRow) + indexed->size();
     const auto row = store.messages.find(id);
+    step_bytes_ += sizeof(MessageRow) + (row ? row->body.size() : 0);
     const auto entry = row ? search_entry_of(store, *row) : std::nullopt;
-    if (entry && entry->words == *indexed) {
-      return false;
-    }
     entry ? shards_.replace(*entry) : shards_.erase(id);
-    return true;
   }
 
   void erase_if_unreadable(Store& store, MessageId id) {
+    if (!is_indexed(id)) {
+      return;
+    }
     step_bytes_ += sizeof(MessageRow);
     if (const auto place = store.messages.location(id); !place || !is_readable(store, *place)) {
       shards_.erase(id);
@@ -576,13 +549,8 @@ base::Result<bool> SearchIndex::purge_step() {
 
 base::Result<Page<SearchHit>> SearchIndex::find(Reader& reader, AccountId caller, const SearchQuery& query,
                                                 const PageRequest& page) {
-  return with_file<Page<SearchHit>>(reader, [&](Store& store) {
-    auto hits = find_indexed(reader, caller, query, page);
-    while (hits && file_->drop_deleted_file_names(store, hits->items)) {
-      hits = find_indexed(reader, caller, query, page);
-    }
-    return hits;
-  });
+  return with_file<Page<SearchHit>>(reader,
+                                    [&](Store&) { return find_indexed(reader, caller, query, page); });
 }
 
 base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountId caller,
@@ -600,14 +568,27 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   below = *last == 0 ? below : std::min(below, MessageId(*last));
   const std::int32_t max_hits = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
   Page<SearchHit> hits;
-  // Adds the matches of an FTS5 query that the caller may see to `hits`, newest first. Lowers `below`, the
-  // exclusive upper bound on message ids, as it goes, so that the next query or page continues from there.
-  // Returns true if it stopped early, because the page is full or `max_rows` candidates have been checked.
-  const auto collect_hits = [&](const std::string& fts_query, std::size_t max_rows) {
+  DeletedFileCounts with_deleted_files;
+  const TextMatcher matcher(query.phrases);
+  const auto has_matching_text = [&](const MessageRow& row) {
+    const auto text = searchable_text_of(store, row);
+    if (text && text->deleted_files > 0 && with_deleted_files.size() < kRowsPerClear) {
+      with_deleted_files.emplace(row.location.id, text->deleted_files);
+    }
+    return text && matcher.matches(text->words);
+  };
+  // Adds to `hits` the candidates of an FTS5 query that the caller may see and whose text matches, newest
+  // first. Lowers `below`, the exclusive upper bound on message ids, as it goes, so that the next query or
+  // page continues from there. Returns true if it stopped early, because the page is full or it has used up
+  // `max_rows` candidates.
+  const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
     file_->for_each_match(fts_query, above, below, [&](MessageId id) {
       const auto row = store.messages.find(id);
       const bool is_hit = row && can_see(store, caller, row->location);
+      if (is_hit && !has_matching_text(*row)) {
+        return true;  // A false candidate must not shorten the page, so only kMaxSearchTime limits these.
+      }
       has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == max_hits);
       if (is_hit && !has_more) {
         hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->location, true),
@@ -620,10 +601,11 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   };
   // Only the exact query may produce a page token. A token from the unscoped query would reveal that there
   // are matches in messages that the caller cannot see.
-  if ((match->unscoped.empty() || collect_hits(match->unscoped, kMaxUnscopedCandidates)) &&
+  if ((!match->unscoped || collect_hits(*match->unscoped, kMaxUnscopedCandidates)) &&
       collect_hits(match->exact, kMaxExactCandidates)) {
     hits.next_page_token = make_id_page_token(scope, below.value());
   }
+  file_->drop_deleted_file_names(store, with_deleted_files);
   return hits;
 }
 

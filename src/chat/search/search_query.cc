@@ -13,7 +13,8 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMinPrefixBytes = 3;  // A shorter prefix would match too many words.
+// A shorter prefix would match too many words, and search_terms.cc could not compute the terms of its phrase.
+constexpr std::size_t kMinPrefixBytes = 3;
 
 // The characters that count as quotation marks. Phones insert the typographic marks in place of the ASCII
 // mark.

@@ -1,21 +1,28 @@
 #include "chat/search/search_shards.h"
 
+#include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <iterator>
 #include <utility>
 #include <vector>
 
-#include "base/ensure.h"
-
 namespace parley::chat {
 namespace {
 
-constexpr int kRowsPerCopy = 500;
+// A shard takes about one byte in the file for this many bytes of terms.
+constexpr std::size_t kTermBytesPerStoredByte = 3;
+// Checking this many candidates against their text takes about a tenth of the time that FTS5 needs to collect
+// one shard's messages for a common prefix.
+constexpr std::size_t kFewCandidates = 32;
 
 constexpr const char* kShardList = R"sql(
 CREATE TABLE IF NOT EXISTS shard (number INTEGER PRIMARY KEY, first INTEGER, size_bytes INTEGER, dirty INTEGER)
 )sql";
 constexpr const char* kShardDefinition =
-    R"sql( USING fts5 (words, marks, tokenize = "ascii tokenchars '_+#'", columnsize = 0, prefix = 3))sql";
+    R"sql( USING fts5 (terms, tokenize = "ascii tokenchars '_+#'", content = '', detail = none, columnsize = 0))sql";
+// `terms` holds the current terms of a replaced message, and is empty for an erased message. Each shard has
+// its own table, because only dropping a table is certain to overwrite every copy of its rows.
+constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
 
 }  // namespace
 
@@ -23,46 +30,146 @@ struct SearchShards::Shard {
   struct Row {
     std::uint64_t number = 0;  // The shard's table is named shard_<number>.
     MessageId first;
-    std::size_t size_bytes = 0;  // Total size of all text inserted, including that of deleted rows.
-    bool is_dirty = false;       // The table still contains the words of deleted rows.
+    std::size_t size_bytes = 0;  // The estimated size in the file, including replaced and erased messages.
+    bool is_dirty = false;       // The table still contains the terms of replaced or erased messages.
   };
 
-  Shard(SQLite::Database& db, const Row& stored)
-      : row(stored),
+  Shard(SQLite::Database& database, const Row& stored)
+      : db(database),
+        row(stored),
         table("shard_" + std::to_string(stored.number)),
-        insert_row(db, "INSERT INTO " + table + " (rowid, words, marks) VALUES (?, ?, ?)"),
-        delete_row(db, "DELETE FROM " + table + " WHERE rowid = ?"),
-        select_words(db, "SELECT words FROM " + table + " WHERE rowid = ?"),
-        select_rows(db,
-                    "SELECT rowid, words, marks FROM " + table + " WHERE rowid > ? ORDER BY rowid LIMIT ?"),
+        changes(table + "_changes"),
+        insert_row(db, "INSERT INTO " + table + " (rowid, terms) VALUES (?, ?)"),
+        put_change(db, "INSERT INTO " + changes +
+                           " VALUES (?1, ?2) ON CONFLICT DO UPDATE SET terms = ?2 WHERE terms != ?2"),
         select_matches(db, "SELECT rowid FROM " + table + " WHERE " + table +
-                               " MATCH ? AND rowid > ? AND rowid < ? ORDER BY rowid DESC"),
-        optimize(db, "INSERT INTO " + table + " (" + table + ") VALUES ('optimize')") {}
+                               " MATCH ? AND rowid > ? AND rowid < ? AND NOT EXISTS (SELECT 1 FROM " +
+                               changes + " WHERE id = " + table +
+                               ".rowid AND terms = '') ORDER BY rowid DESC") {}
 
+  void create_tables() {
+    db.exec("CREATE VIRTUAL TABLE " + table + kShardDefinition);
+    // Let FTS5 buffer up to 8 MiB, which is a whole shard, so that a purge has no segments to merge.
+    db.exec("INSERT INTO " + table + " (" + table + ", rank) VALUES ('hashsize', 8388608)");
+    db.exec("CREATE TABLE " + changes + kChangesDefinition);
+  }
+  void drop_tables() { db.exec("DROP TABLE " + table + "; DROP TABLE " + changes); }
+
+  // If the table already has the id, FTS5 adds the new terms to the old ones.
   void insert(const SearchEntry& entry) {
-    StatementRun(insert_row, entry.id, entry.words, entry.tags).execute();
-    row.size_bytes += entry.words.size() + entry.tags.size();
+    StatementRun(insert_row, entry.id, entry.terms).execute();
+    row.size_bytes += entry.terms.size() / kTermBytesPerStoredByte;
     is_saved = false;
   }
-  std::vector<SearchEntry> entries_after(MessageId after) {
-    std::vector<SearchEntry> entries;
-    for (StatementRun run(select_rows, after, kRowsPerCopy); run.step();) {
-      entries.push_back({.id = run.id<MessageId>(0), .words = run.text(1), .tags = run.text(2)});
+  // Returns false if the same change is already recorded.
+  bool record_change(MessageId id, const std::string& terms) {
+    StatementRun run(put_change, id, terms);
+    run.execute();
+    row.is_dirty = true;
+    is_saved = false;
+    return run.changes() > 0;
+  }
+  // Returns the matches of `expression` with an id in (above, below), newest first, or nullopt if there are
+  // more than kFewCandidates.
+  std::optional<std::vector<MessageId>> few_matches(const std::string& expression, MessageId above,
+                                                    MessageId below) {
+    std::vector<MessageId> ids;
+    for (StatementRun run(select_matches, expression, above, below); run.step();) {
+      if (ids.size() == kFewCandidates) {
+        return std::nullopt;
+      }
+      ids.push_back(run.id<MessageId>(0));
     }
-    return entries;
+    return ids;
+  }
+  // Returns false if `take` did.
+  bool for_each_match(const FtsQuery& query, MessageId above, MessageId below,
+                      const std::function<bool(MessageId)>& take) {
+    if (!query.fast_part.empty() && !query.slow_part.empty()) {
+      if (const auto ids = few_matches(query.fast_part, above, below)) {
+        return std::ranges::all_of(*ids, take);
+      }
+    }
+    const std::string expression = query.expression();
+    for (StatementRun run(select_matches, expression, above, below); run.step();) {
+      if (!take(run.id<MessageId>(0))) {
+        return false;
+      }
+    }
+    return true;
   }
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
-  void merge_segments() { StatementRun(optimize).execute(); }
+  void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
 
+  // Calls `take` with the current entry of each message that is not erased, in id order. Only the unchanged
+  // entries are held in memory together, because edits can make the others arbitrarily large.
+  void for_each_entry(const std::function<void(const SearchEntry&)>& take) {
+    const std::vector<SearchEntry> unchanged = unchanged_entries();
+    auto next = unchanged.begin();
+    PreparedStatement select_replaced(
+        db, "SELECT id, terms FROM " + changes + " WHERE id > ? AND terms != '' ORDER BY id LIMIT 1");
+    // Each row has a query of its own, so that no query is running while `take` changes the schema.
+    const auto replaced_after = [&select_replaced](MessageId id) {
+      StatementRun run(select_replaced, id);
+      return run.step() ? std::optional<SearchEntry>({run.id<MessageId>(0), run.text(1)}) : std::nullopt;
+    };
+    for (auto replaced = replaced_after({}); replaced; replaced = replaced_after(replaced->id)) {
+      for (; next != unchanged.end() && next->id < replaced->id; ++next) {
+        take(*next);
+      }
+      take(*replaced);
+    }
+    std::for_each(next, unchanged.end(), take);
+  }
+
+  // Calls `take` for each term with each message that has the term. An fts5vocab table of the type `instance`
+  // lists exactly that, but reading the term from each of its rows would triple the time. So the terms come
+  // from a table of the type `row`, which lists each term once, in the same order, with its number of
+  // messages.
+  void for_each_posting(const std::function<void(const std::string&, MessageId)>& take) {
+    db.exec("CREATE VIRTUAL TABLE shard_terms USING fts5vocab (" + table + ", row)");
+    db.exec("CREATE VIRTUAL TABLE shard_postings USING fts5vocab (" + table + ", instance)");
+    PreparedStatement select_terms(db, "SELECT term, doc FROM shard_terms");
+    PreparedStatement select_postings(db, "SELECT doc FROM shard_postings");
+    for (StatementRun terms(select_terms), postings(select_postings); terms.step();) {
+      const std::string term = terms.text(0);
+      for (std::int64_t count = terms.integer(1); count > 0 && postings.step(); --count) {
+        take(term, postings.id<MessageId>(0));
+      }
+    }
+    db.exec("DROP TABLE shard_terms; DROP TABLE shard_postings");
+  }
+
+  // Reconstructs the entries of the messages that were neither replaced nor erased, in id order.
+  std::vector<SearchEntry> unchanged_entries() {
+    boost::unordered_flat_map<std::uint64_t, std::optional<std::string>> terms_by_id;  // Nullopt if changed.
+    PreparedStatement select_changed(db, "SELECT id FROM " + changes);
+    for (StatementRun run(select_changed); run.step();) {
+      terms_by_id.emplace(run.unsigned_integer(0), std::nullopt);
+    }
+    for_each_posting([&terms_by_id](const std::string& term, MessageId id) {
+      if (auto& terms = terms_by_id.try_emplace(id.value(), std::in_place).first->second) {
+        terms->append(term).push_back(' ');
+      }
+    });
+    std::vector<SearchEntry> entries;
+    for (auto& [id, terms] : terms_by_id) {
+      if (terms) {
+        entries.push_back({.id = MessageId(id), .terms = *std::move(terms)});
+      }
+    }
+    std::ranges::sort(entries, {}, &SearchEntry::id);
+    return entries;
+  }
+
+  SQLite::Database& db;
   Row row;
   bool is_saved = true;
   std::string table;
+  std::string changes;  // The name of the table of changes.
   PreparedStatement insert_row;
-  PreparedStatement delete_row;
-  PreparedStatement select_words;
-  PreparedStatement select_rows;
+  PreparedStatement put_change;
   PreparedStatement select_matches;
-  PreparedStatement optimize;
 };
 
 SearchShards::SearchShards(SQLite::Database& db, std::size_t shard_bytes)
@@ -84,7 +191,7 @@ SearchShards::Shard* SearchShards::shard_of(MessageId id) {
 
 SearchShards::Shard& SearchShards::create_shard(MessageId first) {
   auto shard = std::make_unique<Shard>(db_, Shard::Row{.number = ++last_number_, .first = first});
-  db_.exec("CREATE VIRTUAL TABLE " + shard->table + kShardDefinition);
+  shard->create_tables();
   return *shards_.emplace(first, std::move(shard)).first->second;
 }
 
@@ -102,41 +209,28 @@ SearchShards::Shard& SearchShards::append_to(Shard* shard, const SearchEntry& en
 void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.id), entry); }
 
 void SearchShards::replace(const SearchEntry& entry) {
-  Shard* const shard = shard_of(entry.id);
-  base::ensure(shard != nullptr, "the entry to replace must be in the search index");
-  erase(entry.id);
-  shard->insert(entry);
+  if (Shard* const shard = shard_of(entry.id);
+      shard != nullptr && shard->record_change(entry.id, entry.terms)) {
+    shard->insert(entry);
+  }
 }
 
 void SearchShards::erase(MessageId id) {
   if (Shard* const shard = shard_of(id)) {
-    StatementRun run(shard->delete_row, id);
-    run.execute();
-    if (run.changes() > 0) {
-      shard->row.is_dirty = true;
-      shard->is_saved = false;
-    }
+    shard->record_change(id, {});
   }
 }
 
-std::optional<std::string> SearchShards::words_of(MessageId id) {
+bool SearchShards::has_term(MessageId id, const std::string& term) {
   Shard* const shard = shard_of(id);
-  if (shard == nullptr) {
-    return std::nullopt;
-  }
-  StatementRun run(shard->select_words, id);
-  return run.step() ? std::optional(run.text(0)) : std::nullopt;
+  return shard != nullptr &&
+         StatementRun(shard->select_matches, term, MessageId(id.value() - 1), id.next()).step();
 }
 
-void SearchShards::for_each_match(const std::string& match, MessageId above, MessageId below,
+void SearchShards::for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                                   const std::function<bool(MessageId)>& take) {
   for (auto it = std::make_reverse_iterator(shards_.lower_bound(below)); it != shards_.rend(); ++it) {
-    for (StatementRun run(it->second->select_matches, match, above, below); run.step();) {
-      if (!take(run.id<MessageId>(0))) {
-        return;
-      }
-    }
-    if (it->first <= above) {
+    if (!it->second->for_each_match(query, above, below, take) || it->first <= above) {
       return;
     }
   }
@@ -151,23 +245,21 @@ std::optional<MessageId> SearchShards::next_dirty(MessageId after) const {
   return std::nullopt;
 }
 
-// Copies the shard's remaining rows into new shards. That yields several shards if edits have made this one
-// too large, and none if it has no rows left.
+// Copies the shard's current entries into new shards. That yields several shards if edits have made this one
+// too large, and none if it has no entries left.
 MessageId SearchShards::purge(MessageId first) {
   const std::unique_ptr<Shard> old = std::move(shards_.at(first));
   shards_.erase(first);
   Shard* copy = nullptr;
   MessageId last = first;
-  for (auto entries = old->entries_after({}); !entries.empty(); entries = old->entries_after(last)) {
-    for (const SearchEntry& entry : entries) {
-      copy = &append_to(copy, entry);
-    }
-    last = entries.back().id;
-  }
+  old->for_each_entry([&](const SearchEntry& entry) {
+    copy = &append_to(copy, entry);
+    last = entry.id;
+  });
   if (copy != nullptr) {
     copy->merge_segments();
   }
-  db_.exec("DROP TABLE " + old->table);
+  old->drop_tables();
   sql_.execute("DELETE FROM shard WHERE number = ?", old->row.number);
   return last;
 }

@@ -1,10 +1,12 @@
 // SearchShards manages the full-text tables of the search index. Each table, called a shard, covers a range
-// of message ids and holds a bounded amount of text. Private to src/chat. Used only on the search thread.
+// of message ids and has a bounded size. Private to src/chat. Used only on the search thread.
 //
-// Deleting a row from an FTS5 table leaves its words in the file: the table only records a tombstone, which
-// names the words once more. FTS5's secure-delete option needs SQLite 3.42, and its 'optimize' command may
-// keep tombstones. So a deletion marks its shard as dirty, and purging copies the remaining rows to a new
-// table and drops the old one. Sharding makes the cost of that independent of the size of the index.
+// A shard is a contentless FTS5 table without positions: it stores only the list of message ids for each
+// term. Such a table cannot delete a row. An ordinary FTS5 table would not help, because it leaves the
+// deleted words in the file, and FTS5's secure-delete option needs SQLite 3.42. So each shard has a second
+// table, which lists the messages that were replaced or erased. A shard with such changes is dirty. A purge
+// reads the terms of all other messages back from the shard, writes them and the replacements to a new shard,
+// and drops both old tables. Sharding makes the cost of that independent of the size of the index.
 //
 // The caller owns the transaction, and must discard this object after a rollback.
 #pragma once
@@ -17,6 +19,7 @@
 #include <optional>
 #include <string>
 
+#include "chat/search/search_terms.h"
 #include "chat/sqlite/statements.h"
 
 namespace parley::chat {
@@ -24,13 +27,12 @@ namespace parley::chat {
 // What the index stores about one message.
 struct SearchEntry {
   MessageId id;
-  std::string words;
-  std::string tags;  // Artificial words that identify the conversation, the sender and so on.
+  std::string terms;  // Separated by spaces, and never empty. Their order does not matter.
 };
 
 class SearchShards {
  public:
-  // A new shard starts once the last shard holds `shard_bytes` of text.
+  // A new shard starts once the last shard takes an estimated `shard_bytes` in the file.
   SearchShards(SQLite::Database& db, std::size_t shard_bytes);
   ~SearchShards();
   SearchShards(const SearchShards&) = delete;
@@ -38,14 +40,14 @@ class SearchShards {
 
   // Adds a message to the index. Its id must be higher than all ids in the index.
   void append(const SearchEntry& entry);
-  // Replaces the index's entry that has the same id, which must exist.
+  // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
+  // terms.
   void replace(const SearchEntry& entry);
   void erase(MessageId id);
-  // Returns nullopt if the message is not in the index.
-  [[nodiscard]] std::optional<std::string> words_of(MessageId id);
+  [[nodiscard]] bool has_term(MessageId id, const std::string& term);
   // Calls `take` for the matches of an FTS5 query with an id in (above, below), newest first, until `take`
-  // returns false.
-  void for_each_match(const std::string& match, MessageId above, MessageId below,
+  // returns false. It may also pass a few messages that match only the query's fast part.
+  void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take);
 
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.

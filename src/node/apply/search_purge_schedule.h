@@ -29,7 +29,7 @@ class PurgeSchedule {
 
  private:
   static constexpr int kPauseFactor = 50;
-  static constexpr Clock::duration kMaxPause = std::chrono::seconds(30);
+  static constexpr Clock::duration kMaxPause = std::chrono::seconds(15);
 
   Clock::time_point next_pass_;
   Clock::duration pass_time_{};

@@ -8,7 +8,7 @@
 namespace parley::node {
 namespace {
 
-TEST(PurgeSchedule, PausesAfterEachPassInProportionToItsCostAndAtMostThirtySeconds) {
+TEST(PurgeSchedule, PausesAfterEachPassInProportionToItsCostAndAtMostFifteenSeconds) {
   using std::chrono::milliseconds;
   const auto at_ms = [](int ms) { return PurgeSchedule::Clock::time_point(milliseconds(ms)); };
   PurgeSchedule schedule;
@@ -16,8 +16,8 @@ TEST(PurgeSchedule, PausesAfterEachPassInProportionToItsCostAndAtMostThirtySecon
   schedule.on_step(at_ms(0), at_ms(5'000), true);
   EXPECT_TRUE(schedule.is_due(at_ms(5'000))) << "a pass does not pause between its shards";
   schedule.on_step(at_ms(5'000), at_ms(5'010), false);
-  EXPECT_FALSE(schedule.is_due(at_ms(35'009)));
-  EXPECT_TRUE(schedule.is_due(at_ms(35'010)));
+  EXPECT_FALSE(schedule.is_due(at_ms(20'009)));
+  EXPECT_TRUE(schedule.is_due(at_ms(20'010)));
   schedule.on_step(at_ms(40'000), at_ms(40'010), false);
   EXPECT_FALSE(schedule.is_due(at_ms(40'509)));
   EXPECT_TRUE(schedule.is_due(at_ms(40'510)));
