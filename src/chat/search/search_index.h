@@ -1,9 +1,9 @@
 // SearchIndex is a node's full-text index of all messages. It is a separate SQLite database with FTS5 tables,
 // which is updated from the state.
 //
-// The index is not replicated, and only supplies candidates: the state decides whether the caller may see
-// each one. An index that is missing, damaged or from another cluster is rebuilt. Used only on the search
-// thread.
+// The index is not replicated, and only supplies candidates: the state decides whether each one matches, and
+// whether the caller may see it. An index that is missing, damaged or from another cluster is rebuilt. Used
+// only on the search thread.
 #pragma once
 
 #include <cstddef>
@@ -26,8 +26,8 @@ struct SearchHit {
 
 class SearchIndex {
  public:
-  // The size limit of a shard. It is a compromise: purging a shard of this size takes about 0.4 s, and a
-  // search visits up to 60 shards per million messages.
+  // The limit on a shard's estimated size in the file. It is a compromise: purging a shard of this size takes
+  // about 0.8 s, and each shard repeats most of the words. A million messages of 200 bytes fill 60 shards.
   static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
 
   // If `path` is empty, the index is kept in memory.
