@@ -65,8 +65,11 @@ Measurements
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
   watchers [ARGUMENT…]      measure memory and delivery time of 50,000 watches on one node, then kill that node
-  rooms [PART]              town: 300 users chat in 40 rooms while leaders are killed; large: a room with 5,000 members;
-                            search: a million messages (default: all three parts)
+  rooms [PART]              town: 300 users chat in 40 rooms while leaders are killed; large: a room with 5,000 members
+                            (default: both parts)
+  search [N]                measure searches, a purge and a rebuild of the index with N messages (default 1,000,000)
+  disk [N]                  measure the disk space per message, part by part, with N messages (default 1,000,000)
+  scale [N]                 compare CPU time and memory per operation with N and 10 N messages (default 200,000)
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
                             cost of Activity and the room list; replies: the cost of a thread reply (default: all)
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
@@ -269,6 +272,9 @@ soak_watchers() {
   run_python_soak watchers "$@"
 }
 soak_rooms() { run_python_soak rooms "$@"; }
+soak_search() { run_python_soak search "$@"; }
+soak_disk() { run_python_soak disk "$@"; }
+soak_scale() { run_python_soak scale "$@"; }
 soak_activity() { run_python_soak activity "$@"; }
 soak_snapshot() { run_python_soak snapshot "$@"; }
 soak_distance() {

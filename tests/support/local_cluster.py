@@ -3,7 +3,9 @@
 The launcher itself is tests/released/nodes.py. The suites in that folder check the behavior of released versions, so
 the folder must not change. This module extends the launcher, and is the only file outside that folder to import it.
 """
+import ctypes
 import sys
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "released"))
@@ -50,10 +52,21 @@ class Cluster(nodes.Cluster):
             failure.add_note(self.log_file(node).read_text())
             raise
 
+    def cpu_seconds(self) -> float:
+        """Returns the CPU time that all running nodes together have used."""
+        return sum(process_cpu_seconds(process.pid) for process in self.running.values())
+
     def metric(self, node: int, name: str) -> float:
         """Returns a value from the node's /metrics. `name` includes the labels, if there are any."""
         lines = self.request(node, "GET", "/metrics")[2].decode().splitlines()
         return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
+
+
+def process_cpu_seconds(pid: int) -> float:
+    """Returns a process's CPU time from its precise clock, which also counts the threads that have ended."""
+    clock = ctypes.c_int()
+    assert ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) == 0
+    return time.clock_gettime(clock.value)
 
 
 def memory_mib(pid: int, field: str = "VmHWM") -> int:

@@ -16,17 +16,16 @@ from collections.abc import Callable
 from typing import Any
 
 from activity_workload import ActivityWorkload
-from contention import cpu_seconds
 from fixtures import Cluster, ProgramTest, write
 from room_workload import create_room, send_all, start_with_users
 
 
 def cpu_ms(node: Cluster, action: Callable[[], Any], times: int) -> float:
     """Returns the node's CPU time for one run of `action`."""
-    before = cpu_seconds(node.running[1].pid)
+    before = node.cpu_seconds()
     for _ in range(times):
         action()
-    return 1_000 * (cpu_seconds(node.running[1].pid) - before) / times
+    return 1_000 * (node.cpu_seconds() - before) / times
 
 
 class Activity(ProgramTest):

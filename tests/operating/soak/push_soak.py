@@ -12,7 +12,6 @@ machine's speed affect them alike. They are loaded at the same rate, so that the
 
 Without an argument, all three parts run.
 """
-import ctypes
 import math
 import os
 import random
@@ -49,17 +48,6 @@ Stream = tuple[str, str]
 
 def percentile(values: list[float], fraction: float) -> float:
     return sorted(values)[math.ceil(len(values) * fraction) - 1]
-
-
-def process_cpu_s(pid: int) -> float:
-    """Returns a process's CPU time from its precise clock, which also counts the threads that have ended."""
-    clock = ctypes.c_int()
-    assert ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) == 0
-    return time.clock_gettime(clock.value)
-
-
-def cpu_s(cluster: Cluster) -> float:
-    return sum(process_cpu_s(process.pid) for process in cluster.running.values())
 
 
 def acknowledged_writes(cluster: Cluster) -> float:
@@ -181,11 +169,11 @@ class Push(PushTest):
 
         announce = self.announcement()
         self.due.clear()
-        cpu_before_s = cpu_s(self.nodes)
+        cpu_before_s = self.nodes.cpu_seconds()
         announce()
         self.wait_for_all_pushes()
         print(f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
-              f"service's own work; at most {1e6 * (cpu_s(self.nodes) - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
+              f"service's own work; at most {1e6 * (self.nodes.cpu_seconds() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
         self.assertLess(percentile(delays_s, 0.99), 1)
 
     def start_clusters_to_compare(self) -> dict[str, Cluster]:
@@ -221,9 +209,9 @@ class Push(PushTest):
 
     def measure_round(self, clusters: list[Cluster]) -> list[tuple[float, float]]:
         """Returns each cluster's CPU time in seconds and its number of sends, during one round."""
-        before = [(cpu_s(cluster), acknowledged_writes(cluster)) for cluster in clusters]
+        before = [(cluster.cpu_seconds(), acknowledged_writes(cluster)) for cluster in clusters]
         time.sleep(COST_ROUND_S)
-        return [(cpu_s(cluster) - cpu, acknowledged_writes(cluster) - sends) for cluster, (cpu, sends) in zip(clusters, before)]
+        return [(cluster.cpu_seconds() - cpu, acknowledged_writes(cluster) - sends) for cluster, (cpu, sends) in zip(clusters, before)]
 
     def test_a_send_costs_no_more_than_without_push(self) -> None:
         clusters = self.start_clusters_to_compare()

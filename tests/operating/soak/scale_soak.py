@@ -1,0 +1,133 @@
+"""Checks that operations cost at most 1.2 times as much CPU time and memory when a node holds ten times the messages.
+
+    scale_soak.py [MESSAGES] [--json FILE]
+
+Two single nodes hold MESSAGES and ten times as many prose messages of 200 bytes. Each operation runs on both in turn, as
+five pairs after one for warming up, and the result is the median of the pairs' ratios. The CPU time of a send includes
+indexing it for search. The memory is the node's resident memory after the operation. MESSAGES must be large enough to
+fill a node's caches, or else the memory differs.
+
+A search that finds less than a page of hits must look into every shard of the search index, so its time grows with the
+number of messages. The test prints that time, but does not apply the limit to it.
+"""
+import argparse
+import base64
+import contextlib
+import json
+import os
+import statistics
+import sys
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+from fixtures import BUILD, Cluster, memory_mib, write
+from prose_chat import SHARED_ROOMS, ProseChat
+from room_workload import send_all
+
+FACTOR = 10
+MAX_RATIO = 1.2
+PAIRS = 5
+BATCH_MESSAGES = 100
+FILE_BYTES = 2_000
+UNLIMITED_OPERATION = "search without a hit"
+UNITS = {"CPU time": "µs", "memory": "MiB"}
+
+Sample = dict[str, float]  # The CPU time of one operation, and the node's memory afterwards.
+
+
+class Operations:
+    def __init__(self, chat: ProseChat) -> None:
+        self.chat = chat
+        self.node = chat.node
+        self.token = chat.member.token
+        self.files: list[str] = []
+
+    def send(self) -> None:
+        self.node.call("MessageService/SendMessage", self.token, **self.chat.new_messages(self.chat.member, 1)[0])
+
+    def send_batch(self) -> None:
+        send_all(self.node, self.chat.member, self.chat.new_messages(self.chat.member, BATCH_MESSAGES))
+
+    def read_newest(self) -> None:
+        room = self.chat.prose.random.choice(self.chat.rooms[:SHARED_ROOMS])
+        page = self.node.call("MessageService/ListMessages", self.token, conversationId=room, newestFirst=True, pageSize=20)
+        assert len(page["messages"]) == 20
+
+    def upload(self) -> None:
+        """Creates a file, writes it, and sends it in a message."""
+        file = write(self.node, "FileService/CreateFile", self.token, name="a.bin", sizeBytes=FILE_BYTES)["fileId"]
+        self.node.call("FileService/WriteFile", self.token, fileId=file, data=base64.b64encode(os.urandom(FILE_BYTES)).decode())
+        write(self.node, "MessageService/SendMessage", self.token, roomId=self.chat.rooms[0], fileIds=[file])
+        self.files.append(file)
+
+    def download(self) -> None:
+        file = self.chat.prose.random.choice(self.files)
+        status, _, body = self.node.request(1, "GET", f"/files/{file}", headers={"Authorization": f"Bearer {self.token}"})
+        assert (status, len(body)) == (200, FILE_BYTES)
+
+    def search_common_word(self) -> None:
+        assert len(self.chat.search(self.chat.prose.random.choice(self.chat.prose.words[:100]))["hits"]) == 50
+
+    def search_absent_word(self) -> None:
+        assert not self.chat.search("0absent").get("hits")
+
+    def measure(self, operation: Callable[["Operations"], None], times: int) -> Sample:
+        def run() -> None:
+            for _ in range(times):
+                operation(self)
+            self.chat.wait_for_index()
+        return {"CPU time": 1_000 * self.chat.cpu_ms(run) / times, "memory": memory_mib(self.node.running[1].pid, "VmRSS")}
+
+
+# Each operation, with the number of times that it runs for one sample.
+OPERATIONS = {"send": (Operations.send, 500), f"batch of {BATCH_MESSAGES} sends": (Operations.send_batch, 20),
+              "read of the newest 20": (Operations.read_newest, 500), "small upload": (Operations.upload, 100),
+              "small download": (Operations.download, 500), "search for a common word": (Operations.search_common_word, 50),
+              UNLIMITED_OPERATION: (Operations.search_absent_word, 50)}
+
+
+def prepare(node: Cluster, messages: int) -> Operations:
+    chat = ProseChat(node)
+    chat.fill(messages)
+    chat.wait_for_index()
+    # Restart the node, so that filling it leaves nothing in its memory.
+    node.stop()
+    node.start()
+    print(f"a node holds {messages:,} messages", flush=True)
+    return Operations(chat)
+
+
+def measure_pairs(small: Operations, large: Operations, name: str) -> list[tuple[Sample, Sample]]:
+    return [(small.measure(*OPERATIONS[name]), large.measure(*OPERATIONS[name])) for _ in range(1 + PAIRS)][1:]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("messages", type=int, nargs="?", default=200_000)
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures to this file")
+    arguments = parser.parse_args()
+    comparisons, too_high = [], []
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(Cluster(BUILD, stack.enter_context(tempfile.TemporaryDirectory()), 1)) for _ in range(2)]
+        small, large = prepare(nodes[0], arguments.messages), prepare(nodes[1], FACTOR * arguments.messages)
+        for name in OPERATIONS:
+            pairs = measure_pairs(small, large, name)
+            for figure, unit in UNITS.items():
+                at_small, at_large = ([pair[side][figure] for pair in pairs] for side in range(2))
+                ratio = statistics.median(second / first for first, second in zip(at_small, at_large))
+                title = f"{name}, {figure}"
+                print(f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  ratio {ratio:.2f}", flush=True)
+                comparisons.append({"name": f"{title}, with {FACTOR * arguments.messages:,} messages", "unit": unit, "values": at_large,
+                                    "baseline": f"with {arguments.messages:,} messages", "baseline_values": at_small})
+                if ratio > MAX_RATIO and (name, figure) != (UNLIMITED_OPERATION, "CPU time"):
+                    too_high.append(title)
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"comparisons": comparisons}, indent=1) + "\n")
+    if too_high:
+        print(f"FAILED: the ratio exceeds {MAX_RATIO} for {'; '.join(too_high)}")
+    return 1 if too_high else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
