@@ -3,12 +3,15 @@
 #include <SQLiteCpp/Database.h>
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
 #include <optional>
 #include <random>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -67,6 +70,7 @@ TEST(SearchWords, DoNotChangeTheStoredKeysOfDisplayNames) {
 class SearchIndexTest : public ::testing::Test {
  protected:
   static constexpr std::size_t kSmallShardBytes = 3'000;
+  static constexpr std::chrono::milliseconds kNoTime{0};
 
   MessageId post(const std::string& body) { return harness_.send_to_room(ann_, room_, body).message.id; }
   std::vector<MessageId> post_many(int count) {
@@ -89,16 +93,21 @@ class SearchIndexTest : public ::testing::Test {
     }
     EXPECT_FALSE(index_->needs_purge());
   }
-  std::vector<MessageId> find(const std::string& input) {
+  // Returns the hits of all pages, and sets `page_count_`.
+  std::vector<MessageId> find(const std::string& input,
+                              std::chrono::milliseconds page_time = SearchIndex::kPageTime) {
     update_index();
     std::vector<MessageId> ids;
+    std::set<std::string> tokens;
     PageRequest request;
     do {
       const auto page =
-          index_->find(harness_.read(), ann_.id, parse_search(input, 0).value(), request).value();
+          index_->find(harness_.read(), ann_.id, parse_search(input, 0).value(), request, page_time).value();
       std::ranges::for_each(page.items, [&ids](const SearchHit& hit) { ids.push_back(hit.message.id); });
       request.page_token = page.next_page_token;
-    } while (!request.page_token.empty());
+    } while (tokens.insert(request.page_token).second && !request.page_token.empty());
+    EXPECT_EQ(request.page_token, "") << "a page made no progress";
+    page_count_ = tokens.size();
     return ids;
   }
   // Returns the raw bytes of the index file and of its SQLite WAL.
@@ -132,6 +141,7 @@ class SearchIndexTest : public ::testing::Test {
   RoomId room_{harness_.apply_as<CreateRoom>(ann_, NormalizedName{"room", "room"}).position.value()};
   const std::string file_ = harness_.path() + ".search";
   std::optional<SearchIndex> index_{std::in_place, file_, kSmallShardBytes};
+  std::size_t page_count_ = 0;
 };
 
 TEST_F(SearchIndexTest, MatchesWordsAsSpeakersOfEachLanguageExpect) {
@@ -371,6 +381,9 @@ TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestar
       const std::string query =
           '"' + joined_by_spaces(phrase) + (is_prefix ? "\"* \"" : "\" \"") + word[0] + '"';
       ASSERT_EQ(find(query), expected) << query << " in round " << round;
+      if (i == 0) {
+        ASSERT_EQ(find(query, kNoTime), expected) << query << " without time in round " << round;
+      }
     }
   }
 }
@@ -413,6 +426,95 @@ TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
   ASSERT_EQ(page.items.size(), 1U);
   EXPECT_EQ(page.items[0].message.id, id);
   EXPECT_EQ(page.next_page_token, "");
+}
+
+TEST_F(SearchIndexTest, PhraseSearchThatRunsOutOfTimeContinuesAfterItsFalseCandidates) {
+  index_.emplace(file_);  // With a single shard, only candidates can end a page.
+  std::vector<MessageId> ids;
+  for (int i = 0; i < 3; ++i) {
+    ids.insert(ids.begin(), post("they know " + joined_by_spaces(Words(1'000, "café"))));
+    for (int j = 0; j < 10; ++j) {
+      post("know they knot " + joined_by_spaces(Words(1'000, "café")));
+    }
+  }
+  for (const char* query : {"\"they know\"", "\"they know\" in:room"}) {
+    EXPECT_EQ(find(query, kNoTime), ids) << query;
+    EXPECT_GT(page_count_, 15U) << query;
+  }
+}
+
+TEST_F(SearchIndexTest, PrefixSearchThatRunsOutOfTimeContinuesInTheNextShard) {
+  const MessageId oldest = post("concrete proposal");
+  for (int i = 0; i < 2'000; ++i) {
+    post(i % 2 == 0 ? "a contract without the other prefix" : "a project without the other prefix");
+  }
+  const MessageId newest = post("program control");
+  EXPECT_THAT(find("con* pro*", kNoTime), ElementsAre(newest, oldest));
+  EXPECT_GT(page_count_, 5U);
+}
+
+TEST_F(SearchIndexTest, PageThatRunsOutOfTimeRevealsNoMatchesThatTheCallerCannotSee) {
+  index_.emplace(file_);
+  for (int i = 0; i < 10; ++i) {
+    harness_.send(bob_, bob_, "secret");
+  }
+  EXPECT_THAT(find("secret", kNoTime), IsEmpty());
+  EXPECT_EQ(page_count_, 1U);
+}
+
+// Each message has 2,000 different pairs, and both words of the phrases.
+TEST_F(SearchIndexTest, PhraseSearchReadsFewOfTheLongMessagesThatHaveItsWords) {
+  index_.emplace(file_);
+  const MessageId brief = post("about would");
+  const MessageId lengthy = post("about would " + joined_by_spaces(Words(200, "more")));
+  std::mt19937_64 random(1);
+  for (int i = 0; i < 50; ++i) {
+    Words words(2'000);
+    std::ranges::generate(words, [&] { return std::to_string(10'000 + random() % 90'000); });
+    post("would about " + joined_by_spaces(words));
+  }
+  update_index();
+  for (const char* query : {"\"about would\"", "\"about wou\"*"}) {
+    tracer_.start();
+    EXPECT_THAT(find(query), ElementsAre(lengthy, brief)) << query;
+    tracer_.stop();
+    EXPECT_LT(message_lookups(), 20) << query;
+  }
+}
+
+TEST_F(SearchIndexTest, DeletingAMessageThatIsNotInTheIndexNeedsNoPurge) {
+  post("hello");
+  const MessageId purged = harness_.send(ann_, bob_, "retracted after it was indexed");
+  update_index();
+  const MessageId skipped = harness_.send(ann_, bob_, "retracted before it was indexed");
+  change(purged, MessageChange::retract);
+  change(skipped, MessageChange::retract);
+  update_index();
+  purge();
+  harness_.delete_messages(ann_, {purged, skipped});
+  harness_.delete_messages(bob_, {purged, skipped});
+  update_index();
+  EXPECT_FALSE(index_->needs_purge());
+}
+
+TEST_F(SearchIndexTest, EditNeedsAPurgeOnlyIfItChangesTheWords) {
+  const MessageId id = post("hello c++ world again");
+  update_index();
+  const auto needs_purge_after = [&](const Words& edits) {
+    for (const std::string& text : edits) {
+      change(id, MessageChange::edit, text);
+      update_index();
+    }
+    const bool was_needed = index_->needs_purge();
+    purge();
+    return was_needed;
+  };
+  EXPECT_FALSE(needs_purge_after({"Hello, C++ world. Again!"}));
+  EXPECT_TRUE(needs_purge_after({"hello c++ world"}));  // This edit adds no term.
+  EXPECT_FALSE(needs_purge_after({"Hello C++ World"}));
+  EXPECT_TRUE(needs_purge_after({"world c++ hello"}));
+  EXPECT_TRUE(needs_purge_after({"something else", "world c++ hello"}));
+  EXPECT_THAT(find("\"world c++ hello\""), ElementsAre(id));
 }
 
 TEST_F(SearchIndexTest, TakesLessThanHalfTheSpaceOfTheText) {
@@ -482,8 +584,13 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   EXPECT_FALSE(index_->needs_purge()) << "each message must be reindexed only once";
 }
 
-// search_words() has a shortcut for ASCII text. Appending a non-ASCII dash adds no word, but makes it apply
-// the general Unicode rules instead, so the two results must be equal.
+// search_words() has a shortcut for the ASCII parts between spaces. This function prevents that without
+// changing the words: it replaces the spaces with commas, and appends a non-ASCII dash.
+std::string words_by_general_rules(std::string text) {
+  std::ranges::replace(text, ' ', ',');
+  return search_words(text + ",—");
+}
+
 TEST(SearchWords, AsciiTextGivesTheSameWordsAsTheGeneralRules) {
   std::minstd_rand random(1);
   for (int round = 0; round < 5'000; ++round) {
@@ -491,7 +598,21 @@ TEST(SearchWords, AsciiTextGivesTheSameWordsAsTheGeneralRules) {
     for (char& c : text) {
       c = static_cast<char>(random() % 128);
     }
-    ASSERT_EQ(search_words(text), search_words(text + " —")) << ::testing::PrintToString(text);
+    ASSERT_EQ(search_words(text), words_by_general_rules(text)) << ::testing::PrintToString(text);
+  }
+}
+
+TEST(SearchWords, MixedTextGivesTheSameWordsAsTheGeneralRules) {
+  const Words pieces = {" ",      " ",      " ",      "a",      "C",      "Word", "7",  "+",
+                        "#",      ".",      "\n",     "é",      "и",      "™",    "会", "ไ",
+                        "\u0306", "\u0e48", "\u200b", "\u00ad", "\u3099", "ハ",   "🇩",  "ß"};
+  std::minstd_rand random(1);
+  for (int round = 0; round < 5'000; ++round) {
+    std::string text;
+    for (std::size_t count = random() % 12; count > 0; --count) {
+      text += pieces[random() % pieces.size()];
+    }
+    ASSERT_EQ(search_words(text), words_by_general_rules(text)) << ::testing::PrintToString(text);
   }
 }
 

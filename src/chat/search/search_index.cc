@@ -29,6 +29,9 @@ namespace {
 constexpr const char* kIndexVersion = "5 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
+// Finding that an entry is unchanged takes a query for each term. One byte of such an entry therefore counts
+// as this many bytes of a step.
+constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
 // The most candidates of the exact query that one page of hits may use up, as hits or as messages that the
 // caller cannot see. A search first tries an unscoped query, which ignores who may see a message, and then
@@ -40,8 +43,6 @@ constexpr std::size_t kMaxUnscopedCandidates = 300;
 constexpr std::size_t kMaxSenderCandidates = 2'000;
 constexpr std::size_t kMaxSenders = 50;
 constexpr std::int32_t kMaxHits = 50;
-constexpr std::chrono::seconds kMaxSearchTime{2};
-constexpr int kDeadlineCheckInterval = 100;  // In instructions of SQLite's virtual machine.
 
 constexpr const char* kIndexTables = R"sql(
 CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER);
@@ -353,20 +354,7 @@ class SearchIndex::IndexFile {
     return has_more;
   }
 
-  // Calls `take` for the matches with an id in (above, below), newest first, until `take` returns false.
-  // Throws SQLITE_INTERRUPT if the query runs for longer than kMaxSearchTime.
-  void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
-                      const std::function<bool(MessageId)>& take) {
-    using Clock = std::chrono::steady_clock;
-    Clock::time_point until = Clock::now() + kMaxSearchTime;
-    const auto is_late = [](void* end) {
-      return Clock::now() > *static_cast<Clock::time_point*>(end) ? 1 : 0;
-    };
-    sqlite3_progress_handler(db_->getHandle(), kDeadlineCheckInterval, is_late, &until);
-    const std::shared_ptr<sqlite3> handler_guard(
-        db_->getHandle(), [](sqlite3* db) { sqlite3_progress_handler(db, 0, nullptr, nullptr); });
-    shards_.for_each_match(query, above, below, take);
-  }
+  [[nodiscard]] SearchShards& shards() { return shards_; }
 
  private:
   void index_messages(Store& store) {
@@ -453,7 +441,11 @@ class SearchIndex::IndexFile {
     const auto row = store.messages.find(id);
     step_bytes_ += sizeof(MessageRow) + (row ? row->body.size() : 0);
     const auto entry = row ? search_entry_of(store, *row) : std::nullopt;
-    entry ? shards_.replace(*entry) : shards_.erase(id);
+    if (!entry) {
+      shards_.erase(id);
+    } else if (!shards_.replace(*entry)) {
+      step_bytes_ += kUnchangedEntryWeight * entry->terms.size();
+    }
   }
 
   void erase_if_unreadable(Store& store, MessageId id) {
@@ -493,7 +485,6 @@ void SearchIndex::discard() {
 }
 
 // Runs `work` and converts its exceptions to errors. What happens to the index depends on the error:
-// - After a timeout, the index stays open.
 // - After a SQLite error that may be temporary, such as a full disk, the index is closed but kept.
 // - After any other SQLite error, the index is deleted, and is rebuilt later.
 template <class T>
@@ -504,10 +495,6 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
   } catch (const SQLite::Exception& exception) {
     error = to_failure(exception).error;
     const int code = exception.getErrorCode() & 0xff;
-    if (code == SQLITE_INTERRUPT) {
-      return std::unexpected(invalid_search(
-          "This search takes too long. Use more specific words, or narrow it with in: and after:."));
-    }
     code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM || code == SQLITE_BUSY ? file_.reset()
                                                                                                : discard();
   } catch (const StateException& exception) {
@@ -548,13 +535,16 @@ base::Result<bool> SearchIndex::purge_step() {
 }
 
 base::Result<Page<SearchHit>> SearchIndex::find(Reader& reader, AccountId caller, const SearchQuery& query,
-                                                const PageRequest& page) {
-  return with_file<Page<SearchHit>>(reader,
-                                    [&](Store&) { return find_indexed(reader, caller, query, page); });
+                                                const PageRequest& page,
+                                                std::chrono::milliseconds page_time) {
+  return with_file<Page<SearchHit>>(
+      reader, [&](Store&) { return find_indexed(reader, caller, query, page, page_time); });
 }
 
 base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountId caller,
-                                                        const SearchQuery& query, const PageRequest& page) {
+                                                        const SearchQuery& query, const PageRequest& page,
+                                                        std::chrono::milliseconds page_time) {
+  const auto deadline = std::chrono::steady_clock::now() + page_time;
   Store& store = reader.state_->store;
   const auto match = to_fts_query(store, caller, query);
   const PageScope scope = reader.state_->scope("search p" + std::to_string(caller.value()));
@@ -579,24 +569,34 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   };
   // Adds to `hits` the candidates of an FTS5 query that the caller may see and whose text matches, newest
   // first. Lowers `below`, the exclusive upper bound on message ids, as it goes, so that the next query or
-  // page continues from there. Returns true if it stopped early, because the page is full or it has used up
-  // `max_rows` candidates.
+  // page continues from there. Returns true if it stopped early, because the page is full, it has used up
+  // `max_rows` candidates, or the deadline has passed.
   const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
-    file_->for_each_match(fts_query, above, below, [&](MessageId id) {
+    // The deadline is checked only here, after some progress, so that the next page never repeats this one.
+    const auto continue_below = [&](MessageId id) {
+      below = id;
+      has_more = std::chrono::steady_clock::now() >= deadline;
+      return !has_more;
+    };
+    const auto check_candidate = [&](MessageId id) {
       const auto row = store.messages.find(id);
-      const bool is_hit = row && can_see(store, caller, row->location);
-      if (is_hit && !has_matching_text(*row)) {
-        return true;  // A false candidate must not shorten the page, so only kMaxSearchTime limits these.
+      const bool is_visible = row && can_see(store, caller, row->location);
+      if (is_visible && !has_matching_text(*row)) {
+        return continue_below(id);  // Only the deadline limits the number of false candidates.
       }
-      has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == max_hits);
-      if (is_hit && !has_more) {
+      if (max_rows-- == 0 || (is_visible && std::ssize(hits.items) == max_hits)) {
+        below = id.next();
+        has_more = true;
+        return false;
+      }
+      if (is_visible) {
         hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->location, true),
                               neighbour(store, caller, row->location, false)});
       }
-      below = id.next();
-      return !has_more;
-    });
+      return continue_below(id);
+    };
+    file_->shards().for_each_match(fts_query, above, below, check_candidate, continue_below);
     return has_more;
   };
   // Only the exact query may produce a page token. A token from the unscoped query would reveal that there

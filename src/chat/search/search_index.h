@@ -6,6 +6,7 @@
 // only on the search thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -29,6 +30,8 @@ class SearchIndex {
   // The limit on a shard's estimated size in the file. It is a compromise: purging a shard of this size takes
   // about 0.8 s, and each shard repeats most of the words. A million messages of 200 bytes fill 60 shards.
   static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
+  // How long a search looks for the hits of one page.
+  static constexpr std::chrono::milliseconds kPageTime{2'000};
 
   // If `path` is empty, the index is kept in memory.
   explicit SearchIndex(std::string path, std::size_t shard_bytes = kShardBytes);
@@ -52,8 +55,11 @@ class SearchIndex {
   [[nodiscard]] base::Result<bool> purge_step();
 
   // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
+  // After `page_time`, returns the hits so far, which may be none, with a token for the rest of the search.
+  // Every page gets past at least one candidate or shard, so a search always comes to an end.
   [[nodiscard]] base::Result<Page<SearchHit>> find(Reader& reader, AccountId caller, const SearchQuery& query,
-                                                   const PageRequest& page);
+                                                   const PageRequest& page,
+                                                   std::chrono::milliseconds page_time = kPageTime);
   // Returns false if the index file has not been created yet or was deleted. Always true for an in-memory
   // index.
   [[nodiscard]] bool has_file() const;
@@ -65,7 +71,8 @@ class SearchIndex {
   template <class T>
   base::Result<T> catching_errors(auto work);
   [[nodiscard]] base::Result<Page<SearchHit>> find_indexed(Reader& reader, AccountId caller,
-                                                           const SearchQuery& query, const PageRequest& page);
+                                                           const SearchQuery& query, const PageRequest& page,
+                                                           std::chrono::milliseconds page_time);
   void discard();
 
   const std::string path_;

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <iterator>
+#include <ranges>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -23,6 +26,28 @@ constexpr const char* kShardDefinition =
 // `terms` holds the current terms of a replaced message, and is empty for an erased message. Each shard has
 // its own table, because only dropping a table is certain to overwrite every copy of its rows.
 constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
+
+// A contentless table can answer only whether a message has a given term. So every entry gets two more terms:
+// kEveryEntryTag, which shows whether a shard has a message at all, and the number of the entry's different
+// terms, which shows whether the shard has any other terms for the message.
+constexpr const char* kEveryEntryTag = "_a";
+
+using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;
+
+TermSet different_terms(std::string_view terms) {
+  TermSet different(static_cast<std::size_t>(std::ranges::count(terms, ' ')) + 1);
+  for (const auto term : std::views::split(terms, ' ')) {
+    if (!term.empty()) {
+      different.insert(std::string_view(term.begin(), term.end()));
+    }
+  }
+  return different;
+}
+
+SearchEntry with_shard_tags(const SearchEntry& entry) {
+  const std::string count = std::to_string(different_terms(entry.terms).size());
+  return {.id = entry.id, .terms = entry.terms + ' ' + kEveryEntryTag + " _n" + count};
+}
 
 }  // namespace
 
@@ -68,6 +93,14 @@ struct SearchShards::Shard {
     row.is_dirty = true;
     is_saved = false;
     return run.changes() > 0;
+  }
+  bool has_term(MessageId id, std::string_view term) {
+    const std::string expression = '"' + std::string(term) + '"';
+    return StatementRun(select_matches, expression, MessageId(id.value() - 1), id.next()).step();
+  }
+  bool has_all_terms(const SearchEntry& entry) {
+    return std::ranges::all_of(different_terms(entry.terms),
+                               [&](std::string_view term) { return has_term(entry.id, term); });
   }
   // Returns the matches of `expression` with an id in (above, below), newest first, or nullopt if there are
   // more than kFewCandidates.
@@ -206,31 +239,39 @@ SearchShards::Shard& SearchShards::append_to(Shard* shard, const SearchEntry& en
   return *shard;
 }
 
-void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.id), entry); }
+void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.id), with_shard_tags(entry)); }
 
-void SearchShards::replace(const SearchEntry& entry) {
-  if (Shard* const shard = shard_of(entry.id);
-      shard != nullptr && shard->record_change(entry.id, entry.terms)) {
-    shard->insert(entry);
+bool SearchShards::replace(const SearchEntry& entry) {
+  Shard* const shard = shard_of(entry.id);
+  const SearchEntry tagged = with_shard_tags(entry);
+  // A dirty shard can have the terms of several versions of the message, so only a clean one can be compared.
+  if (shard == nullptr || (!shard->row.is_dirty && shard->has_all_terms(tagged)) ||
+      !shard->record_change(tagged.id, tagged.terms)) {
+    return false;
   }
+  shard->insert(tagged);
+  return true;
 }
 
 void SearchShards::erase(MessageId id) {
-  if (Shard* const shard = shard_of(id)) {
+  if (Shard* const shard = shard_of(id);
+      shard != nullptr && (shard->row.is_dirty || shard->has_term(id, kEveryEntryTag))) {
     shard->record_change(id, {});
   }
 }
 
 bool SearchShards::has_term(MessageId id, const std::string& term) {
   Shard* const shard = shard_of(id);
-  return shard != nullptr &&
-         StatementRun(shard->select_matches, term, MessageId(id.value() - 1), id.next()).step();
+  return shard != nullptr && shard->has_term(id, term);
 }
 
 void SearchShards::for_each_match(const FtsQuery& query, MessageId above, MessageId below,
-                                  const std::function<bool(MessageId)>& take) {
+                                  const std::function<bool(MessageId)>& take,
+                                  const std::function<bool(MessageId)>& between_shards) {
   for (auto it = std::make_reverse_iterator(shards_.lower_bound(below)); it != shards_.rend(); ++it) {
-    if (!it->second->for_each_match(query, above, below, take) || it->first <= above) {
+    const bool is_last = it->first <= above || std::next(it) == shards_.rend();
+    if (!it->second->for_each_match(query, above, below, take) || is_last ||
+        (between_shards && !between_shards(it->first))) {
       return;
     }
   }

@@ -41,14 +41,18 @@ class SearchShards {
   // Adds a message to the index. Its id must be higher than all ids in the index.
   void append(const SearchEntry& entry);
   // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
-  // terms.
-  void replace(const SearchEntry& entry);
+  // terms. Returns false if the entry is unchanged, in which case its shard does not become dirty.
+  bool replace(const SearchEntry& entry);
+  // A shard does not become dirty if it does not have the message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
   // Calls `take` for the matches of an FTS5 query with an id in (above, below), newest first, until `take`
-  // returns false. It may also pass a few messages that match only the query's fast part.
+  // returns false. It may also pass a few messages that match only the query's fast part. Before it goes on
+  // to an older shard, it calls `between_shards`, if given, with the lowest id that it has covered, and stops
+  // if that returns false.
   void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
-                      const std::function<bool(MessageId)>& take);
+                      const std::function<bool(MessageId)>& take,
+                      const std::function<bool(MessageId)>& between_shards = {});
 
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.

@@ -209,12 +209,8 @@ std::string simple_ascii_words(std::string_view text) {
   return words;
 }
 
-}  // namespace
-
-std::string search_words(std::string_view text) {
-  if (is_simple_ascii(text)) {
-    return simple_ascii_words(text);
-  }
+// Splits any text into search words, by the general Unicode rules.
+std::string unicode_words(std::string_view text) {
   const CodePoints chars = normalized_for_search(text);
   std::string words;
   bool follows_word = false;
@@ -226,6 +222,39 @@ std::string search_words(std::string_view text) {
     }
     follows_word = length > 0;
     rest = rest.subspan(std::max<std::size_t>(length, 1));
+  }
+  return words;
+}
+
+// Regards `text` as pieces that end after each space. Returns the total length of the leading pieces for
+// which is_simple_ascii() returns `is_simple`.
+std::size_t leading_pieces_length(std::string_view text, bool is_simple) {
+  std::size_t length = 0;
+  while (length < text.size()) {
+    const std::size_t end = std::min(text.find(' ', length), text.size() - 1) + 1;
+    if (is_simple_ascii(text.substr(length, end - length)) != is_simple) {
+      break;
+    }
+    length = end;
+  }
+  return length;
+}
+
+}  // namespace
+
+std::string search_words(std::string_view text) {
+  if (is_simple_ascii(text)) {
+    return simple_ascii_words(text);
+  }
+  // No rule looks across a space, so the slow Unicode rules are applied only to the parts that need them.
+  std::string words;
+  for (bool is_simple = true; !text.empty(); is_simple = !is_simple) {
+    const std::string_view part = text.substr(0, leading_pieces_length(text, is_simple));
+    if (const std::string more = is_simple ? simple_ascii_words(part) : unicode_words(part); !more.empty()) {
+      end_word(words);
+      words.append(more);
+    }
+    text.remove_prefix(part.size());
   }
   return words;
 }

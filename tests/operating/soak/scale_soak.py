@@ -8,7 +8,7 @@ indexing it for search. The memory is the node's resident memory after the opera
 fill a node's caches, or else the memory differs.
 
 A search that finds less than a page of hits must look into every shard of the search index, so its time grows with the
-number of messages. The test prints that time, but does not apply the limit to it.
+number of messages. That row exceeds the limit, and so the command fails.
 """
 import argparse
 import base64
@@ -30,7 +30,6 @@ MAX_RATIO = 1.2
 PAIRS = 5
 BATCH_MESSAGES = 100
 FILE_BYTES = 2_000
-UNLIMITED_OPERATION = "search without a hit"
 UNITS = {"CPU time": "µs", "memory": "MiB"}
 
 Sample = dict[str, float]  # The CPU time of one operation, and the node's memory afterwards.
@@ -84,7 +83,7 @@ class Operations:
 OPERATIONS = {"send": (Operations.send, 500), f"batch of {BATCH_MESSAGES} sends": (Operations.send_batch, 20),
               "read of the newest 20": (Operations.read_newest, 500), "small upload": (Operations.upload, 100),
               "small download": (Operations.download, 500), "search for a common word": (Operations.search_common_word, 50),
-              UNLIMITED_OPERATION: (Operations.search_absent_word, 50)}
+              "search without a hit": (Operations.search_absent_word, 50)}
 
 
 def prepare(node: Cluster, messages: int) -> Operations:
@@ -120,8 +119,8 @@ def main() -> int:
                 print(f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  ratio {ratio:.2f}", flush=True)
                 comparisons.append({"name": f"{title}, with {FACTOR * arguments.messages:,} messages", "unit": unit, "values": at_large,
                                     "baseline": f"with {arguments.messages:,} messages", "baseline_values": at_small})
-                if ratio > MAX_RATIO and (name, figure) != (UNLIMITED_OPERATION, "CPU time"):
-                    too_high.append(title)
+                if ratio > MAX_RATIO:
+                    too_high.append(f"{title} ({ratio:.2f})")
     if arguments.json:
         arguments.json.write_text(json.dumps({"comparisons": comparisons}, indent=1) + "\n")
     if too_high:
