@@ -47,7 +47,7 @@ class Outbox : public ReplyStream {
         return false;
       }
       auto charge =
-          budget_ ? budget_->try_charge_queued(message.size(), held_bytes_ + shared_bytes) : ResponseCharge();
+          budget_ ? budget_->try_charge_queued(message.size(), held_bytes_, shared_bytes) : ResponseCharge();
       if (!charge) {
         return false;
       }

@@ -156,6 +156,46 @@ TEST_F(UnreadResponses, StreamResponsesAreBoundedAndNeverBlockWrites) {
   (void)api_.send(alice_, "alice", event);
 }
 
+// Every stream has one message that is being written and a full queue. Only the charges are allocated.
+TEST(ResponseBudget, BoundsTheUnreadEventsOfTheMostStreamsThatANodeAllows) {
+  const service::ServiceOptions options;
+  const auto budget = std::make_shared<service::ResponseBudget>(options.max_response_bytes_in_flight);
+  std::vector<service::ResponseCharge> unread;
+  const auto fill_queue = [&] {
+    std::size_t held_bytes = 0;
+    for (const std::size_t size_bytes : {base::kMaxBodyBytes, 3'000UL, 896UL}) {
+      if (auto charge = budget->try_charge_queued(size_bytes, held_bytes)) {
+        held_bytes += charge->bytes();
+        unread.push_back(*std::move(charge));
+      }
+    }
+  };
+  for (std::size_t stream = 0; stream < options.max_streams; ++stream) {
+    fill_queue();
+    fill_queue();
+  }
+  EXPECT_LE(budget->used_bytes(), options.max_response_bytes_in_flight + 400UL * 1024 * 1024);
+  EXPECT_TRUE(budget->try_charge_queued(500, 0)) << "a short event still reaches a client that reads";
+  unread.clear();
+  const auto reads = budget->charge(options.max_response_bytes_in_flight);
+  const auto writes = budget->charge_write(options.max_response_bytes_in_flight);
+  EXPECT_TRUE(budget->try_charge_queued(base::kMaxBodyBytes, 0)) << "other responses leave the reserve alone";
+}
+
+TEST(ResponseBudget, CutsOffStreamsWithABacklogBeforeStreamsThatAreRead) {
+  constexpr std::size_t kBacklogBytes = 2'000;
+  const auto budget = std::make_shared<service::ResponseBudget>(1'000'000);
+  std::vector<service::ResponseCharge> unread;
+  while (auto charge = budget->try_charge_queued(base::kMaxBodyBytes, kBacklogBytes)) {
+    unread.push_back(*std::move(charge));
+    ASSERT_LT(unread.size(), 100'000U);
+  }
+  const auto first = budget->try_charge_queued(base::kMaxBodyBytes, 0);
+  const auto second = budget->try_charge_queued(0, 0, base::kMaxBodyBytes);
+  EXPECT_TRUE(first && second) << "a stream with an empty queue still gets the largest message";
+  EXPECT_FALSE(budget->try_charge_queued(50, base::kMaxBodyBytes)) << "a heartbeat ends a stalled stream";
+}
+
 base::Error reader_too_slow() {
   return base::refused(base::Code::resource_exhausted, "STREAM_TOO_SLOW", "Too slow.");
 }

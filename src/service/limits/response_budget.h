@@ -3,10 +3,13 @@
 // other clients' writes either, so responses to writes are also counted separately, and only that count can
 // cause a write to be refused.
 //
-// The total never exceeds the sum of these three amounts:
+// The total never exceeds the sum of these four amounts:
 //
 // - The budget. A response to a read that does not fit is discarded.
-// - 40 KiB for each stream: 20 KiB in its queue and 20 KiB that are being written.
+// - A reserve of 256 MiB for streams. While it lasts, each stream may hold 20 KiB in its queue and 20 KiB
+//   that are being written.
+// - 2 KiB for each stream, divided in the same way, so that heartbeats and short events still reach the
+//   clients that read them.
 // - A second budget for writes, plus the responses to writes that were in progress when it ran out.
 //
 // A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
@@ -93,11 +96,17 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   }
 
   // Charges a message for a stream that already holds `held_bytes`, or returns nullopt if it does not fit.
-  // Beyond a small guaranteed amount, a stream may hold only a sixteenth of the free budget. As the budget
-  // fills, the streams that hold the most are therefore cut off first, and memory remains for the others.
+  // `shared_bytes` is a further part of the message that has been charged elsewhere.
+  //
+  // Beyond its share of the reserve, a stream may hold only a sixteenth of the free budget. As the budget
+  // fills, the streams that hold the most are therefore cut off first, and memory remains for the others. For
+  // the same reason, the last quarter of the reserve is only for streams with an empty queue. While that
+  // quarter is in use, the next heartbeat cuts off a stream with a backlog, which frees its memory.
   [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
-                                                                std::size_t held_bytes) {
-    if (!may_stream_hold(held_bytes + size_bytes + kOverheadBytes)) {
+                                                                std::size_t held_bytes,
+                                                                std::size_t shared_bytes = 0) {
+    const std::size_t reserve_bytes = held_bytes == 0 ? kStreamReserveBytes : kStreamReserveBytes / 4 * 3;
+    if (!may_stream_hold(held_bytes + shared_bytes + size_bytes + kOverheadBytes, reserve_bytes)) {
       return std::nullopt;
     }
     return charge(size_bytes);
@@ -107,17 +116,25 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   friend class ResponseCharge;
   static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
   static constexpr std::size_t kSmallResponseBytes = 16UL * 1024;
-  static constexpr std::size_t kGuaranteedStreamBytes =
-      20UL * 1024;  // Enough for one message of the maximum size.
+  static constexpr std::size_t kStreamReserveBytes = 256UL * 1024 * 1024;
+  // What one stream may hold while the reserve lasts, which is enough for one message of the maximum size.
+  static constexpr std::size_t kStreamShareOfReserveBytes = 20UL * 1024;
+  static constexpr std::size_t kGuaranteedStreamBytes = 1024;
 
   [[nodiscard]] ResponseCharge charge(std::size_t size_bytes, bool is_write) {
     const std::size_t bytes = size_bytes + kOverheadBytes;
     add(bytes, is_write);
     return {shared_from_this(), bytes, is_write};
   }
-  [[nodiscard]] bool may_stream_hold(std::size_t bytes) const {
+  [[nodiscard]] bool may_stream_hold(std::size_t bytes, std::size_t reserve_bytes) const {
     const std::size_t free_bytes = max_bytes_ - std::min(max_bytes_, used_bytes());
-    return bytes <= kGuaranteedStreamBytes || bytes <= free_bytes / 16;
+    if (bytes <= kGuaranteedStreamBytes || bytes <= free_bytes / 16) {
+      return true;
+    }
+    // Responses to writes have a budget of their own, so they do not use up the reserve.
+    const std::size_t write_bytes = write_bytes_.load(std::memory_order_relaxed);
+    return bytes <= kStreamShareOfReserveBytes &&
+           used_bytes() + bytes <= max_bytes_ + reserve_bytes + write_bytes;
   }
   void add(std::size_t bytes, bool is_write) {
     used_bytes_.fetch_add(bytes, std::memory_order_relaxed);
@@ -149,7 +166,7 @@ bool ResponseCharge::raise_queued_to(std::size_t bytes) {
   if (!budget_ || bytes <= bytes_) {
     return true;
   }
-  if (!budget_->may_stream_hold(bytes)) {
+  if (!budget_->may_stream_hold(bytes, ResponseBudget::kStreamReserveBytes)) {
     return false;
   }
   raise(bytes);
