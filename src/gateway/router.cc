@@ -329,7 +329,8 @@ service::CallContext Router::make_call_context(const Exchange& exchange, const R
   service::CallContext context{.authorization = std::string(request.header("authorization")),
                                .deadline = deadline,
                                .executor = loop_,
-                               .is_operator = rpc_method.accepts_operator && exchange.is_operator()};
+                               .is_operator = rpc_method.accepts_operator && exchange.is_operator(),
+                               .connection_id = exchange.client().value()};
   if (rpc_method.is_audited) {
     context.address = client_address(exchange.remote_host(), request, options_.proxies);
     if (options_.proxies.empty() && request.has_header("x-forwarded-for") &&

@@ -51,6 +51,7 @@ struct CallContext {
   // The client's IP address and user agent. Set only for writes with MethodInfo::is_account_related.
   std::string address;
   std::string user_agent;
+  std::uint64_t connection_id = 0;  // Equal for the calls that share a connection.
 };
 
 // Receives the serialized response or the error. It is called once, on any thread. The response counts

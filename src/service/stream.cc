@@ -8,13 +8,18 @@
 namespace parley::service {
 
 Stream::Stream(std::shared_ptr<Service::State> state, std::shared_ptr<ReplyStream> out, CallContext context)
-    : state_(std::move(state)), context_(std::move(context)), out_(std::move(out)) {
+    : state_(std::move(state)),
+      authorization_(std::move(context.authorization)),
+      deadline_(context.deadline),
+      connection_id_(context.connection_id),
+      out_(std::move(out)),
+      is_operator_(context.is_operator) {
   state_->open_streams += 1;
 }
 
 Stream::~Stream() { state_->open_streams -= 1; }
 
-node::Deadline Stream::deadline() const { return bounded_deadline(context_.deadline); }
+node::Deadline Stream::deadline() const { return bounded_deadline(deadline_); }
 
 bool Stream::send(std::string message) {
   if (is_closed_) {

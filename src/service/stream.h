@@ -4,9 +4,12 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "node/api/chat_node.h"
 #include "service/service_state.h"
@@ -21,8 +24,10 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
 
   [[nodiscard]] Service::State& service() const { return *state_; }
-  [[nodiscard]] const std::string& authorization() const { return context_.authorization; }
-  [[nodiscard]] bool is_operator() const { return context_.is_operator; }
+  // Returns the Authorization header. Only the first call does so, because an open stream does not keep it.
+  [[nodiscard]] std::string take_authorization() { return std::move(authorization_); }
+  [[nodiscard]] bool is_operator() const { return is_operator_; }
+  [[nodiscard]] std::uint64_t connection_id() const { return connection_id_; }
   [[nodiscard]] node::Deadline deadline() const;  // Applies only to the work before the first response.
 
   // Sends a response, or returns false if the stream has ended. If the transport does not accept the
@@ -43,7 +48,9 @@ class Stream {
 
  private:
   std::shared_ptr<Service::State> state_;
-  CallContext context_;
+  std::string authorization_;
+  const std::optional<node::Deadline> deadline_;
+  const std::uint64_t connection_id_;
   std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
   std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
@@ -51,6 +58,7 @@ class Stream {
   // mutex is not fair, so a thread that replays many events could otherwise keep the network thread waiting
   // until the replay ends, which would stall consensus.
   std::atomic<bool> is_closed_ = false;
+  const bool is_operator_;
 };
 
 }  // namespace parley::service

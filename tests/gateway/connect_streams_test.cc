@@ -39,6 +39,17 @@ class Streams : public GatewayFixture {
   }
 };
 
+// Without these ids, the node would send the heartbeats of all connections in one burst.
+TEST_F(Streams, NodeLearnsTheConnectionOfEachWatch) {
+  const User alice = api_.create_account("alice");
+  auto first = connect();
+  auto second = connect();
+  begin_stream(first, kMessages + "Watch", alice, kStreamJson, "{}");
+  begin_stream(second, kMessages + "Watch", alice, kStreamJson, "{}");
+  ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 2; }));
+  EXPECT_EQ(api_.node.watching_connections(), 2U);
+}
+
 TEST_F(Streams, WatchDeliversEventsInBothCodecs) {
   const User alice = api_.create_account("alice");
   auto json = connect();

@@ -30,6 +30,6 @@ parley_test(node_broken_state_test SOURCES cluster/broken_state_test.cc DEPENDS 
 parley_test(node_full_queues_test SOURCES cluster/full_queues_test.cc DEPENDS node_test_cluster)
 parley_test(node_replica_test SOURCES cluster/replica_test.cc DEPENDS node_test_cluster)
 parley_test(node_mismatched_state_test SOURCES storage/mismatched_state_test.cc DEPENDS node_test_cluster)
-parley_test(node_watch_test SOURCES watch/watch_test.cc DEPENDS node_test_cluster)
+parley_test(node_watch_test SOURCES watch/heartbeat_schedule_test.cc watch/watch_test.cc DEPENDS node_test_cluster)
 parley_test(node_watch_resume_test SOURCES watch/watch_resume_test.cc DEPENDS node_test_cluster chat_test_harness)
 parley_test(node_failover_test SOURCES cluster/failover_test.cc DEPENDS node_test_cluster TIMEOUT 240)

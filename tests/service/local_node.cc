@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -316,6 +317,15 @@ std::size_t LocalNode::held_count() const {
 std::size_t LocalNode::watchers() const {
   const std::scoped_lock lock(mutex_);
   return watchers_.size();
+}
+
+std::size_t LocalNode::watching_connections() const {
+  const std::scoped_lock lock(mutex_);
+  std::set<std::uint64_t> ids;
+  for (const auto& [id, watcher] : watchers_) {
+    ids.insert(watcher.start.connection_id);
+  }
+  return ids.size();
 }
 
 }  // namespace parley::test

@@ -67,6 +67,7 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::uint64_t calls_to_leader() const { return calls_to_leader_; }
   [[nodiscard]] std::shared_ptr<node::ApiHandler> api_handler() const;
   [[nodiscard]] std::size_t watchers() const;
+  [[nodiscard]] std::size_t watching_connections() const;  // The distinct connection ids of the watchers.
   [[nodiscard]] std::size_t held_count() const;  // The number of requests queued by hold_requests().
   void advance_clock_ms(std::int64_t ms) { clock_ms_ += ms; }
 

@@ -167,6 +167,7 @@ void EventLoop::run_slice(TaskKind kind, std::chrono::microseconds length) {
   may_be_asleep_ = false;
   while (now < until && !queue.empty()) {
     Task task = *queue.take();
+    is_last_task_of_client_ = !queue.has_jobs_of_running_client();
     lock.unlock();
     const auto began = now;
     yield_at_ = began + kTaskSlice;

@@ -54,8 +54,10 @@ class EventLoop : public service::Executor {
   // the loop stops are destroyed without running.
   void post_for(ClientId client, TaskKind kind, Task task);
   // Returns true when the running task of a client should post the rest of its work and return. This and the
-  // next three methods are for the network thread only.
+  // next four methods are for the network thread only.
   [[nodiscard]] bool should_yield() const { return std::chrono::steady_clock::now() >= yield_at_; }
+  // Returns true if no other task of the same client and kind was waiting when the running task began.
+  [[nodiscard]] bool is_last_task_of_client() const { return is_last_task_of_client_; }
   [[nodiscard]] ClientId new_client_id() { return last_client_id_ = last_client_id_.next(); }
 
   // A stall is a time for which consensus could not run: a long iteration, or a timer that fired late.
@@ -98,6 +100,7 @@ class EventLoop : public service::Executor {
   bool may_be_asleep_ = false;
   bool stopped_ = false;
   std::chrono::steady_clock::time_point yield_at_;
+  bool is_last_task_of_client_ = false;
   ClientId last_client_id_;
   RecentMaximum stalls_;
   std::vector<Task> deferred_tasks_;

@@ -54,6 +54,9 @@ class FairQueue {
     return job;
   }
 
+  // Returns true if the client of the job that take() returned last has further jobs.
+  [[nodiscard]] bool has_jobs_of_running_client() const { return !clients_.at(running_).jobs.empty(); }
+
   // Charges the time that the last job took to its client.
   void finish(std::chrono::nanoseconds elapsed) {
     const ClientId id = std::exchange(running_, ClientId());

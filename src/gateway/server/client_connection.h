@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "gateway/http/exchange.h"
@@ -68,6 +69,9 @@ struct ConnectionContext {
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> responses_by_status;
   SharedFrameBuffer frame_buffer;  // The buffer in which all HTTP/2 connections build their frames.
+  // An empty buffer that an HTTP/2 connection borrows while it has output, so that idle connections hold
+  // none.
+  std::string spare_output;
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
   // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a

@@ -15,8 +15,6 @@ using Clock = std::chrono::steady_clock;
 
 // A connection stops collecting frames for one socket write once it has this many bytes.
 constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;
-// The largest output buffer that a connection keeps while it has nothing to send.
-constexpr std::size_t kMaxRetainedBufferBytes = 16UL * 1024;
 // Input is passed to nghttp2 in pieces of this size, so that the connection can yield the network thread
 // between pieces. A request can be as short as ten bytes, so a single read may hold thousands of requests.
 constexpr std::size_t kInputPieceBytes = 256;
@@ -300,6 +298,15 @@ void Http2Connection::schedule_flush(TaskKind task_kind) {
   }
 }
 
+void Http2Connection::flush_after_wake() {
+  if (context_.loop.is_last_task_of_client()) {
+    // The temporary pointer keeps this object alive if the write closes the connection.
+    shared_from_this()->flush(TaskKind::streams);
+  } else {
+    schedule_flush(TaskKind::streams);
+  }
+}
+
 // Gives a stream that carries a download or a large response a low HTTP/2 priority. Concurrent downloads are
 // interleaved, so that they share the connection evenly. Large responses go before downloads and one at a
 // time, because each must be read by a deadline.
@@ -318,9 +325,7 @@ void Http2Connection::flush(TaskKind task_kind) {
     if (!serialize_frames()) {
       close();
     } else if (out_.empty()) {
-      if (out_.capacity() > kMaxRetainedBufferBytes) {
-        free_buffer(out_);
-      }
+      return_output_buffer();
       linger_if_finished();
       return;
     } else if (!write_output()) {
@@ -332,7 +337,21 @@ void Http2Connection::flush(TaskKind task_kind) {
   }
 }
 
+void Http2Connection::borrow_output_buffer() {
+  if (out_.empty() && out_.capacity() < context_.spare_output.capacity()) {
+    out_.swap(context_.spare_output);
+  }
+}
+
+void Http2Connection::return_output_buffer() {
+  if (out_.capacity() > context_.spare_output.capacity()) {
+    out_.swap(context_.spare_output);
+  }
+  free_buffer(out_);
+}
+
 bool Http2Connection::serialize_frames() {
+  borrow_output_buffer();
   while (out_.size() < kMaxOutputBatchBytes) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_.get(), &bytes);
@@ -356,6 +375,9 @@ bool Http2Connection::write_output() {
       const auto now = Clock::now();
       close_at_ = now + context_.limits.write_timeout;
       progress_.start(*accepted_.socket, now);
+      if (out_.size() < out_.capacity() / 2) {
+        out_.shrink_to_fit();  // The borrowed buffer can be far larger than the bytes that are charged.
+      }
       out_charge_ = context_.response_budget->charge(out_.size());
       is_waiting_writable_ = true;
       accepted_.socket->when_writable([self = shared_from_this(), &loop = context_.loop] {

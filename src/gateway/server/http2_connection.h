@@ -48,6 +48,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] ClientId client() const { return client_; }
   // Schedules a write behind the connection's other tasks of this kind, so that their output leaves together.
   void schedule_flush(TaskKind task_kind = TaskKind::requests);
+  // Writes the output that a stream's wake-up has produced. If other streams of the connection have wake-ups
+  // waiting, the write is scheduled behind those instead. A write may close the connection and its streams.
+  void flush_after_wake();
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };
   void deprioritize(std::int32_t stream_id, BulkKind kind);
@@ -74,6 +77,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] bool serialize_frames();
   // Writes `out_` to the socket. Returns false if the socket is full or the connection has closed.
   [[nodiscard]] bool write_output();
+  void borrow_output_buffer();
+  void return_output_buffer();
   void linger_if_finished();
 
   ConnectionContext& context_;

@@ -287,10 +287,11 @@ void Http2Stream::begin_stream(StreamStart start) {
   if (is_download) {
     connection_->deprioritize(id_, Http2Connection::BulkKind::download);
   }
-  send_head(start.head, true);
+  const Response head = std::move(start.head);
   state_ = Streaming{
       std::make_unique<StreamFeed>(std::move(start), false, context_.limits, *context_.response_budget),
       is_download};
+  send_head(head, true);
 }
 
 void Http2Stream::set_stream_handle(std::unique_ptr<service::StreamHandle> handle) {
@@ -309,7 +310,7 @@ void Http2Stream::wake() {
   if (std::exchange(is_deferred_, false)) {
     last_progress_at_ = now;
     nghttp2_session_resume_data(connection_->session(), id_);
-    connection_->schedule_flush(TaskKind::streams);
+    connection_->flush_after_wake();
   } else {
     stream->on_blocked(now);
   }
@@ -325,6 +326,11 @@ void Http2Stream::send_head(const Response& response, bool has_more) {
   }
   if (response.has_browser_headers && response.length_bytes() > 0) {
     fields.push_back(http2_field("content-length", length));
+  }
+  if (is<Streaming>() && !response.streamed_bytes) {
+    // A stream of events lasts long, and its headers are rarely repeated. Keeping them in the connection's
+    // HPACK table would cost about 1.5 KiB and save almost nothing.
+    std::ranges::for_each(fields, [](nghttp2_nv& field) { field.flags = NGHTTP2_NV_FLAG_NO_INDEX; });
   }
   nghttp2_data_provider provider{};
   provider.source.ptr = this;

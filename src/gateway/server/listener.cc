@@ -35,9 +35,13 @@ namespace asio = boost::asio;
 using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
-// How often the timeouts of all connections are checked, and how long one tick may spend handling them.
+// How often the timeouts of connections are checked, and how long one tick may spend handling them.
 constexpr auto kTimerTick = std::chrono::milliseconds(100);
 constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
+// Checking thousands of connections would block the thread for many milliseconds. A tick therefore checks
+// only a share of them, and a timeout can be noticed up to kTicksToCheckAll ticks late.
+constexpr std::size_t kMinChecksPerTick = 500;
+constexpr std::size_t kTicksToCheckAll = 10;
 // How long the listener stops accepting connections after accept() has run out of resources.
 constexpr auto kAcceptPause = std::chrono::milliseconds(200);
 constexpr auto kAcceptWarningInterval =
@@ -105,6 +109,7 @@ struct Listener::State {
   void remove_connection(std::uint64_t id);
   void switch_protocol(AcceptedSocket accepted, ConnectionProtocol protocol, std::string_view first_bytes);
   void reject_peer(std::unique_ptr<Socket> socket, const std::string& reply);
+  [[nodiscard]] bool handle_timeouts(Clock::time_point now);
   void tick();
 
   EventLoop& loop;
@@ -121,6 +126,10 @@ struct Listener::State {
   std::vector<std::shared_ptr<service::ResponseBudget>> old_budgets;
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
+  std::uint64_t next_id_to_check = 0;  // The next tick continues the check for timeouts at this id.
+  // The check starts again when it reaches this id, so that a flow of new connections cannot keep it from
+  // returning to the old ones.
+  std::uint64_t end_id_of_pass = 0;
   std::size_t connection_limit = 0;
   // The number of rejected peers whose sockets are still open so that they can read the reason. The counter
   // is shared with timers that may outlive the Listener.
@@ -333,23 +342,41 @@ void Listener::State::reject_peer(std::unique_ptr<Socket> socket, const std::str
   });
 }
 
+// Checks the next share of the connections, or all of them during a shutdown, and handles their timeouts.
+// Returns false if the tick's time ran out first, which happens if thousands of connections time out
+// together.
+bool Listener::State::handle_timeouts(Clock::time_point now) {
+  auto next = connections.lower_bound(next_id_to_check);
+  if (next == connections.end() || next->first >= end_id_of_pass || context.is_draining) {
+    next = connections.begin();
+    end_id_of_pass = next_id;
+  }
+  const std::size_t ticks = context.is_draining ? 1 : kTicksToCheckAll;
+  const std::size_t share = std::max(kMinChecksPerTick, connections.size() / ticks + 1);
+  std::vector<std::pair<std::uint64_t, std::shared_ptr<ClientConnection>>> due;
+  for (std::size_t checked = 0; checked < share && next != connections.end(); ++checked, ++next) {
+    if (next->second->is_timer_due(now)) {
+      due.emplace_back(*next);
+    }
+  }
+  next_id_to_check = next == connections.end() ? next_id : next->first;
+  const auto until = Clock::now() + kTimerTickSlice;
+  for (const auto& [id, connection] : due) {
+    if (Clock::now() >= until) {
+      next_id_to_check = id;
+      return false;
+    }
+    connection->on_timer(now);
+  }
+  return true;
+}
+
 void Listener::State::tick() {
   if (is_closed) {
     return;
   }
   const auto now = Clock::now();
-  std::vector<std::shared_ptr<ClientConnection>> due;
-  for (const auto& [id, connection] : connections) {
-    if (connection->is_timer_due(now)) {
-      due.push_back(connection);
-    }
-  }
-  // Thousands of connections can time out together. Those that do not fit into this slice are handled at the
-  // next tick, which is then scheduled early.
-  auto next = due.begin();
-  for (const auto until = Clock::now() + kTimerTickSlice; next != due.end() && Clock::now() < until; ++next) {
-    (*next)->on_timer(now);
-  }
+  const bool has_handled_all = handle_timeouts(now);
   if (now >= accept_again_at) {
     accept_again_at = Clock::time_point::max();
     for (auto& port : ports) {
@@ -358,7 +385,7 @@ void Listener::State::tick() {
       }
     }
   }
-  timer.expires_after(next == due.end() ? kTimerTick : kTimerTickSlice);
+  timer.expires_after(has_handled_all ? kTimerTick : kTimerTickSlice);
   timer.async_wait([this](const boost::system::error_code& error) {
     if (!error) {
       tick();

@@ -84,6 +84,8 @@ struct WatchStart {
   // position has no meaning in another cluster, such as one that was restored from a backup. So if this id is
   // neither empty nor this node's cluster id, `after` is ignored, and the watch starts now with a resync.
   std::string cluster_id;
+  // Identifies the client's connection. Watches with the same id get their heartbeats at the same time.
+  std::uint64_t connection_id = 0;
 };
 
 // Receives the bytes of a backup (see backup/backup_format.h). Calls never overlap.

@@ -70,8 +70,9 @@ WatchHub::WatchHub(Ports& ports, WatchLimits limits, base::Position applied)
     : ports_(ports),
       limits_(limits),
       ring_(limits.ring_events, limits.ring_bytes, applied),
+      heartbeats_(limits.heartbeat_interval),
       delivered_(applied),
-      next_heartbeat_(std::chrono::steady_clock::now() + limits.heartbeat_interval),
+      next_sweep_at_(std::chrono::steady_clock::now() + limits.heartbeat_interval),
       thread_([this] { run(); }) {}
 
 WatchHub::~WatchHub() { stop(); }
@@ -160,7 +161,7 @@ bool WatchHub::run_iteration() {
   bool has_lost_events = false;
   {
     std::unique_lock lock(mutex_);
-    wake_.wait_until(lock, next_heartbeat_, [this] {
+    wake_.wait_until(lock, std::min(next_sweep_at_, heartbeats_.next_due_at()), [this] {
       return stopping_ || !new_watches_.empty() || !finished_checks_.empty() || !finished_pages_.empty() ||
              !typing_notices_.empty() || (watch_count_ > 0 && ring_.end() > delivered_);
     });
@@ -202,8 +203,9 @@ bool WatchHub::run_iteration() {
     on_page_read(page);
   }
   catch_up();
-  if (std::chrono::steady_clock::now() >= next_heartbeat_) {
-    send_heartbeats();
+  send_due_heartbeats();
+  if (std::chrono::steady_clock::now() >= next_sweep_at_) {
+    sweep();
   }
   start_replays();
   start_session_checks();
@@ -214,6 +216,7 @@ bool WatchHub::run_iteration() {
 }
 
 void WatchHub::start_watch(const WatchPtr& watch) {
+  heartbeats_.add(watch->start.connection_id, watch, std::chrono::steady_clock::now());
   const std::string own_cluster_id = base::to_string(ports_.as_of().cluster_id);
   watch->is_foreign = !watch->start.cluster_id.empty() && watch->start.cluster_id != own_cluster_id;
   watch->cursor = watch->is_foreign ? delivered_ : watch->start.after.value_or(delivered_);
@@ -397,19 +400,23 @@ bool WatchHub::send_heartbeat(Watch& watch) {
   return was_accepted;
 }
 
-void WatchHub::send_heartbeats() {
-  next_heartbeat_ = std::chrono::steady_clock::now() + limits_.heartbeat_interval;
-  end_cancelled();
-  std::vector<chat::AccountId> present;
-  for (const auto& [account, watch] : watches_) {
-    if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
-      present.push_back(account);
-    }
+void WatchHub::send_due_heartbeats() {
+  heartbeats_.send_due(std::chrono::steady_clock::now(), [this](const WatchPtr& watch) {
     // A watch that started with another cluster's position gets no heartbeat before its resync notice. A
     // heartbeat would give the client this cluster's id. If the watch were then disconnected before the
     // notice, the client would resume with this cluster's id and the other cluster's position.
-    if (!watch->is_foreign) {
-      send_heartbeat(*watch);
+    return watch->is_foreign ? watch->stage != WatchStage::ended : send_heartbeat(*watch);
+  });
+}
+
+void WatchHub::sweep() {
+  next_sweep_at_ = std::chrono::steady_clock::now() + limits_.heartbeat_interval;
+  std::vector<chat::AccountId> present;
+  for (const auto& [account, watch] : watches_) {
+    if (watch->is_cancelled) {
+      mark_ended(*watch);
+    } else if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
+      present.push_back(account);
     }
   }
   ports_.publish_presence(std::move(present));
@@ -431,14 +438,6 @@ void WatchHub::end_watch(Watch& watch, const base::Error& error) {
   }
   watch.is_closed = true;
   watch.sink->on_end(error);
-}
-
-void WatchHub::end_cancelled() {
-  for (const auto& [account, watch] : watches_) {
-    if (watch->is_cancelled) {
-      mark_ended(*watch);
-    }
-  }
 }
 
 void WatchHub::remove_ended() {

@@ -40,6 +40,7 @@
 
 #include "node/api/chat_node.h"
 #include "node/watch/event_ring.h"
+#include "node/watch/heartbeat_schedule.h"
 
 namespace parley::node {
 
@@ -69,7 +70,7 @@ class WatchHub {
     // Returns the age of this node's state. The hub ignores the position in the result.
     [[nodiscard]] virtual AsOf as_of() const = 0;
     [[nodiscard]] virtual bool is_writable() const = 0;
-    // Called at each heartbeat with the accounts that have a watch on this node, sorted by id.
+    // Called once per heartbeat interval with the accounts that have a watch on this node, sorted by id.
     virtual void publish_presence(std::vector<chat::AccountId>&& /*accounts*/) {}
   };
 
@@ -107,9 +108,11 @@ class WatchHub {
   void deliver_typing(const std::vector<TypingNotice>& notices);
   void advance_waiting();
   void catch_up();
-  void send_heartbeats();
+  void send_due_heartbeats();
+  // Runs once per heartbeat interval. Ends the cancelled watches, reports which accounts are online, and
+  // retries the stalled watches.
+  void sweep();
   void resume_live_watches_from_state();
-  void end_cancelled();
   void remove_ended();
   // Delivers `events` to those of `watches` that are at `stage`. A room's event is skipped if `departures`
   // shows that the watch's account has left the room since that event.
@@ -149,7 +152,8 @@ class WatchHub {
 
   // The following fields are used only on the watch thread.
   std::multimap<chat::AccountId, WatchPtr> watches_;
-  std::vector<WatchPtr> waiting_;  // Watches whose start position this node has not applied yet.
+  HeartbeatSchedule<WatchPtr> heartbeats_;  // Keeps an ended watch until its next heartbeat would be due.
+  std::vector<WatchPtr> waiting_;           // Watches whose start position this node has not applied yet.
   std::deque<WatchPtr> to_check_;
   std::size_t check_batches_in_flight_ = 0;
   // Watches whose session has been checked, and that missed events which are no longer in the event ring.
@@ -164,14 +168,14 @@ class WatchHub {
   // Watches whose session has been checked, and whose missed events are all in the event ring.
   std::vector<WatchPtr> catching_up_;
   // Watches that cannot continue yet, because the state that reads can see has not reached the events that
-  // they need. They are retried at the next heartbeat.
+  // they need. They are retried at the next sweep.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
   // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so
   // that it never makes the delivered events look fresher than they are.
   AsOf as_of_;
   bool has_ended_watches_ = false;  // A watch has ended since the last remove_ended().
-  std::chrono::steady_clock::time_point next_heartbeat_;
+  std::chrono::steady_clock::time_point next_sweep_at_;
 
   std::jthread thread_;
 };

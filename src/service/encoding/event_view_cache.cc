@@ -17,4 +17,19 @@ std::string EventViewCache::serialize(const chat::SharedEvent& event, chat::Acco
   return view.bytes;
 }
 
+std::string EventViewCache::serialize_heartbeat(base::Position position, const node::AsOf& as_of,
+                                                bool writable) {
+  const HeartbeatFields fields(position, as_of.position, as_of.age_ms, as_of.cluster_id, writable);
+  const std::scoped_lock lock(mutex_);
+  if (heartbeat_fields_ != fields) {
+    v1::WatchResponse response;
+    response.set_position(position.value());
+    convert(as_of, *response.mutable_heartbeat()->mutable_as_of());
+    response.mutable_heartbeat()->set_writable(writable);
+    heartbeat_fields_ = fields;
+    heartbeat_bytes_ = response.SerializeAsString();
+  }
+  return heartbeat_bytes_;
+}
+
 }  // namespace parley::service

@@ -113,7 +113,7 @@ void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRe
     start_status_updates(stream, interval_ms);
     return;
   }
-  const auto session = session_from_token(stream->service().node, stream->authorization());
+  const auto session = session_from_token(stream->service().node, stream->take_authorization());
   if (!session) {
     stream->finish(session.error());
     return;

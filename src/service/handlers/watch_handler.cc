@@ -52,20 +52,19 @@ class WatchFeed : public node::WatchSink {
 
   [[nodiscard]] bool on_heartbeat(base::Position position, const node::AsOf& as_of, bool writable) override {
     last_position_ = position;
-    v1::WatchResponse response;
-    response.set_position(position.value());
-    convert(as_of, *response.mutable_heartbeat()->mutable_as_of());
-    response.mutable_heartbeat()->set_writable(writable);
-    if (const auto stream = stream_.lock()) {
-      stream->service().session_renewer->record_use(session_);
+    const auto stream = stream_.lock();
+    if (!stream) {
+      return false;
     }
-    return send(response);
+    stream->service().session_renewer->record_use(session_);
+    return stream->send(stream->service().event_views.serialize_heartbeat(position, as_of, writable));
   }
 
   [[nodiscard]] bool on_resync(base::Position oldest_position) override {
     v1::WatchResponse response;
     response.mutable_resync()->set_oldest_position(oldest_position.value());
-    return send(response);
+    const auto stream = stream_.lock();
+    return stream && stream->send(response.SerializeAsString());
   }
 
   void on_typing(const node::TypingNotice& notice) override {
@@ -86,11 +85,6 @@ class WatchFeed : public node::WatchSink {
   }
 
  private:
-  bool send(const v1::WatchResponse& response) {
-    const auto stream = stream_.lock();
-    return stream && stream->send(response.SerializeAsString());
-  }
-
   std::weak_ptr<Stream> stream_;
   const chat::AccountId account_;
   const chat::SessionHash session_;
@@ -101,12 +95,13 @@ class WatchFeed : public node::WatchSink {
 }  // namespace
 
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request) {
-  const auto session = session_from_token(stream->service().node, stream->authorization());
+  const auto session = session_from_token(stream->service().node, stream->take_authorization());
   if (!session) {
     stream->finish(session.error());
     return;
   }
-  node::WatchStart start{.session = *session, .cluster_id = request.cluster_id()};
+  node::WatchStart start{
+      .session = *session, .cluster_id = request.cluster_id(), .connection_id = stream->connection_id()};
   if (const auto checked = check_id("after_position", request.after_position()); !checked) {
     stream->finish(checked.error());
     return;

@@ -2,9 +2,9 @@
 // streams all report their session here. At most once per check interval, the renewer looks the session up,
 // and proposes a renewal if the session was opened or last renewed more than a day ago.
 //
-// Only a few checks run at once. The heartbeats of all streams on a node fire together, and their renewals
-// would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or fails, a later
-// use of the session makes up for it.
+// Only a few checks run at once. Thousands of streams can report their sessions within a second, and their
+// renewals would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or
+// fails, a later use of the session makes up for it.
 //
 // Thread-safe. Checks in progress keep this object alive. Internal to src/service.
 #pragma once
