@@ -103,13 +103,6 @@ std::optional<std::size_t> LocalCluster::find(const std::string& client_address)
                                   : std::optional(static_cast<std::size_t>(found - addresses.begin()));
 }
 
-std::size_t LocalCluster::resident_size_bytes(std::size_t index) const {
-  std::ifstream file(fmt::format("/proc/{}/statm", nodes_.at(index).pid()));
-  std::size_t pages = 0;
-  file >> pages >> pages;  // The second field is the resident size.
-  return file ? pages * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)) : 0;
-}
-
 void LocalCluster::send_kill(std::size_t index) { nodes_.at(index).send_signal(SIGKILL); }
 
 void LocalCluster::freeze(std::size_t index) { nodes_.at(index).send_signal(SIGSTOP); }

@@ -27,8 +27,6 @@ class LocalCluster {
   [[nodiscard]] std::vector<base::Address> client_addresses() const;
   // Returns the index of the node that announces this client address.
   [[nodiscard]] std::optional<std::size_t> find(const std::string& client_address) const;
-  // Returns the node's resident memory, or zero if the node is not running.
-  [[nodiscard]] std::size_t resident_size_bytes(std::size_t index) const;
   // Sends SIGKILL without waiting. A process with much memory can take a long time to exit.
   void send_kill(std::size_t index);
   void kill_and_wait(std::size_t index);  // Sends SIGKILL and waits until the process has exited.

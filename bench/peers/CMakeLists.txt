@@ -19,7 +19,7 @@ cmake_language(DEFER DIRECTORY ${PROJECT_SOURCE_DIR} CALL add_dependencies parle
 parley_program(peer_load
   SOURCES main.cc closed_loop.cc workload.cc grpc_connection.cc lean_grpc_target.cc stock_grpc_target.cc
     parley_target.cc etcd_target.cc rabbitmq_target.cc
-  DEPENDS peers_etcd_proto parley_base parley_proto_grpc parley_args PkgConfig::nghttp2 fmt::fmt)
+  DEPENDS bench_http2_client peers_etcd_proto parley_base parley_proto_grpc parley_args fmt::fmt)
 target_include_directories(peer_load PRIVATE ${PROJECT_SOURCE_DIR}/bench)
 pkg_check_modules(rabbitmq QUIET IMPORTED_TARGET librabbitmq)
 if(rabbitmq_FOUND)

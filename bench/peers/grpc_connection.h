@@ -3,42 +3,46 @@
 // Not thread-safe.
 #pragma once
 
-#include <nghttp2/nghttp2.h>
 #include <poll.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/os/file_descriptor.h"
+#include "bench/http2_client/http2_client.h"
 
 namespace parley::bench {
 
 // The state of one client's call. The client uses it for every call, so that the buffers are reused.
-struct GrpcCall {
+struct GrpcCall final : Http2Call {
+  using OnEnded = std::function<void(const GrpcCall&)>;
+
   std::size_t client = 0;
-  std::string authorization;  // Empty if the header is not sent.
+  std::string authorization;          // Empty if the header is not sent.
+  const OnEnded* on_ended = nullptr;  // Null until the first call.
   bool is_in_flight = false;
-  std::string request_body;  // Empty until the first call.
-  std::size_t sent_bytes = 0;
   std::string response_body;
   std::string status;  // The value of grpc-status. Empty if none has arrived.
   std::string status_message;
 
   // Returns the encoded response of a call that has ended, or an error message.
   [[nodiscard]] std::expected<std::string_view, std::string> response() const;
+  void end();
+
+  void on_header(std::string_view name, std::string_view value) override;
+  void on_body(std::string_view bytes) override { response_body += bytes; }
+  void on_closed(std::uint32_t error) override;
 };
 
 class GrpcConnection {
  public:
-  using OnCallEnded = std::function<void(const GrpcCall&)>;
-
   // `server` is HOST:PORT, and `method` is the method's path.
-  GrpcConnection(std::string server, std::string method, OnCallEnded on_call_ended);
+  GrpcConnection(std::string server, std::string method, GrpcCall::OnEnded on_call_ended);
   GrpcConnection(const GrpcConnection&) = delete;
   GrpcConnection& operator=(const GrpcConnection&) = delete;
 
@@ -52,20 +56,17 @@ class GrpcConnection {
   [[nodiscard]] pollfd poll_request() const;
 
  private:
-  [[nodiscard]] bool connect();
-  void open_session();
-  void end_call(GrpcCall& call);
-  void fail(const std::string& reason);
+  [[nodiscard]] Http2Client::Status connect();
+  // If `status` is an error, closes the connection and ends its calls with that error.
+  void check(const Http2Client::Status& status);
 
   std::string server_;
   std::string method_;
   std::string timeout_;  // The value of grpc-timeout.
-  OnCallEnded on_call_ended_;
+  GrpcCall::OnEnded on_call_ended_;
   std::vector<GrpcCall*> calls_;  // Every GrpcCall that has been used with this connection.
-  base::FileDescriptor socket_{-1};
-  std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
-  std::string output_;
-  std::vector<unsigned char> input_;
+  std::optional<Http2Client> http2_;
+  std::vector<char> input_;
 };
 
 }  // namespace parley::bench

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <span>
 #include <thread>
 #include <vector>
@@ -19,6 +20,12 @@ namespace {
 
 constexpr std::size_t kEventBytes = 300;
 constexpr std::size_t kRounds = 11;
+
+std::chrono::nanoseconds thread_cpu_time() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
 
 void read_events(int epoll, std::size_t count) {
   std::array<epoll_event, 256> ready{};
@@ -34,7 +41,7 @@ void read_events(int epoll, std::size_t count) {
 
 }  // namespace
 
-std::chrono::nanoseconds measure_loopback_fan_out(std::size_t connections) {
+FanOutTimes measure_loopback_fan_out(std::size_t connections) {
   const base::FileDescriptor listening(::socket(AF_INET, SOCK_STREAM, 0));
   const base::FileDescriptor epoll(::epoll_create1(0));
   sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -56,18 +63,23 @@ std::chrono::nanoseconds measure_loopback_fan_out(std::size_t connections) {
                  "cannot open a connection; check the limit on open files");
   }
   const std::array<char, kEventBytes> bytes{};
-  std::vector<std::chrono::nanoseconds> times;
-  while (times.size() < kRounds) {
-    std::jthread reading(read_events, epoll.fd(), connections);
+  std::array<FanOutTimes, kRounds> rounds;
+  for (FanOutTimes& times : rounds) {
+    std::jthread reading([&] {
+      read_events(epoll.fd(), connections);
+      times.reader_cpu = thread_cpu_time();
+    });
+    const auto cpu_before = thread_cpu_time();
     const auto began = std::chrono::steady_clock::now();
     for (const base::FileDescriptor& writer : writers) {
       base::ensure(::send(writer.fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL) > 0, "cannot write");
     }
+    times.writer_cpu = thread_cpu_time() - cpu_before;
     reading.join();
-    times.push_back(std::chrono::steady_clock::now() - began);
+    times.elapsed = std::chrono::steady_clock::now() - began;
   }
-  std::ranges::sort(times);
-  return times[kRounds / 2];
+  std::ranges::sort(rounds, {}, &FanOutTimes::elapsed);
+  return rounds[kRounds / 2];
 }
 
 }  // namespace parley::bench

@@ -6,9 +6,15 @@
 
 namespace parley::bench {
 
+struct FanOutTimes {
+  std::chrono::nanoseconds elapsed{};  // From the first write to the last read.
+  std::chrono::nanoseconds writer_cpu{};
+  std::chrono::nanoseconds reader_cpu{};
+};
+
 // Opens `connections` TCP connections over the loopback interface. One thread then writes the bytes of a
-// typical event to each, while another thread reads them with epoll. Returns the median time, over several
-// rounds, from the first write to the last read. Ends the process if a socket cannot be opened.
-[[nodiscard]] std::chrono::nanoseconds measure_loopback_fan_out(std::size_t connections);
+// typical event to each, while another thread reads them with epoll. Returns the times of the round with the
+// median elapsed time. Ends the process if a socket cannot be opened.
+[[nodiscard]] FanOutTimes measure_loopback_fan_out(std::size_t connections);
 
 }  // namespace parley::bench

@@ -1,11 +1,13 @@
-// watch_clients holds tens of thousands of watches over HTTP/2 with little CPU time, and checks every message
+// watch_clients holds tens of thousands of watches with little CPU time, and checks every message
 // that they receive. tests/operating/watchers/watch_clients.py controls it with these lines on stdin:
 //
-//   watch TOKEN ROOM_ID   adds a watch of an account that is a member of the room
-//   wait MESSAGES         waits until all watches are served and have together received this many messages,
-//                         or for a minute, and then prints the totals as one line of JSON
+//   watch TOKEN DESTINATION   adds a watch of an account that receives the messages for a room or a recipient
+//   wait MESSAGES HEARTBEATS  waits until all watches are served, and have together received this many
+//                             messages in all and this many further heartbeats, or for a minute, and then
+//                             prints the totals as one line of JSON
 //
 // The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
+// "first_message_ns" refers to the first message since the previous totals.
 #include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
@@ -29,23 +31,27 @@ struct Flags {
   std::vector<std::uint16_t> ports;
   std::size_t connections = 1;
   bool uses_tls = false;
+  bool uses_http1 = false;
   bool is_baseline = false;
 };
 
-void wait_and_print_totals(WatcherCrowd& crowd, std::uint64_t messages) {
+void wait_and_print_totals(WatcherCrowd& crowd, std::uint64_t messages, std::uint64_t further_heartbeats) {
   const WatchTally& tally = crowd.tally();
+  const std::uint64_t heartbeats = tally.heartbeats + further_heartbeats;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  while ((!crowd.are_all_served() || tally.messages < messages) &&
+  while ((!crowd.are_all_served() || tally.messages < messages || tally.heartbeats < heartbeats) &&
          std::chrono::steady_clock::now() < deadline) {
     crowd.poll();
   }
-  fmt::print(R"({{"served":{},"messages":{},"missed":{},"repeated":{},"unexpected":{},)"
-             R"("failed_connections":{},"last_message_ns":{},"last_served_ns":{}}})"
+  fmt::print(R"({{"served":{},"messages":{},"heartbeats":{},"missed":{},"repeated":{},"unexpected":{},)"
+             R"("failed_connections":{},"first_message_ns":{},"last_message_ns":{},"last_served_ns":{}}})"
              "\n",
-             tally.served, tally.messages, tally.missed, tally.repeated, tally.unexpected,
-             crowd.failed_connections(), tally.last_message_at.time_since_epoch().count(),
+             tally.served, tally.messages, tally.heartbeats, tally.missed, tally.repeated, tally.unexpected,
+             crowd.failed_connections(), tally.first_message_at.time_since_epoch().count(),
+             tally.last_message_at.time_since_epoch().count(),
              tally.last_served_at.time_since_epoch().count());
   std::fflush(stdout);
+  crowd.forget_first_message();
 }
 
 // Keeps the watches running until the next command arrives. Returns nullopt at the end of the input.
@@ -60,7 +66,10 @@ std::optional<std::string> next_command(WatcherCrowd& crowd) {
 
 int run(const Flags& flags) {
   if (flags.is_baseline) {
-    fmt::print("{}\n", measure_loopback_fan_out(flags.connections).count());
+    const FanOutTimes times = measure_loopback_fan_out(flags.connections);
+    fmt::print(R"({{"elapsed_ns":{},"writer_cpu_ns":{},"reader_cpu_ns":{}}})"
+               "\n",
+               times.elapsed.count(), times.writer_cpu.count(), times.reader_cpu.count());
     return EXIT_SUCCESS;
   }
   if (flags.ports.empty()) {
@@ -69,15 +78,19 @@ int run(const Flags& flags) {
   }
   std::ios::sync_with_stdio(false);  // in_avail() sees buffered input only if std::cin has its own buffer.
   // The clients do not verify certificates, because they share the processors with the nodes.
-  WatcherCrowd crowd(flags.ports, flags.connections,
-                     flags.uses_tls ? std::optional(tls::Context::for_unverified_client()) : std::nullopt);
+  WatcherCrowd crowd(
+      flags.ports, flags.connections,
+      {.is_http1 = flags.uses_http1,
+       .tls = flags.uses_tls ? std::optional(tls::Context::for_unverified_client()) : std::nullopt});
   while (const auto command = next_command(crowd)) {
     std::string token;
-    std::uint64_t number = 0;
-    if (command == "watch" && std::cin >> token >> number) {
-      crowd.add_watcher(token, number);
-    } else if (command == "wait" && std::cin >> number) {
-      wait_and_print_totals(crowd, number);
+    std::string destination;
+    std::uint64_t messages = 0;
+    std::uint64_t heartbeats = 0;
+    if (command == "watch" && std::cin >> token >> destination) {
+      crowd.add_watcher(token, destination);
+    } else if (command == "wait" && std::cin >> messages >> heartbeats) {
+      wait_and_print_totals(crowd, messages, heartbeats);
     } else {
       fmt::print(stderr, "watch_clients: invalid command on standard input\n");
       return EXIT_FAILURE;
@@ -89,7 +102,7 @@ int run(const Flags& flags) {
 
 args::Command describe_program(Flags& flags) {
   return {.name = "watch_clients",
-          .help = "Holds many watches over HTTP/2 for `./dev soak watchers`, and checks every message.",
+          .help = "Holds many watches for `./dev soak watchers`, and checks every message.",
           .options = {{.name = "--ports",
                        .value_name = "LIST",
                        .help = "HTTP ports of the nodes on 127.0.0.1; all watches start at the first",
@@ -99,8 +112,11 @@ args::Command describe_program(Flags& flags) {
                        .help = "Number of connections to spread the watches over",
                        .parse = args::integer_into(flags.connections, 1, 1'000'000)},
                       {.name = "--tls", .help = "Connect with TLS", .parse = args::flag_into(flags.uses_tls)},
+                      {.name = "--http1",
+                       .help = "Use HTTP/1.1 instead of HTTP/2, with one watch on each connection",
+                       .parse = args::flag_into(flags.uses_http1)},
                       {.name = "--baseline",
-                       .help = "Only print the nanoseconds that bare sockets need for one event each",
+                       .help = "Only print the times that bare sockets need for one event each",
                        .parse = args::flag_into(flags.is_baseline)}}};
 }
 

@@ -5,123 +5,109 @@
 #include <sys/socket.h>
 
 #include <array>
-#include <cerrno>
-#include <string_view>
+#include <string>
+#include <utility>
 
-#include "base/net/io_result.h"
-#include "gateway/http/http2_field.h"
+#include "base/ensure.h"
+#include "bench/http2_client/http2_client.h"
+#include "http_client/exchange.h"
 
 namespace parley::bench {
 namespace {
 
-// Starts a non-blocking connect. Returns false if it has failed already.
-bool start_connect(int socket, in_addr source, std::uint16_t port) {
+constexpr const char* kWatchPath = "/parley.v1.MessageService/Watch";
+constexpr const char* kWatchContentType = "application/connect+proto";
+
+// Starts a non-blocking connect. If it fails, the first read or write on the socket fails too.
+base::FileDescriptor start_connect(in_addr source, std::uint16_t port) {
+  base::FileDescriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const int on = 1;
   const sockaddr_in from{.sin_family = AF_INET, .sin_addr = source};
   const sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
   // IP_BIND_ADDRESS_NO_PORT makes connect() choose the source port instead of bind(). The same port can then
   // be reused for each pair of source and destination addresses.
-  return ::setsockopt(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) == 0 &&
-         ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
-         ::bind(socket, reinterpret_cast<const sockaddr*>(&from), sizeof from) == 0 &&
-         (::connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0 || errno == EINPROGRESS);
+  base::ensure(::setsockopt(socket.fd(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) == 0 &&
+                   ::setsockopt(socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
+                   ::bind(socket.fd(), reinterpret_cast<const sockaddr*>(&from), sizeof from) == 0,
+               "cannot open a socket; check the limit on open files");
+  (void)::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&to), sizeof to);
+  return socket;
 }
 
-int on_response_body(nghttp2_session* session, std::uint8_t /*flags*/, std::int32_t stream_id,
-                     const std::uint8_t* bytes, std::size_t size, void* /*user*/) {
-  static_cast<Watcher*>(nghttp2_session_get_stream_user_data(session, stream_id))
-      ->on_body({reinterpret_cast<const char*>(bytes), size});
-  return 0;
-}
+class Http2WatchConnection final : public WatchConnection {
+ public:
+  Http2WatchConnection(base::FileDescriptor socket, std::unique_ptr<tls::Stream> tls, std::string host)
+      : scheme_(tls ? "https" : "http"), host_(std::move(host)), http2_(std::move(socket), std::move(tls)) {}
 
-int on_watch_ended(nghttp2_session* /*session*/, std::int32_t /*stream_id*/, std::uint32_t /*reason*/,
-                   void* has_failed) {
-  *static_cast<bool*>(has_failed) = true;
-  return 0;
-}
+  void open_watch(Watcher& watcher) override {
+    const std::array headers = {request_header(":method", "POST"),
+                                request_header(":scheme", scheme_),
+                                request_header(":authority", host_),
+                                request_header(":path", kWatchPath),
+                                request_header("content-type", kWatchContentType),
+                                request_header("connect-protocol-version", "1"),
+                                request_header("authorization", watcher.authorization())};
+    watcher.set_request(watcher.request());
+    base::ensure(http2_.start_call(headers, watcher).has_value(), "cannot start a watch");
+  }
+  [[nodiscard]] bool advance(std::span<char> scratch) override {
+    return http2_.receive(scratch) && http2_.send() && http2_.closed_streams() == 0;
+  }
+  [[nodiscard]] int socket() const override { return http2_.socket(); }
+  [[nodiscard]] bool wants_to_write() const override { return http2_.wants_to_write(); }
 
-// Copies the whole body in one call. It is far smaller than a frame and than the initial flow-control window.
-ssize_t provide_request_body(nghttp2_session* /*session*/, std::int32_t /*stream_id*/, std::uint8_t* into,
-                             std::size_t capacity, std::uint32_t* flags, nghttp2_data_source* source,
-                             void* /*user*/) {
-  *flags |= NGHTTP2_DATA_FLAG_EOF;
-  const std::string body = static_cast<const Watcher*>(source->ptr)->request_body();
-  return static_cast<ssize_t>(body.copy(reinterpret_cast<char*>(into), capacity));
-}
+ private:
+  const std::string_view scheme_;
+  const std::string host_;
+  Http2Client http2_;
+};
+
+class Http1WatchConnection final : public WatchConnection {
+ public:
+  Http1WatchConnection(base::FileDescriptor socket, std::unique_ptr<tls::Stream> tls, std::string host)
+      : socket_(std::move(socket)), tls_(std::move(tls)), host_(std::move(host)) {}
+
+  void open_watch(Watcher& watcher) override {
+    base::ensure(watcher_ == nullptr, "HTTP/1.1 needs as many connections as there are watches");
+    http_client::Request request{
+        .method = "POST",
+        .path = kWatchPath,
+        .host = host_,
+        .headers = {{"Content-Type", kWatchContentType}, {"Authorization", watcher.authorization()}}};
+    append_envelope(request.body, watcher.request());
+    watcher_ = &watcher;
+    exchange_ = std::make_unique<http_client::Exchange>(socket(), std::move(tls_), request);
+  }
+  [[nodiscard]] bool advance(std::span<char> /*scratch*/) override {
+    do {
+      exchange_->advance();
+      watcher_->on_body(exchange_->take_body());
+    } while (!exchange_->has_ended() && exchange_->has_buffered_input());
+    return !exchange_->has_ended();
+  }
+  [[nodiscard]] int socket() const override { return socket_.fd(); }
+  [[nodiscard]] bool wants_to_write() const override { return exchange_->wants_to_write(); }
+
+ private:
+  const base::FileDescriptor socket_;
+  std::unique_ptr<tls::Stream> tls_;  // open_watch() moves it to the exchange.
+  const std::string host_;
+  Watcher* watcher_ = nullptr;
+  std::unique_ptr<http_client::Exchange> exchange_;
+};
 
 }  // namespace
 
-WatchConnection::WatchConnection(in_addr source, std::uint16_t port, const std::optional<tls::Context>& tls)
-    : port_(port),
-      socket_(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)),
-      tls_(tls ? std::make_unique<tls::Stream>(*tls, socket_.fd(), std::string()) : nullptr),
-      is_handshaking_(tls.has_value()),
-      has_failed_(!start_connect(socket_.fd(), source, port)) {
-  nghttp2_session_callbacks* callbacks = nullptr;
-  nghttp2_session_callbacks_new(&callbacks);
-  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_response_body);
-  nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_watch_ended);
-  nghttp2_session* session = nullptr;
-  nghttp2_session_client_new(&session, callbacks, &has_failed_);
-  session_.reset(session);
-  nghttp2_session_callbacks_del(callbacks);
-  nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, nullptr, 0);
-}
-
-void WatchConnection::open_watch(Watcher& watcher) {
-  using gateway::http2_field;
-  const std::string authority = fmt::format("127.0.0.1:{}", port_);
-  const std::array fields = {http2_field(":method", "POST"),
-                             http2_field(":scheme", tls_ ? "https" : "http"),
-                             http2_field(":authority", authority),
-                             http2_field(":path", "/parley.v1.MessageService/Watch"),
-                             http2_field("content-type", "application/connect+proto"),
-                             http2_field("connect-protocol-version", "1"),
-                             http2_field("authorization", watcher.authorization())};
-  const nghttp2_data_provider body{.source = {.ptr = &watcher}, .read_callback = provide_request_body};
-  nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(), &body, &watcher);
-  wants_to_write_ = true;
-}
-
-bool WatchConnection::advance(std::span<char> scratch) {
-  if (is_handshaking_) {
-    const tls::Handshake state = tls_->handshake();
-    if (state != tls::Handshake::done) {
-      wants_to_write_ = state == tls::Handshake::wants_to_write;
-      return state != tls::Handshake::failed;
-    }
-    is_handshaking_ = false;
+std::unique_ptr<WatchConnection> connect_for_watches(in_addr source, std::uint16_t port,
+                                                     const WatchProtocol& protocol) {
+  base::FileDescriptor socket = start_connect(source, port);
+  auto tls =
+      protocol.tls ? std::make_unique<tls::Stream>(*protocol.tls, socket.fd(), std::string()) : nullptr;
+  std::string host = fmt::format("127.0.0.1:{}", port);
+  if (protocol.is_http1) {
+    return std::make_unique<Http1WatchConnection>(std::move(socket), std::move(tls), std::move(host));
   }
-  return read_input(scratch) && write_output() && !has_failed_;
-}
-
-bool WatchConnection::read_input(std::span<char> scratch) {
-  do {
-    const base::IoResult got =
-        tls_ ? tls_->read(scratch) : base::to_io_result(::recv(socket(), scratch.data(), scratch.size(), 0));
-    const auto* const bytes = reinterpret_cast<const std::uint8_t*>(scratch.data());
-    if (got.has_ended || nghttp2_session_mem_recv(session_.get(), bytes, got.bytes) < 0) {
-      return false;
-    }
-  } while (tls_ && tls_->has_unread());
-  return true;
-}
-
-bool WatchConnection::write_output() {
-  const std::uint8_t* frame = nullptr;
-  ssize_t size = 0;
-  while ((size = nghttp2_session_mem_send(session_.get(), &frame)) > 0) {
-    output_.append(reinterpret_cast<const char*>(frame), static_cast<std::size_t>(size));
-  }
-  base::IoResult written;
-  if (!output_.empty()) {
-    const std::array<std::string_view, 1> pieces = {output_};
-    written = tls_ ? tls_->write(pieces)
-                   : base::to_io_result(::send(socket(), output_.data(), output_.size(), MSG_NOSIGNAL));
-    output_.erase(0, written.bytes);
-  }
-  wants_to_write_ = !output_.empty();
-  return size == 0 && !written.has_ended;
+  return std::make_unique<Http2WatchConnection>(std::move(socket), std::move(tls), std::move(host));
 }
 
 }  // namespace parley::bench

@@ -5,9 +5,6 @@
 namespace parley::bench {
 namespace {
 
-// A Connect envelope consists of one byte of flags, the length in four big-endian bytes, and the message.
-constexpr std::size_t kEnvelopeHeaderBytes = 5;
-
 std::size_t message_size_bytes(std::string_view envelope) {
   std::size_t size_bytes = 0;
   for (const char byte : envelope.substr(1, kEnvelopeHeaderBytes - 1)) {
@@ -26,16 +23,14 @@ const v1::WatchResponse* ResponseParser::parse(std::string_view bytes) {
   return is_valid_ ? &response_ : nullptr;
 }
 
-std::string Watcher::request_body() const {
+std::string Watcher::request() const {
   v1::WatchRequest request;
   request.set_all_events(true);
   if (position_) {
     request.set_after_position(*position_);
     request.set_cluster_id(cluster_id_);
   }
-  const std::string message = request.SerializeAsString();
-  // The request is shorter than 256 bytes, so only the last byte of the header is not zero.
-  return std::string(kEnvelopeHeaderBytes - 1, '\0') + static_cast<char>(message.size()) + message;
+  return request.SerializeAsString();
 }
 
 void Watcher::on_body(std::string_view bytes) {
@@ -74,15 +69,19 @@ void Watcher::on_response(std::string_view bytes) {
   position_ = response->position();
   if (response->has_message()) {
     on_message(response->message());
-  } else if (response->has_heartbeat() && cluster_id_.empty()) {
-    cluster_id_ = response->heartbeat().as_of().cluster_id();
+  } else if (response->has_heartbeat()) {
+    ++tally_.heartbeats;
+    if (cluster_id_.empty()) {
+      cluster_id_ = response->heartbeat().as_of().cluster_id();
+    }
   }
 }
 
 void Watcher::on_message(const v1::Message& message) {
   std::uint64_t sequence = 0;
-  std::from_chars(message.body().data(), message.body().data() + message.body().size(), sequence);
-  if (message.room_id() != room_id_ || sequence == 0) {
+  const char* const end = message.body().data() + message.body().size();
+  const std::string_view rest(std::from_chars(message.body().data(), end, sequence).ptr, end);
+  if (!rest.starts_with(destination_) || sequence == 0) {
     ++tally_.unexpected;
   } else if (sequence <= last_sequence_) {
     ++tally_.repeated;
@@ -91,6 +90,9 @@ void Watcher::on_message(const v1::Message& message) {
     last_sequence_ = sequence;
     ++tally_.messages;
     tally_.last_message_at = std::chrono::steady_clock::now();
+    if (tally_.first_message_at == std::chrono::steady_clock::time_point()) {
+      tally_.first_message_at = tally_.last_message_at;
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 // A Watcher is the client's side of one account's watch. It checks the responses, and remembers the position
-// from which to resume. The body of each message must begin with its sequence number in its room, counted
-// from 1, so that a watcher can detect a missing or repeated message by itself. Not thread-safe.
+// from which to resume. The body of each message must begin with "SEQUENCE DESTINATION ". The destination
+// names the room or the recipient, and the sequence number counts its messages from 1. A watcher can thus
+// detect a missing, repeated or misdirected message by itself. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "bench/http2_client/http2_client.h"
 #include "parley/v1/api.pb.h"
 
 namespace parley::bench {
@@ -19,9 +21,11 @@ namespace parley::bench {
 struct WatchTally {
   std::size_t served = 0;  // The watches that are open and have received a response.
   std::uint64_t messages = 0;
+  std::uint64_t heartbeats = 0;
   std::uint64_t missed = 0;
   std::uint64_t repeated = 0;
-  std::uint64_t unexpected = 0;  // Resync notices, invalid responses and messages of another room.
+  std::uint64_t unexpected = 0;  // Resync notices, invalid responses and messages for another destination.
+  std::chrono::steady_clock::time_point first_message_at;  // Set by a message that finds it unset.
   std::chrono::steady_clock::time_point last_message_at;
   std::chrono::steady_clock::time_point last_served_at;
 };
@@ -39,16 +43,18 @@ class ResponseParser {
   bool is_valid_ = true;
 };
 
-class Watcher {
+class Watcher final : public Http2Call {
  public:
-  Watcher(const std::string& token, std::uint64_t room_id, ResponseParser& parser, WatchTally& tally)
-      : authorization_("Bearer " + token), room_id_(room_id), parser_(parser), tally_(tally) {}
+  Watcher(const std::string& token, const std::string& destination, ResponseParser& parser, WatchTally& tally)
+      : authorization_("Bearer " + token),
+        destination_(" " + destination + " "),
+        parser_(parser),
+        tally_(tally) {}
 
   [[nodiscard]] const std::string& authorization() const { return authorization_; }
-  // Returns the body of a Connect request that starts or resumes the watch.
-  [[nodiscard]] std::string request_body() const;
-  // Takes the next bytes of the response body.
-  void on_body(std::string_view bytes);
+  // Returns the serialized request that starts or resumes the watch.
+  [[nodiscard]] std::string request() const;
+  void on_body(std::string_view bytes) override;
   void on_disconnected();
 
  private:
@@ -56,7 +62,7 @@ class Watcher {
   void on_message(const v1::Message& message);
 
   const std::string authorization_;
-  const std::uint64_t room_id_;
+  const std::string destination_;  // With a space on each side, as in a message.
   ResponseParser& parser_;
   WatchTally& tally_;
   std::string partial_envelope_;

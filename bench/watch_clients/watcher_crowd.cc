@@ -21,16 +21,15 @@ constexpr std::size_t kSourceAddresses = 16;
 
 }  // namespace
 
-WatcherCrowd::WatcherCrowd(std::vector<std::uint16_t> ports, std::size_t connections,
-                           std::optional<tls::Context> tls)
+WatcherCrowd::WatcherCrowd(std::vector<std::uint16_t> ports, std::size_t connections, WatchProtocol protocol)
     : ports_(std::move(ports)),
-      tls_(std::move(tls)),
+      protocol_(std::move(protocol)),
       epoll_(::epoll_create1(EPOLL_CLOEXEC)),
       slots_(connections),
       scratch_(64UL * 1024) {}
 
-void WatcherCrowd::add_watcher(const std::string& token, std::uint64_t room_id) {
-  watchers_.emplace_back(token, room_id, parser_, tally_);
+void WatcherCrowd::add_watcher(const std::string& token, const std::string& destination) {
+  watchers_.emplace_back(token, destination, parser_, tally_);
 }
 
 void WatcherCrowd::poll() {
@@ -65,7 +64,7 @@ void WatcherCrowd::open_next_watch() {
 void WatcherCrowd::connect(std::size_t index) {
   Slot& slot = slots_[index];
   const in_addr source{htonl(INADDR_LOOPBACK + static_cast<in_addr_t>(index % kSourceAddresses))};
-  slot.connection = std::make_unique<WatchConnection>(source, ports_[slot.node], tls_);
+  slot.connection = connect_for_watches(source, ports_[slot.node], protocol_);
   for (std::size_t watcher = index; watcher < opened_; watcher += slots_.size()) {
     slot.connection->open_watch(watchers_[watcher]);
   }

@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -17,22 +16,22 @@
 #include "base/os/file_descriptor.h"
 #include "bench/watch_clients/watch_connection.h"
 #include "bench/watch_clients/watcher.h"
-#include "tls/context.h"
 
 namespace parley::bench {
 
 class WatcherCrowd {
  public:
   // `ports` holds the nodes' HTTP ports on 127.0.0.1.
-  WatcherCrowd(std::vector<std::uint16_t> ports, std::size_t connections, std::optional<tls::Context> tls);
+  WatcherCrowd(std::vector<std::uint16_t> ports, std::size_t connections, WatchProtocol protocol);
 
-  // Adds a watch of an account that is a member of the room. poll() opens it.
-  void add_watcher(const std::string& token, std::uint64_t room_id);
+  // Adds a watch of an account that receives the messages for `destination`. poll() opens it.
+  void add_watcher(const std::string& token, const std::string& destination);
   // Handles the sockets that become ready within a few milliseconds.
   void poll();
 
   [[nodiscard]] bool are_all_served() const { return tally_.served == watchers_.size(); }
   [[nodiscard]] const WatchTally& tally() const { return tally_; }
+  void forget_first_message() { tally_.first_message_at = {}; }
   [[nodiscard]] std::uint64_t failed_connections() const { return failed_connections_; }
 
  private:
@@ -49,7 +48,7 @@ class WatcherCrowd {
   void register_socket(std::size_t index, int operation);
 
   const std::vector<std::uint16_t> ports_;
-  const std::optional<tls::Context> tls_;
+  const WatchProtocol protocol_;
   const base::FileDescriptor epoll_;
   ResponseParser parser_;
   WatchTally tally_;

@@ -24,5 +24,14 @@ if(PARLEY_SANITIZER STREQUAL "")
   add_dependencies(watchers_suite parley_count_preload)
 endif()
 
+function(register_watch_failover_test name label)
+  parley_register_test(${name} LABELS ${label} TIMEOUT 200
+    COMMAND ${CMAKE_COMMAND} -E env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
+      /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/watchers/failover_suite.py Failover.test_${name})
+  add_dependencies(tests_${label} parley parleyd watch_clients)
+endfunction()
+register_watch_failover_test(watchers_resume_elsewhere process)
+register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
+
 parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
 add_dependencies(tls_suite parley_exit_preload)

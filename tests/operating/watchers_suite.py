@@ -26,10 +26,10 @@ class Watchers(ProgramTest):
         follower = next(node for node in cluster.ids if node != leader)
         with WatchClients(cluster, follower, connections=200) as clients:
             clients.open(members)
-            clients.send(members[0].room, leader)
+            clients.send(members[0].destination, leader)
             cluster.kill_node(follower)
             for member in members[::100]:
-                clients.send(member.room, leader)
+                clients.send(member.destination, leader)
             self.assertGreaterEqual(clients.wait()["failed_connections"], 200)
 
     def test_deadlines_expire_on_more_connections_than_one_tick_checks(self) -> None:
@@ -46,7 +46,7 @@ class Watchers(ProgramTest):
             wait_until(lambda: received.extend(connection.recv(65_536)) or b"deadline_exceeded" in received, "the watch ends")
 
     @unittest.skipUnless(COUNTING_LIBRARY.exists(), "sanitizers change the counts")
-    def test_opening_and_delivery_stay_within_allocation_and_syscall_budget(self) -> None:
+    def test_opening_delivery_and_heartbeats_stay_within_allocation_and_syscall_budget(self) -> None:
         cluster = self.cluster(1)
         members = create_rooms(cluster, start_with_users(cluster, 900), 900)
         cluster.stop()
@@ -64,13 +64,20 @@ class Watchers(ProgramTest):
         with WatchClients(cluster, 1, connections=len(members)) as clients:
             opening = cost_per_watch(lambda: clients.open(members))
             # Take the cheapest of ten sends, because a heartbeat during a send adds to the measured cost.
-            delivery = min(cost_per_watch(lambda: (clients.send(members[0].room, 1), clients.wait())) for _ in range(10))
-        print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}".format(*opening, *delivery))
-        self.assertLess(opening[0], 180)
-        self.assertLess(opening[1], 8)
-        self.assertLess(delivery[0], 7)
-        self.assertLess(delivery[1], 1.6)
+            delivery = min(cost_per_watch(lambda: (clients.send(members[0].destination, 1), clients.wait())) for _ in range(10))
+        with WatchClients(cluster, 1, connections=len(members) // 10) as clients:
+            clients.open(members)
+            heartbeat = min(cost_per_watch(lambda: clients.wait(heartbeats=len(members))) for _ in range(2))
+        print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}; "
+              "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(*opening, *delivery, *heartbeat))
+        self.assertLess(opening[0], 138)
+        self.assertLess(opening[1], 6)
+        self.assertLess(delivery[0], 5.5)
+        self.assertLess(delivery[1], 1.3)
         self.assertGreaterEqual(delivery[1], 1)
+        # These two counts include what an idle node does in two seconds. A write for each heartbeat would add 0.9 calls.
+        self.assertLess(heartbeat[0], 8)
+        self.assertLess(heartbeat[1], 0.8)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Controls the program watch_clients (bench/watch_clients), which holds many watches over HTTP/2."""
+"""Controls the program watch_clients (bench/watch_clients), which holds many watches."""
 import dataclasses
 import json
 import subprocess
@@ -14,7 +14,7 @@ BODY_BYTES = 200
 @dataclasses.dataclass(frozen=True)
 class Member:
     token: str
-    room: str
+    destination: str  # The id of the room whose messages the watch expects, or the account's name for direct messages.
 
 
 def create_rooms(cluster: Cluster, users: list[User], room_size: int) -> list[Member]:
@@ -29,15 +29,15 @@ def create_rooms(cluster: Cluster, users: list[User], room_size: int) -> list[Me
 class WatchClients:
     """Watches that start at `node`, and resume at the other nodes if it fails. The end of a `with` block closes them."""
 
-    def __init__(self, cluster: Cluster, node: int, connections: int) -> None:
+    def __init__(self, cluster: Cluster, node: int, connections: int, http1: bool = False) -> None:
         ports = [cluster.http[node]] + [port for other, port in cluster.http.items() if other != node]
         command = [str(BUILD / "watch_clients"), "--ports", ",".join(map(str, ports)), "--connections", str(connections)]
-        self.process = subprocess.Popen(command + (["--tls"] if cluster.tls else []), text=True,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        command += (["--tls"] if cluster.tls else []) + (["--http1"] if http1 else [])
+        self.process = subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.cluster = cluster
-        self.watches: Counter[str] = Counter()  # The number of watches in each room.
-        self.sent: Counter[str] = Counter()  # The number of messages sent to each room.
-        self.senders: dict[str, str] = {}  # The token of one member of each room.
+        self.watches: Counter[str] = Counter()  # The number of watches for each destination.
+        self.sent: Counter[str] = Counter()  # The number of messages sent to each destination.
+        self.senders: dict[str, str] = {}  # The token of one member of each destination.
 
     def __enter__(self) -> Self:
         return self
@@ -47,23 +47,27 @@ class WatchClients:
         self.process.communicate(timeout=TIMEOUT_S)
 
     def open(self, members: list[Member]) -> None:
-        """Opens a watch for each member, and waits until all are served. Their rooms must have no messages yet."""
+        """Opens a watch for each member, and waits until all are served."""
         for member in members:
-            self.watches[member.room] += 1
-            self.senders.setdefault(member.room, member.token)
-            print("watch", member.token, member.room, file=self.process.stdin)
+            self.watches[member.destination] += 1
+            self.senders.setdefault(member.destination, member.token)
+            print("watch", member.token, member.destination, file=self.process.stdin)
         self.wait()
 
-    def send(self, room: str, node: int) -> None:
-        self.sent[room] += 1
-        write(self.cluster, "MessageService/SendMessage", self.senders[room], node, roomId=room,
-              body=str(self.sent[room]).ljust(BODY_BYTES, "x"))
+    def send(self, destination: str, node: int, token: str = "") -> None:
+        """Sends as the owner of `token`, or as one of the destination's members. Sends to one destination must not overlap."""
+        self.sent[destination] += 1
+        fields = {"roomId" if destination.isdigit() else "recipient": destination,
+                  "body": f"{self.sent[destination]} {destination} ".ljust(BODY_BYTES, "x")}
+        write(self.cluster, "MessageService/SendMessage", token or self.senders[destination], node, **fields)
 
-    def wait(self) -> Any:
-        """Waits until every watch has received each message of its room exactly once. Returns the program's totals."""
+    def wait(self, heartbeats: int = 0) -> Any:
+        """Waits until every watch has received each message for its destination exactly once, and the watches have
+        together received `heartbeats` further heartbeats. Returns the program's totals.
+        """
         assert self.process.stdout
-        messages = sum(count * self.watches[room] for room, count in self.sent.items())
-        print("wait", messages, file=self.process.stdin, flush=True)
+        messages = sum(count * self.watches[destination] for destination, count in self.sent.items())
+        print("wait", messages, heartbeats, file=self.process.stdin, flush=True)
         totals = json.loads(self.process.stdout.readline())
         expected = {"served": self.watches.total(), "messages": messages, "missed": 0, "repeated": 0, "unexpected": 0}
         assert expected.items() <= totals.items(), f"expected {expected}, but the clients report {totals}"
