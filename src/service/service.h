@@ -22,6 +22,8 @@
 
 namespace parley::service {
 
+class ChunkReader;
+struct FileRead;
 class IntegrationsApi;
 class OperationsApi;
 struct OperationsMetrics;
@@ -140,6 +142,9 @@ class Service {
   // Opens a stream of a server-streaming method. Errors are reported through `stream->finish()`.
   [[nodiscard]] std::unique_ptr<StreamHandle> open(MethodId method, std::string_view request,
                                                    CallContext context, std::shared_ptr<ReplyStream> stream);
+
+  // Returns a reader for a download (see handlers/chunk_reader.h).
+  [[nodiscard]] std::shared_ptr<ChunkReader> read_file(FileRead read);
 
   // Ends every stream with UNAVAILABLE and refuses new calls. This is the first step of stopping a node.
   void begin_shutdown();

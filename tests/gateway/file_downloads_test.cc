@@ -95,6 +95,12 @@ TEST_F(Downloads, MissingChunkAbortsDownloadVisibly) {
   EXPECT_FALSE(connection.read_reply());
 }
 
+TEST_F(Downloads, ContinuesWithReadFileCallsIfTheBlobStoreIsBusy) {
+  ASSERT_TRUE(write_chunk(1));
+  api_.node.blobs().refused_gets = 2;
+  EXPECT_TRUE(connect().round_trip("GET", path_).body == content_);
+}
+
 // Provides complete uploaded files of any name, type and size.
 class FileServing : public GatewayFixture {
  protected:
@@ -104,6 +110,11 @@ class FileServing : public GatewayFixture {
   explicit FileServing(gateway::GatewayLimits limits = {}) : GatewayFixture(limits) {
     api_.node.adjust_status(
         [](node::NodeStatus& status) { status.newest_common_command = chat::kNewestCommand; });
+  }
+
+  // Returns the byte that fills the chunk at `offset_bytes` in every file.
+  static char filling_at(std::size_t offset_bytes) {
+    return static_cast<char>('a' + offset_bytes / base::kChunkBytes % 26);
   }
 
   // Uploads a file and returns its id.
@@ -117,7 +128,8 @@ class FileServing : public GatewayFixture {
     chunk.set_file_id(api_.call<v1::CreateFileResponse>(create, ann_.authorization()).value().file_id());
     for (std::size_t offset = 0; offset < size_bytes; offset += base::kChunkBytes) {
       chunk.set_offset_bytes(offset);
-      chunk.set_data(std::string(std::min<std::size_t>(base::kChunkBytes, size_bytes - offset), 'a'));
+      chunk.set_data(
+          std::string(std::min<std::size_t>(base::kChunkBytes, size_bytes - offset), filling_at(offset)));
       EXPECT_TRUE(api_.call<v1::WriteFileResponse>(chunk, ann_.authorization()));
     }
     return std::to_string(chunk.file_id());
@@ -179,6 +191,34 @@ TEST_F(FileServing, ConditionalRequestsFollowRfc9110) {
       200);
   EXPECT_EQ(round_trip("HEAD", "/files/" + id, authorized({{"Range", "bytes=6-"}})).header("content-length"),
             "10");
+}
+
+TEST_F(FileServing, RangeCanSpanSeveralAccessChecks) {
+  constexpr std::size_t kFirstByte = base::kChunkBytes - 3;
+  constexpr std::size_t kLastByte = 34 * base::kChunkBytes + 1;
+  const std::string range = "bytes=" + std::to_string(kFirstByte) + "-" + std::to_string(kLastByte);
+  std::string expected;
+  for (std::size_t offset = 0; offset <= kLastByte; offset += base::kChunkBytes) {
+    expected.append(base::kChunkBytes, filling_at(offset));
+  }
+  EXPECT_TRUE(round_trip("GET", "/files/" + upload(9 * kMib), authorized({{"Range", range}})).body ==
+              expected.substr(kFirstByte, kLastByte + 1 - kFirstByte));
+}
+
+TEST_F(FileServing, DownloadEndsAfterTheCallerHasLostAccess) {
+  v1::DeleteFileRequest request;
+  request.set_file_id(std::stoull(upload(23 * kMib)));
+  HttpConnection connection = connect(kSmallBufferBytes);
+  ASSERT_TRUE(connection.request("GET", "/files/" + std::to_string(request.file_id()), authorized()));
+  ASSERT_TRUE(connection.read_reply_head());
+  ASSERT_TRUE(api_.call<v1::DeleteFileResponse>(request, ann_.authorization()));
+  std::string piece(base::kChunkBytes, '\0');
+  std::size_t read_bytes = 0;
+  for (ssize_t size_bytes = 1; size_bytes > 0 && read_bytes < 20 * kMib;) {
+    size_bytes = recv(connection.descriptor(), piece.data(), piece.size(), 0);
+    read_bytes += size_bytes > 0 ? static_cast<std::size_t>(size_bytes) : 0;
+  }
+  EXPECT_LT(read_bytes, 20 * kMib);
 }
 
 TEST_F(FileServing, AudioAndVideoAreServedInlineWithStandardContentType) {

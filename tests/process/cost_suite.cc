@@ -14,6 +14,7 @@
 
 #include "base/ensure.h"
 #include "base/limits.h"
+#include "tests/gateway/http_connection.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/cost_counters.h"
 #include "tests/support/wait_until.h"
@@ -95,7 +96,19 @@ Cost idle_per_s(const CountedNode& node) {
           .frames = (after.frames - before.frames) / seconds};
 }
 
-// One client uploads one full chunk at a time to a single node, and then reads the chunks.
+// Calls `operation` `count` times, and returns the cost of the call with the fewest allocations. That leaves
+// out occasional background work, such as a round of the scrubber.
+Cost cheapest_of(const CountedNode& node, int count, const auto& operation) {
+  Cost cheapest = cost_of(node, 1, {}, operation);
+  for (int i = 1; i < count; ++i) {
+    const Cost cost = cost_of(node, 1, {}, operation);
+    cheapest = cost.allocations < cheapest.allocations ? cost : cheapest;
+  }
+  return cheapest;
+}
+
+// One client uploads one full chunk at a time to a single node, then reads the chunks, and then downloads
+// the whole file.
 TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
   constexpr int kChunks = 40;
   const CountedNode node;
@@ -104,7 +117,8 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
   v1::CreateAccountRequest account;
   account.set_name("ann");
   account.set_password("correct horse");
-  client->set_token(std::get<0>(client->create_account(account)).response.token());
+  const std::string token = std::get<0>(client->create_account(account)).response.token();
+  client->set_token(token);
   v1::CreateFileRequest create;
   create.set_name("a");
   create.set_size_bytes(kChunks * base::kChunkBytes);
@@ -122,13 +136,24 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
     EXPECT_TRUE(client->read<v1::ReadFileResponse>(read));
     read.set_offset_bytes(read.offset_bytes() + base::kChunkBytes);
   });
-  fmt::print("a chunk's write: {:.0f} allocations, {:.1f} calls of files; its read: {:.0f} and {:.1f}\n",
-             per_write.allocations, per_write.file_calls, per_read.allocations, per_read.file_calls);
+  const Cost per_download = cheapest_of(node, 5, [&] {
+    test::HttpConnection connection(cluster.http_address(1).host, cluster.http_address(1).port);
+    const auto reply = connection.round_trip("GET", fmt::format("/files/{}", write.file_id()),
+                                             {{"Authorization", "Bearer " + token}});
+    EXPECT_EQ(reply.body.size(), create.size_bytes());
+  });
+  fmt::print(
+      "a chunk's write: {:.0f} allocations, {:.1f} calls of files; its read: {:.0f} and {:.1f}; "
+      "its share of a download: {:.0f} and {:.1f}\n",
+      per_write.allocations, per_write.file_calls, per_read.allocations, per_read.file_calls,
+      per_download.allocations / kChunks, per_download.file_calls / kChunks);
   // The counts include the node's background work, so the limits leave a margin for a busy machine.
   EXPECT_LT(per_write.allocations, 900);
   EXPECT_LT(per_write.file_calls, 12);
   EXPECT_LT(per_read.allocations, 450);
   EXPECT_LT(per_read.file_calls, 4);
+  EXPECT_LT(per_download.allocations / kChunks, 70);
+  EXPECT_LT(per_download.file_calls / kChunks, 2);
 }
 
 // One client sends one message at a time. This is the most expensive case, because nothing is batched.

@@ -16,6 +16,11 @@ struct MemoryBlobs final : node::BlobAccess {
     done(put_result);
   }
   void get(const base::BlobHash& hash, node::Deadline, blobs::GetDone done) override {
+    if (refused_gets > 0) {
+      --refused_gets;
+      done(std::unexpected(base::Error{.code = base::Code::resource_exhausted}));
+      return;
+    }
     done(stored.contains(hash) ? base::Result<base::Payload>(stored[hash])
                                : std::unexpected(base::Error{.code = base::Code::data_loss}));
   }
@@ -23,6 +28,7 @@ struct MemoryBlobs final : node::BlobAccess {
 
   std::map<base::BlobHash, base::Payload> stored;
   base::Result<void> put_result;  // The result of every put(). If it is an error, nothing is stored.
+  int refused_gets = 0;           // How many of the next get() calls fail with RESOURCE_EXHAUSTED.
   blobs::ScrubReports reports;    // The result of every survey().
 };
 

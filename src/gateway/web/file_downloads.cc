@@ -1,5 +1,7 @@
 #include "gateway/web/file_downloads.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "base/ensure.h"
@@ -8,6 +10,7 @@
 #include "parley/v1/api.pb.h"
 #include "service/auth/download_tickets.h"
 #include "service/common_errors.h"
+#include "service/handlers/chunk_reader.h"
 
 namespace parley::gateway {
 namespace {
@@ -20,7 +23,18 @@ Response download_error_response(const base::Error& error) {
   return response;
 }
 
-// One download. It is kept alive by its pending service call and by its response stream.
+// Like to_http_chunk(), but pads the size line to 64 bytes. On AMD processors, a large copy is several times
+// slower if its source and target are aligned differently. The connection removes the line again.
+std::string to_aligned_http_chunk(std::string_view data) {
+  std::string chunk = fmt::format("{:062x}\r\n", data.size());
+  chunk.reserve(chunk.size() + data.size() + 2);
+  chunk.append(data).append("\r\n");
+  return chunk;
+}
+
+// One download. It is kept alive by its pending reads and by its response stream. It gets the chunks from a
+// ChunkReader. If that fails for a reason that may pass, the download continues with one ReadFile call at a
+// time, because the service can forward such calls to the leader.
 class Download : public std::enable_shared_from_this<Download> {
  public:
   struct Params {
@@ -29,6 +43,7 @@ class Download : public std::enable_shared_from_this<Download> {
     std::string authorization;
     bool is_head = false;
     node::Permit permit;
+    std::shared_ptr<node::Permits> read_ahead_permits;
   };
   Download(service::Service& service, std::shared_ptr<EventLoop> loop, Params params)
       : service_(service), loop_(std::move(loop)), params_(std::move(params)) {}
@@ -61,8 +76,8 @@ class Download : public std::enable_shared_from_this<Download> {
 
   void on_error(Exchange& exchange, const base::Error& error) {
     if (error.code == base::Code::unavailable && !std::exchange(is_stale_, true)) {
-      outbox_ ? request_chunk()
-              : request_file_info();  // Retry as a stale read, which works without a majority.
+      // Retry as a stale read, which works without a majority.
+      remaining_bytes_ > 0 ? request_chunk() : request_file_info();
     } else if (outbox_) {
       outbox_->finish(error);
     } else {
@@ -79,30 +94,71 @@ class Download : public std::enable_shared_from_this<Download> {
     } else if (params_.is_head || remaining_bytes_ == 0) {
       exchange->respond(std::move(head_.response));
     } else {
+      reader_ = service_.read_file({.authorization = params_.authorization,
+                                    .file = params_.file.id,
+                                    .offset_bytes = head_.offset_bytes,
+                                    .size_bytes = remaining_bytes_,
+                                    .room_preview = params_.file.room_preview,
+                                    .is_stale = is_stale_,
+                                    .executor = loop_,
+                                    .read_ahead_permits = params_.read_ahead_permits,
+                                    .encode = &to_aligned_http_chunk});
       request_chunk();
     }
   }
 
   void request_chunk() {
+    if (reader_) {
+      is_waiting_for_reader_ = true;
+      poll_reader();
+      return;
+    }
     v1::ReadFileRequest request;
     request.set_offset_bytes(head_.offset_bytes);
-    call("ReadFile", std::move(request), &Download::on_chunk);
+    call("ReadFile", std::move(request), &Download::on_read_file_reply);
   }
 
-  void on_chunk(ExchangeRef exchange, v1::ReadFileResponse& reply) {
+  void poll_reader() {
+    const auto exchange = params_.exchange.lock();
+    if (!exchange || !is_waiting_for_reader_) {
+      return;
+    }
+    auto chunk = reader_->try_next([self = shared_from_this()] { self->poll_reader(); });
+    if (!chunk) {
+      return;
+    }
+    is_waiting_for_reader_ = false;
+    if (chunk->has_value()) {
+      on_chunk(exchange, **std::move(chunk));
+      return;
+    }
+    reader_.reset();
+    const base::Error& error = chunk->error();
+    if (node::is_state_broken(error) || error.code == base::Code::resource_exhausted) {
+      request_chunk();
+    } else {
+      on_error(*exchange, error);
+    }
+  }
+
+  void on_read_file_reply(ExchangeRef exchange, v1::ReadFileResponse& reply) {
+    on_chunk(exchange, to_http_chunk(std::string_view(reply.data()).substr(0, remaining_bytes_)));
+  }
+
+  // `chunk` is framed as an HTTP chunk.
+  void on_chunk(ExchangeRef exchange, std::string chunk) {
+    const std::string_view data = http_chunk_content(chunk);
     // The response starts only after the first chunk was read, so that an unavailable file still gets an HTTP
     // error status.
     if (!outbox_) {
       if (head_.offset_bytes == 0) {
-        correct_charset(head_.response, reply.data());
+        correct_charset(head_.response, data);
       }
       begin_stream(exchange);
     }
-    std::string& data = *reply.mutable_data();
-    data.resize(std::min(data.size(), remaining_bytes_));
     head_.offset_bytes += data.size();
     remaining_bytes_ -= data.size();
-    if (data.empty() || !outbox_->send(std::move(data))) {
+    if (data.empty() || !outbox_->send(std::move(chunk))) {
       outbox_->finish(service::overloaded());
     } else if (remaining_bytes_ == 0) {
       outbox_->finish({.code = base::Code::ok});
@@ -110,14 +166,14 @@ class Download : public std::enable_shared_from_this<Download> {
   }
 
   void begin_stream(ExchangeRef exchange) {
-    outbox_ = open_outbox(exchange, loop_, 1, base::kChunkBytes);
+    outbox_ = open_outbox(exchange, loop_, 1, 2 * base::kChunkBytes);
     outbox_->use_budget(service_.response_budget());
     // The connection calls this when it takes a chunk from the outbox, which is the time to read the next.
-    const auto encode_and_read_next = [self = shared_from_this()](const std::string& data) {
+    const auto encode_and_read_next = [self = shared_from_this()](std::string chunk) {
       if (self->remaining_bytes_ > 0) {
         self->request_chunk();
       }
-      return std::make_shared<const std::string>(to_http_chunk(data));
+      return std::make_shared<const std::string>(std::move(chunk));
     };
     exchange->begin_stream({.head = std::move(head_.response),
                             .outbox = outbox_,
@@ -133,6 +189,8 @@ class Download : public std::enable_shared_from_this<Download> {
   bool is_stale_ = false;
   DownloadHead head_;
   std::uint64_t remaining_bytes_ = 0;
+  std::shared_ptr<service::ChunkReader> reader_;  // Null once it has failed.
+  bool is_waiting_for_reader_ = false;
   std::shared_ptr<service::Outbox> outbox_;
 };
 
@@ -149,9 +207,10 @@ void Downloads::start(const std::shared_ptr<Exchange>& exchange, const Request& 
         base::refused(base::Code::unauthenticated, "LINK_EXPIRED",
                       "This link is no longer valid. Open the file from its message again.")));
   } else if (auto permit = node::Permit::try_acquire(permits_)) {
-    std::make_shared<Download>(service_, loop_,
-                               Download::Params{exchange, std::move(file), *authorization,
-                                                request.verb == Verb::head, *std::move(permit)})
+    std::make_shared<Download>(
+        service_, loop_,
+        Download::Params{exchange, std::move(file), *authorization, request.verb == Verb::head,
+                         *std::move(permit), read_ahead_permits_})
         ->request_file_info();
   } else {
     exchange->respond(download_error_response(service::overloaded()));

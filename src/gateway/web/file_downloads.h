@@ -1,6 +1,5 @@
-// Downloads serves GET and HEAD requests for uploaded files. It calls the public methods GetFile and ReadFile
-// with the client's credentials, and reads at most one chunk ahead of the client. Used only on the network
-// thread.
+// Downloads serves GET and HEAD requests for uploaded files. It reads them through the service, with the
+// client's credentials, and stays at most a few chunks ahead of the client. Used only on the network thread.
 #pragma once
 
 #include <memory>
@@ -22,10 +21,15 @@ class Downloads {
   void start(const std::shared_ptr<Exchange>& exchange, const Request& request);
 
  private:
+  // How many chunks all downloads together may read ahead, in addition to one chunk for each download.
+  static constexpr std::size_t kMaxReadAheadChunks = 48;
+
   service::Service& service_;
   const node::ChatNode& node_;
   const std::shared_ptr<EventLoop> loop_;
   const std::shared_ptr<node::Permits> permits_;
+  const std::shared_ptr<node::Permits> read_ahead_permits_ =
+      std::make_shared<node::Permits>(kMaxReadAheadChunks);
 };
 
 }  // namespace parley::gateway
