@@ -76,7 +76,8 @@ Measurements
   snapshot [PART…]          measure how fast a new node takes the state: quiet, over 20ms or 80ms, or beside a steady or
                             busy load (default: all five parts)
   distance [MS…]            measure sends and reads with MS of round trip between three nodes (default 0, 20 and 80)
-  transfers [MB [N [R]]]    measure a large upload, its download and N small uploads, R times (default 200, 2,000, 5)
+  transfers [MB [N [R]]]    measure a large upload, its download and N small uploads, R times (default 200, 2,000, 5);
+                            --json FILE also writes the results to FILE
 END
 }
 

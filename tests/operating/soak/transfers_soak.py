@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Measures uploads and downloads on three nodes, compares each with a baseline, and prints the medians of all rounds.
 
-    transfers_soak.py [MB [SMALL_FILES [ROUNDS]]]
+    transfers_soak.py [--json FILE] [MB [SMALL_FILES [ROUNDS]]]
 
 If PARLEY_BASELINE names the folder of another build, each round measures a cluster of that build too.
 """
+import argparse
 import base64
 import collections
+import contextlib
 import ctypes
 import ctypes.util
 import json
@@ -18,22 +20,31 @@ import socket
 import statistics
 import subprocess
 import sys
+import threading
 import time
 import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 from fixtures import BUILD, ROOT, Cluster, ProgramTest, free_port, register, request_id, wait_until, write
 
-LARGE_FILE_MB = int(sys.argv[1]) if sys.argv[1:] else 200
-SMALL_FILES = int(sys.argv[2]) if sys.argv[2:] else 2_000
-ROUNDS = int(sys.argv[3]) if sys.argv[3:] else 5
+PARSER = argparse.ArgumentParser(description=__doc__)
+PARSER.add_argument("large_file_mb", type=int, nargs="?", default=200)
+PARSER.add_argument("small_files", type=int, nargs="?", default=2_000)
+PARSER.add_argument("rounds", type=int, nargs="?", default=5)
+PARSER.add_argument("--json", type=Path, help="also write the results of all rounds to this file")
+OPTIONS = PARSER.parse_args()
+LARGE_FILE_MB: int = OPTIONS.large_file_mb
+SMALL_FILES: int = OPTIONS.small_files
 CHUNK_BYTES = 262_144
 SMALL_FILE_BYTES = 2_000
 CHUNKS_IN_FLIGHT = 4  # As many as the CLI sends.
 SMALL_FILE_CLIENTS = (16, 64)
+SEND_PAUSE_S = 0.02  # Between the messages whose latency is measured during the uploads.
+CONCURRENT_COPIES = "hashing and syncing three copies at once"
+SEQUENTIAL_COPIES = "hashing and syncing three copies one after the other"
 SODIUM = ctypes.CDLL(ctypes.util.find_library("sodium"))
 
 
@@ -65,6 +76,17 @@ def download_s(url: str, token: str = "") -> float:
     return float(seconds)
 
 
+def comparisons(samples: dict[str, list[float]]) -> list[dict[str, Any]]:
+    """Pairs the main results with their baselines."""
+    def speed(name: str, sample: str, baseline: str) -> dict[str, Any]:
+        return {"name": f"{name} of a {LARGE_FILE_MB} MB file", "unit": "MB/s", "values": samples[f"this build: {sample}, MB/s"],
+                "baseline": baseline, "baseline_values": samples[f"{baseline}, MB/s"]}
+    small = samples[f"this build: small files per second, {SMALL_FILE_CLIENTS[-1]} clients"]
+    return [speed("Upload", "upload", CONCURRENT_COPIES), speed("Download", "second download", "nginx"),
+            {"name": "Uploads of small files", "unit": "files/s", "values": small,
+             "baseline": "the aim", "baseline_values": [1_000] * len(small)}]
+
+
 class Uploader:
     """Calls the leader of a running cluster with curl, which uses little of the CPU that it shares with the nodes."""
 
@@ -72,7 +94,26 @@ class Uploader:
         self.cluster = cluster
         self.token = register(cluster)
         write(cluster, "AdminService/SetFileLimits", self.token, fileBytes=1 << 30, accountBytes=1 << 40, clusterBytes=1 << 40)
-        self.url = f"http://127.0.0.1:{cluster.http[wait_until(cluster.leader, 'a leader')]}"
+        self.leader = wait_until(cluster.leader, "a leader")
+        self.url = f"http://127.0.0.1:{cluster.http[self.leader]}"
+        self.send_latencies_ms: dict[str, list[float]] = collections.defaultdict(list)
+
+    @contextlib.contextmanager
+    def timing_sends(self, load: str) -> Iterator[None]:
+        """Sends one message at a time until the block ends, and records their latencies under the name `load`."""
+        is_over = threading.Event()
+
+        def send_until_over() -> None:
+            while not is_over.wait(SEND_PAUSE_S):
+                self.send_latencies_ms[load].append(1_000 * duration_s(
+                    lambda: write(self.cluster, "MessageService/SendMessage", self.token, self.leader, recipient="ann", body="hello")))
+        with ThreadPoolExecutor(1) as pool:
+            sender = pool.submit(send_until_over)
+            try:
+                yield
+            finally:
+                is_over.set()
+            sender.result()
 
     def call_all(self, method: str, codec: str, bodies: list[str], clients: int) -> tuple[float, str]:
         """Makes one call for each body, `clients` at a time. Returns the seconds that it took, and all responses."""
@@ -93,18 +134,24 @@ class Uploader:
                 request.write(b"\x08" + varint(file) + b"\x10" + varint(number * CHUNK_BYTES) + b"\x1a" + varint(len(chunk)) + chunk)
                 request.truncate()
         os.sync()
-        return self.call_all("FileService/WriteFile", "proto", [f"@{path}" for path in paths], CHUNKS_IN_FLIGHT)[0], file
+        with self.timing_sends("the large upload"):
+            return self.call_all("FileService/WriteFile", "proto", [f"@{path}" for path in paths], CHUNKS_IN_FLIGHT)[0], file
 
     def upload_small_s(self, clients: int) -> float:
-        """Creates the small files, writes them, and sends them in messages of ten."""
+        """Creates the small files, writes them, and sends them in messages of ten.
+
+        The time includes a final sync of the disk, which does the work that the nodes have left to their next checkpoint.
+        """
+        os.sync()
         creates = [json.dumps({"name": "a.png", "sizeBytes": SMALL_FILE_BYTES, "requestId": request_id()}) for _ in range(SMALL_FILES)]
         create_s, responses = self.call_all("FileService/CreateFile", "json", creates, clients)
         files = re.findall(r'"fileId":\s*"(\d+)"', responses)
         assert len(files) == SMALL_FILES
         writes = [json.dumps({"fileId": file, "data": base64.b64encode(random.randbytes(SMALL_FILE_BYTES)).decode()}) for file in files]
         sends = [json.dumps({"recipient": "ann", "fileIds": files[at:at + 10], "requestId": request_id()}) for at in range(0, len(files), 10)]
-        return (create_s + self.call_all("FileService/WriteFile", "json", writes, clients)[0]
-                + self.call_all("MessageService/SendMessage", "json", sends, clients)[0])
+        with self.timing_sends(f"small uploads from {clients} clients"):
+            write_s = self.call_all("FileService/WriteFile", "json", writes, clients)[0]
+        return create_s + write_s + self.call_all("MessageService/SendMessage", "json", sends, clients)[0] + duration_s(os.sync)
 
     def wait_for_all_copies(self) -> None:
         """Waits until all nodes have the same number of blobs, so that no replication disturbs the next measurement."""
@@ -140,17 +187,21 @@ class TransfersSoak(ProgramTest):
         size_bytes = LARGE_FILE_MB * 1_000_000
         filling = random.randbytes(CHUNK_BYTES - 16)
         chunks = [(random.randbytes(16) + filling)[:size_bytes - at] for at in range(0, size_bytes, CHUNK_BYTES)]
-        copies = [self.folder / f"copy-{time.time_ns()}-{number}" for number in range(3)]
-        with ThreadPoolExecutor(len(copies)) as pool:
-            disk_s = duration_s(lambda: list(pool.map(lambda path: hash_and_sync(path, chunks), copies)))
+        copies = [self.folder / f"copy-{time.time_ns()}-{number}" for number in range(6)]
+        os.sync()
+        with ThreadPoolExecutor(3) as pool:
+            disk_s = duration_s(lambda: list(pool.map(lambda path: hash_and_sync(path, chunks), copies[:3])))
+        sequential_s = duration_s(lambda: [hash_and_sync(path, chunks) for path in copies[3:]])
         nginx_s = download_s(f"{nginx_url}/{copies[0].name}")
-        results = {"hashing and syncing three copies at once, MB/s": LARGE_FILE_MB / disk_s, "nginx, MB/s": LARGE_FILE_MB / nginx_s}
+        results = {f"{CONCURRENT_COPIES}, MB/s": LARGE_FILE_MB / disk_s, f"{SEQUENTIAL_COPIES}, MB/s": LARGE_FILE_MB / sequential_s,
+                   "nginx, MB/s": LARGE_FILE_MB / nginx_s}
         for name, uploader in uploaders.items():
             upload_s, file = uploader.upload_large(chunks)
             uploader.wait_for_all_copies()
             first_s, second_s = (download_s(f"{uploader.url}/files/{file}", uploader.token) for _ in range(2))
             results |= {f"{name}: upload, MB/s": LARGE_FILE_MB / upload_s,
-                        f"{name}: upload, relative to hashing and syncing": disk_s / upload_s,
+                        f"{name}: upload, relative to {CONCURRENT_COPIES}": disk_s / upload_s,
+                        f"{name}: upload, relative to {SEQUENTIAL_COPIES}": sequential_s / upload_s,
                         f"{name}: first download, MB/s": LARGE_FILE_MB / first_s,
                         f"{name}: second download, MB/s": LARGE_FILE_MB / second_s,
                         f"{name}: second download, relative to nginx": nginx_s / second_s}
@@ -166,11 +217,17 @@ class TransfersSoak(ProgramTest):
             uploaders["other build"] = self.start_cluster(Path(other), "other")
         nginx_url = self.start_nginx()
         samples = collections.defaultdict(list)
-        for _ in range(ROUNDS):
+        for _ in range(OPTIONS.rounds):
             for name, value in self.measure_round(uploaders, nginx_url).items():
                 samples[name].append(value)
         for name, values in samples.items():
             print(f"{name}: {statistics.median(values):.2f} (from {min(values):.2f} to {max(values):.2f})", flush=True)
+        for name, uploader in uploaders.items():
+            for load, latencies in uploader.send_latencies_ms.items():
+                print(f"{name}: latency of {len(latencies)} sends during {load}, ms: median {statistics.median(latencies):.1f}, "
+                      f"99th percentile {sorted(latencies)[len(latencies) * 99 // 100]:.1f}", flush=True)
+        if OPTIONS.json:
+            OPTIONS.json.write_text(json.dumps({"comparisons": comparisons(samples), "samples": samples}, indent=2))
 
 
 if __name__ == "__main__":
