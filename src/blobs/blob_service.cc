@@ -13,13 +13,10 @@ constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 constexpr std::chrono::seconds kPeerRoundTimeout{10};
 constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshRequests = 64;
-// No blob of a batch is acknowledged before the whole batch is stored, so this limit bounds that wait.
-constexpr std::size_t kMaxBatchBlobs = 32;
 
 }  // namespace
 
 base::Payload BlobService::read_local(const base::BlobHash& hash) {
-  writes_.flush();  // The blob may be waiting in the batch.
   base::Payload data = store_.get(hash);
   if (store_.is_damaged(hash)) {
     scrubber_.schedule_round();
@@ -132,11 +129,12 @@ void BlobService::on_put_request(base::NodeId from, CorrelationId correlation_id
     env_.send(from, {correlation_id, PutResult::failed});
     return;
   }
+  if (!unanswered_puts_.emplace(from, correlation_id).second) {
+    return;  // The same request is already being stored.
+  }
   writes_.add(blob, [this, from, correlation_id](PutResult put_result) {
+    unanswered_puts_.erase({from, correlation_id});
     env_.send(from, {correlation_id, put_result});
-    // Schedule a scrubber round, because the file that this blob belongs to may have been deleted while the
-    // blob was in transit. The round would then remove the blob again.
-    scrubber_.schedule_round();
   });
 }
 
@@ -150,10 +148,12 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
     env_.send(from, {correlation_id, FetchResponse{read_local(fetch_request->hash)}});
   } else if (const auto* const fetch_response = std::get_if<FetchResponse>(&message.body)) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
+    replicator_.on_receipt(from, correlation_id);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
-    // Answer pending PutRequests first, or the sender of a probe would conclude that they were lost.
-    writes_.flush();
-    env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
+    // A probe has the id of a PutRequest. If it were answered first, its sender would take the blob for lost.
+    if (!unanswered_puts_.contains({from, correlation_id})) {
+      env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
+    }
   } else if (const auto survey = surveys_.find(correlation_id); survey != surveys_.end()) {
     on_report(from, correlation_id, survey->second, std::get<ScrubReport>(message.body));
   } else {
@@ -161,12 +161,13 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
   }
 }
 
-bool BlobService::is_collecting_writes() const {
-  return writes_.size() > 0 && writes_.size() < kMaxBatchBlobs;
-}
-
 Time BlobService::step() {
-  writes_.flush();
+  if (writes_.take_has_written()) {
+    // The file that a blob belongs to may have been deleted while the blob was in transit or being written.
+    // The round would then remove the blob again.
+    scrubber_.schedule_round();
+  }
+  const Time next_checkpoint_at = writes_.step(env_.now());
   replicator_.step();
   scrubber_.step();
   fetcher_.step();
@@ -180,7 +181,7 @@ Time BlobService::step() {
     env_.warn(warning);
   }
   const bool is_idle = replicator_.is_idle() && fetcher_.is_idle() && surveys_.empty();
-  return std::min(scrubber_.next_step_at(), is_idle ? Time::max() : env_.now() + kTick);
+  return std::min({next_checkpoint_at, scrubber_.next_step_at(), is_idle ? Time::max() : env_.now() + kTick});
 }
 
 }  // namespace parley::blobs

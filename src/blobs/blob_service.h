@@ -1,13 +1,15 @@
 // BlobService is the entry point to a node's blob storage (see docs/files.md). It connects the Store, the
-// Replicator, the Fetcher and the Scrubber, and handles the blob messages from other nodes.
+// WriteQueue, the Replicator, the Fetcher and the Scrubber, and handles the blob messages from other nodes.
 //
 // It is passive and has no sockets: it reaches everything except its disk through an Environment, and blocks
-// only on the disk. Used only on the blob thread, on which it also runs all callbacks.
+// only on the disk. It writes blobs in jobs, which the caller runs on other threads. Used only on the blob
+// thread, on which it also runs all callbacks.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -19,9 +21,12 @@ namespace parley::blobs {
 
 class BlobService {
  public:
-  BlobService(wal::FileSystem& files, const std::string& data_folder, Environment& env,
-              RunJobs run_jobs = run_jobs_in_order)
-      : env_(env), store_(files, data_folder, std::move(run_jobs)) {}
+  BlobService(wal::FileSystem& files, const std::string& data_folder, Environment& env, RunJob run_job)
+      : env_(env), store_(files, data_folder), writes_(store_, std::move(run_job)) {}
+
+  // Makes sure that each blob in a journal has an intact, synced file. Call this before any other method,
+  // to recover from a crash. Call it again at a shutdown, when no job is running, to leave no journal behind.
+  void checkpoint() { writes_.checkpoint_now(); }
 
   // Stores a blob whose hash is already in the log (rule 20). Succeeds once a majority of the voters has
   // synced it.
@@ -45,11 +50,8 @@ class BlobService {
 
   void on_message(base::NodeId from, const Message& message);
   // Does pending work, and returns the time at which step() must be called next. Also call step() after every
-  // other method, unless is_collecting_writes() allows a delay.
+  // other method, or after a few of them in a row.
   [[nodiscard]] Time step();
-  // Whether blobs are waiting for step() to store them, and their batch is not full. If so, the caller should
-  // pass in the calls and messages that have already arrived, and only then call step().
-  [[nodiscard]] bool is_collecting_writes() const;
 
  private:
   // A ScrubRequest to all members, with the reports that have arrived so far.
@@ -80,11 +82,12 @@ class BlobService {
 
   Environment& env_;
   Store store_;
-  WriteBatch writes_{store_};
+  WriteQueue writes_;
   Replicator replicator_{writes_, env_};
-  Fetcher fetcher_{store_, env_};
+  Fetcher fetcher_{writes_, env_};
   Scrubber scrubber_{store_, fetcher_, env_};
   CatchUp catch_up_{scrubber_};
+  std::set<std::pair<base::NodeId, CorrelationId>> unanswered_puts_;  // The PutRequests in `writes_`.
   std::map<CorrelationId, Survey> surveys_;
   CorrelationId catch_up_survey_;  // The key in surveys_ of the catch-up's survey, if any.
   // The most recent scrub requests that demanded a new scrubber round, oldest first. They are kept because a

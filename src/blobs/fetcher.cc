@@ -44,8 +44,17 @@ void Fetcher::on_fetch_response(base::NodeId from, CorrelationId correlation_id,
   }
   Fetch& pending = found->second;
   if (const Blob blob{pending.hash, response.data}; is_intact(blob)) {
-    fetches_.extract(found).mapped().done(
-        Fetched{blob.data, store_.put_if_space(blob) == PutResult::on_disk});
+    Fetch finished = std::move(fetches_.extract(found).mapped());
+    if (finished.purpose == Purpose::read) {
+      writes_.add(blob, [](PutResult) {});
+      finished.done(Fetched{blob.data});
+    } else {
+      // A round has few fetches at a time. If a full queue refused them, the node would report ready although
+      // it could still fetch and store blobs (rule 22).
+      writes_.add_beyond_limit(blob, [blob, done = std::move(finished.done)](PutResult put_result) mutable {
+        done(Fetched{blob.data, put_result == PutResult::on_disk});
+      });
+    }
     return;
   }
   pending.without_copy.insert(from);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "blobs/environment.h"
-#include "blobs/store.h"
+#include "blobs/write_queue.h"
 
 namespace parley::blobs {
 
@@ -16,11 +16,12 @@ class Fetcher {
  public:
   struct Fetched {
     base::Payload data;
-    bool is_stored = false;  // Whether the blob could also be stored on this node's disk.
+    // Whether this node's disk has stored the blob. A read does not wait for that, so it always gets false.
+    bool is_stored = false;
   };
   using Done = std::move_only_function<void(base::Result<Fetched>)>;
 
-  Fetcher(Store& store, Environment& env) : store_(store), env_(env) {}
+  Fetcher(WriteQueue& writes, Environment& env) : writes_(writes), env_(env) {}
 
   // Whether a fetch serves a read or a scrubber round. A round fetches many blobs in a row, so it cannot wait
   // until each blob's deadline for a node whose disk hangs. Fetches for a round therefore skip unresponsive
@@ -56,7 +57,7 @@ class Fetcher {
   // ask.
   [[nodiscard]] bool ask_next_peer(CorrelationId correlation_id, Fetch& pending);
 
-  Store& store_;
+  WriteQueue& writes_;
   Environment& env_;
   std::map<CorrelationId, Fetch> fetches_;  // Oldest first.
   // When each node last failed to answer in time. The nodes with the latest times are asked last.

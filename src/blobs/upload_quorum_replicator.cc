@@ -8,9 +8,11 @@
 namespace parley::blobs {
 namespace {
 
-// The limit for unacknowledged blob data per peer. The log's messages use the same connection, and so never
-// wait behind more than this.
-constexpr std::size_t kWindowBytes = 2 * base::kChunkBytes;
+// The limit for the blob data that may be on its way to a peer. The log's messages use the same connection,
+// and so never wait behind more than this.
+constexpr std::size_t kConnectionWindowBytes = 2 * base::kChunkBytes;
+// The limit for the blob data that a peer has not yet reported as stored, including the data on its way.
+constexpr std::size_t kDiskWindowBytes = 16 * base::kChunkBytes;
 constexpr std::chrono::seconds kProbeAfter{1};
 // For how long, and for how many blobs, sending continues after a quorum is reached. A node that is slower
 // than this fetches the blob in its next scrubber round.
@@ -25,7 +27,6 @@ void Replicator::put(const Blob& blob, Time deadline, PutDone done) {
   for (const base::NodeId other : env_.members().others) {
     send_pending(other);
   }
-  // The local copy is stored after sending, so that this node writes it while the other nodes write theirs.
   writes_.add(blob, [this, correlation_id](PutResult put_result) {
     on_put_result(env_.members().self, correlation_id, put_result);
   });
@@ -42,6 +43,7 @@ void Replicator::send_pending(base::NodeId to) {
   const Time now = env_.now();
   auto& in_flight = in_flight_[to];
   std::size_t sent_bytes = 0;
+  std::size_t travelling_bytes = 0;
   for (auto& [correlation_id, sent] : in_flight) {
     // The blob may be lost, or the connection may just be slow. To find out, send a small probe on the same
     // connection. If the probe is answered first, the blob or its response was lost.
@@ -49,6 +51,7 @@ void Replicator::send_pending(base::NodeId to) {
       sent.next_probe_at = now + kProbeAfter;
     }
     sent_bytes += sent.size_bytes;
+    travelling_bytes += sent.is_received ? 0 : sent.size_bytes;
   }
   for (const bool is_awaited : {true, false}) {
     for (const auto& [correlation_id, upload] : uploads_) {
@@ -58,11 +61,41 @@ void Replicator::send_pending(base::NodeId to) {
       }
       const std::size_t size_bytes = std::max(base::kMinChargedBytes, upload.blob.data.size_bytes());
       sent_bytes += size_bytes;
-      if (sent_bytes > kWindowBytes || !env_.send(to, {correlation_id, PutRequest{upload.blob}})) {
+      travelling_bytes += size_bytes;
+      if (sent_bytes > kDiskWindowBytes) {
+        return;
+      }
+      if (travelling_bytes > kConnectionWindowBytes) {
+        request_receipt(to);
+        return;
+      }
+      if (!env_.send(to, {correlation_id, PutRequest{upload.blob}})) {
         return;
       }
       in_flight[correlation_id] = {size_bytes, now + kProbeAfter};
     }
+  }
+}
+
+// The request asks for a blob that does not exist. Nodes of all releases answer it, and only after they have
+// received everything that was sent before it.
+void Replicator::request_receipt(base::NodeId to) {
+  CorrelationId receipt_id;
+  for (auto& [correlation_id, sent] : in_flight_[to]) {
+    if (sent.receipt_id.is_none()) {
+      receipt_id = receipt_id.is_none() ? env_.next_correlation_id() : receipt_id;
+      sent.receipt_id = receipt_id;
+    }
+  }
+  if (!receipt_id.is_none()) {
+    // If the request or its response is lost, the blobs count as travelling until they are stored.
+    env_.send(to, {receipt_id, FetchRequest{}});
+  }
+}
+
+void Replicator::on_receipt(base::NodeId from, CorrelationId receipt_id) {
+  for (auto& [correlation_id, sent] : in_flight_[from]) {
+    sent.is_received = sent.is_received || (!receipt_id.is_none() && sent.receipt_id == receipt_id);
   }
 }
 

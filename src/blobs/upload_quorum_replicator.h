@@ -6,13 +6,13 @@
 #include <map>
 
 #include "blobs/environment.h"
-#include "blobs/write_batch.h"
+#include "blobs/write_queue.h"
 
 namespace parley::blobs {
 
 class Replicator {
  public:
-  Replicator(WriteBatch& writes, Environment& env) : writes_(writes), env_(env) {}
+  Replicator(WriteQueue& writes, Environment& env) : writes_(writes), env_(env) {}
 
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
@@ -22,6 +22,8 @@ class Replicator {
   void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
     in_flight_[from].erase(correlation_id);
   }
+  // Handles a receipt, which shows that the blobs that were sent before its request have left the connection.
+  void on_receipt(base::NodeId from, CorrelationId receipt_id);
   void step();
   [[nodiscard]] bool is_idle() const { return uploads_.empty(); }
 
@@ -36,15 +38,18 @@ class Replicator {
     std::size_t size_bytes = 0;
     // When to send the next probe, a small request that reveals whether the blob or its response was lost.
     Time next_probe_at;
+    CorrelationId receipt_id{};  // The id of the first request for a receipt that followed the blob, if any.
+    bool is_received = false;    // That receipt has arrived, so the blob only waits for the node's disk.
   };
 
-  // Sends pending blobs to the node `to` until the limit on data in flight to that node is reached. Blobs
+  // Sends pending blobs to the node `to` until a limit on data in flight to that node is reached. Blobs
   // that still lack a quorum go first.
   void send_pending(base::NodeId to);
+  void request_receipt(base::NodeId to);
   // Returns the result of the upload, or nullopt if it is not decided yet.
   [[nodiscard]] std::optional<base::Result<void>> quorum_result(const Upload& upload);
 
-  WriteBatch& writes_;
+  WriteQueue& writes_;
   Environment& env_;
   std::map<CorrelationId, Upload> uploads_;  // Oldest first.
   std::map<base::NodeId, std::map<CorrelationId, InFlight>> in_flight_;

@@ -1,13 +1,17 @@
 // The production implementation of FileSystem and File, on top of POSIX system calls.
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <optional>
 #include <system_error>
@@ -38,6 +42,18 @@ DiskResult<base::FileDescriptor> open_descriptor(const std::string& operation, c
     return failed(operation, path, errno);
   }
   return base::FileDescriptor(number);
+}
+
+// Whether syncfs() is as safe as a sync of each file. It reports lost writes only since Linux 5.8, and some
+// file systems, such as those that use FUSE, return from it before the data is on stable storage.
+bool is_syncfs_reliable(const base::FileDescriptor& file) {
+  struct ::utsname kernel{};
+  struct ::statfs info{};
+  if (::uname(&kernel) != 0 || ::strverscmp(kernel.release, "5.8") < 0 || ::fstatfs(file.fd(), &info) != 0) {
+    return false;
+  }
+  const auto type = static_cast<std::uint32_t>(info.f_type);
+  return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC;
 }
 
 class PosixFile final : public File {
@@ -109,6 +125,18 @@ class PosixFile final : public File {
       return failed("fdatasync", path_, errno);
     }
     return {};
+  }
+
+  DiskResult<bool> sync_file_system() override {
+    if (!is_syncfs_reliable(descriptor_)) {
+      return false;
+    }
+    // On ext4 without a journal, syncfs() writes some metadata after it has flushed the disk's cache. The
+    // fsync() flushes the cache once more.
+    if (::syncfs(descriptor_.fd()) != 0 || ::fsync(descriptor_.fd()) != 0) {
+      return failed("syncfs", path_, errno);
+    }
+    return true;
   }
 
  private:

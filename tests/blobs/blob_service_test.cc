@@ -170,46 +170,45 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
   node(3).with_service([](BlobService& service) { EXPECT_EQ(service.scrubber().missing_count(), 0U); });
 }
 
-TEST_F(BlobServiceTest, BlobsThatArriveTogetherFormOneBatchOfFiveDiskOperationsEach) {
-  const std::vector<Blob> blobs = upload_many(20);  // This creates the buckets' folders.
-  const std::uint64_t batches_before = cluster_.concurrent_batches;
-  const std::uint64_t operations_before = node(2).disk->operation_count();
-  node(2).with_service([&](BlobService& service) {
-    for (const Blob& blob : blobs) {
-      service.on_message(base::NodeId(1), {CorrelationId(1), PutRequest{blob}});
+TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
+  node(2).write_delay = 3s;  // This is long enough for the sender to probe.
+  node(3).crash();
+  int stored = 0;
+  for (char fill = 0; fill < 20; ++fill) {
+    cluster_.upload(node(1), make_blob(std::string(base::kChunkBytes, fill)),
+                    [&](const auto& result) { stored += result ? 1 : 0; });
+  }
+  EXPECT_EQ(node(2).incoming_blob_bytes, 2 * base::kChunkBytes) << "the limit on the connection";
+  cluster_.run_for(2'900ms);
+  EXPECT_EQ(node(2).incoming_blob_bytes, 16 * base::kChunkBytes);
+  EXPECT_EQ(stored, 0);
+  node(2).write_delay = 1ms;
+  cluster_.run_for(1s);
+  EXPECT_EQ(stored, 20);
+}
+
+TEST_F(BlobServiceTest, SlowLocalWriteNeitherDelaysAReadNorOutlivesADeletion) {
+  node(1).write_delay = 20s;
+  ASSERT_EQ(upload(), "ok");
+  EXPECT_EQ(get(), "ok");
+  cluster_.delete_from_state(blob_);
+  cluster_.run_for(60s);
+  EXPECT_FALSE(node(1).has(blob_));
+}
+
+TEST_F(BlobServiceTest, FullWriteQueueDoesNotEndACatchUp) {
+  ASSERT_EQ(upload(), "ok");
+  node(3).wipe();
+  node(3).write_delay = 5s;
+  node(3).start();
+  const Blob chunk = make_blob(std::string(base::kChunkBytes, 'a'));
+  node(3).with_service([&](BlobService& service) {
+    for (int count = 0; count < 256; ++count) {
+      service.put(chunk, cluster_.now(), [](const auto&) {});
     }
   });
-  EXPECT_EQ(cluster_.concurrent_batches - batches_before, 1U);
-  // The operations are create, write, sync, rename and the folder's sync.
-  EXPECT_EQ(node(2).disk->operation_count() - operations_before, 5 * blobs.size());
-}
-
-TEST(BlobStore, BatchReportsOnlyBlobsThatSurviveAPowerFailureAtAnyOperation) {
-  // The first blob occurs twice, so one bucket has two writes.
-  const std::vector<Blob> blobs = {make_blob("a"), make_blob(std::string(base::kChunkBytes, 'b')),
-                                   make_blob("a"), make_blob("c")};
-  for (std::uint64_t operations = 0; operations < 50; ++operations) {
-    sim::FaultyFileSystem disk(operations);
-    ASSERT_TRUE(wal::make_durable_folder(disk, "data"));
-    disk.inject(sim::DiskFault::power_fails, operations);
-    const std::vector<PutResult> results = Store(disk, "data").put_all_if_space(blobs);
-    const bool has_failed = disk.has_injected();
-    disk.crash();
-    for (std::size_t index = 0; index < blobs.size(); ++index) {
-      const bool has_survived = Store(disk, "data").get(blobs[index].hash) == blobs[index].data;
-      EXPECT_TRUE(results[index] == PutResult::on_disk ? has_survived : has_failed) << operations;
-    }
-  }
-}
-
-TEST(BlobStore, BatchDoesNotUseTheReservedSpace) {
-  sim::FaultyFileSystem disk(1);
-  ASSERT_TRUE(wal::make_durable_folder(disk, "data"));
-  disk.set_capacity_bytes(3 * base::kChunkBytes);  // The reserve is 55% of such a small disk.
-  const std::vector<Blob> blobs = {make_blob(std::string(base::kChunkBytes, 'a')),
-                                   make_blob(std::string(base::kChunkBytes, 'b'))};
-  EXPECT_THAT(Store(disk, "data").put_all_if_space(blobs),
-              ::testing::ElementsAre(PutResult::on_disk, PutResult::no_space));
+  ASSERT_TRUE(start_until_ready(3));
+  EXPECT_TRUE(node(3).has(blob_));
 }
 
 TEST_F(BlobServiceTest, RetriedUploadNeedsNoFreeSpace) {

@@ -26,7 +26,13 @@ class RandomBlobRun {
     SimulatedNode& node = cluster_.nodes[rng_.below(cluster_.nodes.size())];
     const Blob& blob = rng_.pick(blobs_);
     if (rng_.chance(40)) {
-      cluster_.upload(node, blob, [this](const base::Result<void>& result) { stored += result ? 1U : 0U; });
+      upload(node, blob);
+    } else if (rng_.chance(3)) {
+      // A burst of new blobs makes the nodes use their journals.
+      for (int count = 0; count < 5; ++count) {
+        upload(node, blobs_.emplace_back(
+                         make_blob("burst " + std::to_string(blobs_.size()) + std::string(300, 'y'))));
+      }
     } else if (rng_.chance(35)) {
       cluster_.delete_from_state(blob);
     } else if (rng_.chance(20)) {
@@ -66,11 +72,14 @@ class RandomBlobRun {
     }
   }
 
-  [[nodiscard]] std::uint64_t concurrent_batches() const { return cluster_.concurrent_batches; }
+  [[nodiscard]] std::uint64_t replays() const { return cluster_.replays; }
 
   std::uint64_t stored = 0;
 
  private:
+  void upload(SimulatedNode& node, const Blob& blob) {
+    cluster_.upload(node, blob, [this](const base::Result<void>& result) { stored += result ? 1U : 0U; });
+  }
   void inject_fault(SimulatedNode& node, const Blob& blob) {
     switch (rng_.below(6)) {
       case 0:
@@ -121,7 +130,10 @@ class RandomBlobRun {
     return cluster_.state.contains(blob.hash) && cluster_.state.at(blob.hash).is_stored;
   }
   [[nodiscard]] std::ptrdiff_t copies(const Blob& blob) const {
-    return std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) { return node.has(blob); });
+    return std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) {
+      const std::string hash(blob.hash.bytes.begin(), blob.hash.bytes.end());
+      return node.has(blob) || node.journals().contains(hash + std::string(blob.data.view()));
+    });
   }
   void expect_majority(const Blob& blob) {
     const std::ptrdiff_t majority = std::ssize(cluster_.nodes) / 2 + 1;
@@ -145,7 +157,7 @@ TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
   const std::uint64_t first = setting("PARLEY_SEED", 1);
   const std::uint64_t runs = setting("PARLEY_RUNS", 150);
   std::uint64_t stored = 0;
-  std::uint64_t concurrent_batches = 0;
+  std::uint64_t replays = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
     RandomBlobRun run(seed);
@@ -154,10 +166,10 @@ TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
     }
     run.heal_and_check();
     stored += run.stored;
-    concurrent_batches += run.concurrent_batches();
+    replays += run.replays();
   }
   EXPECT_GT(stored, 10 * runs);
-  EXPECT_GE(concurrent_batches, runs / 2);
+  EXPECT_GE(replays, runs / 2);
 }
 
 }  // namespace

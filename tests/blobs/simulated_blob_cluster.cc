@@ -37,12 +37,7 @@ void SimulatedNode::with_service(const std::function<void(BlobService&)>& action
     return;
   }
   action(*service_);
-  // In a run with faults, often delay the call of step() that writes the pending batch. More blobs can then
-  // join the batch, or a crash can lose the batch.
-  const bool delays_step =
-      cluster_.fault_percent > 0 && service_->is_collecting_writes() && cluster_.rng.chance(70);
-  const Time next =
-      delays_step ? now() + cluster_.rng.between(1ms, 200ms) : std::max(service_->step(), now() + 1ms);
+  const Time next = std::max(service_->step(), now() + 1ms);
   if (disk->is_dead()) {
     crash();
   } else if (next < wakes_at_) {
@@ -60,15 +55,33 @@ void SimulatedNode::start() {
   if (!service_) {
     ++process_run_;
     last_request_id_ = CorrelationId(cluster_.rng.next() >> 1U);
+    cluster_.replays += journals().empty() ? 0U : 1U;
     service_.emplace(*disk, "data", static_cast<Environment&>(*this),
-                     [this](std::size_t count, const auto& job) {
-                       // Real jobs finish in any order, so the simulated ones start with a random job.
-                       const std::size_t first = count > 1 ? cluster_.rng.below(count) : 0;
-                       cluster_.concurrent_batches += count > 1 ? 1 : 0;
-                       run_jobs_in_order(count, [&](std::size_t index) { job((first + index) % count); });
-                     });
-    with_service([](BlobService& service) { service.scrubber().schedule_round(); });
+                     [this](Job work, Job then) { run_job(std::move(work), std::move(then)); });
+    with_service([](BlobService& service) {
+      service.checkpoint();
+      service.scrubber().schedule_round();
+    });
   }
+}
+
+void SimulatedNode::run_later(sim::Duration delay, Job job) {
+  cluster_.scheduler.after(delay, [this, process_run = process_run_, job = std::move(job)]() mutable {
+    if (process_run == process_run_) {
+      with_service([&job](BlobService&) { job(); });
+    }
+  });
+}
+
+// In a run with faults, jobs finish in any order, and the blob thread learns of their results late. Other
+// calls and crashes can therefore come between the two parts of a job.
+void SimulatedNode::run_job(Job work, Job then) {
+  const bool has_faults = cluster_.fault_percent > 0;
+  run_later(has_faults ? cluster_.rng.between(1ms, 100ms) : write_delay,
+            [this, has_faults, work = std::move(work), then = std::move(then)]() mutable {
+              work();
+              has_faults ? run_later(cluster_.rng.between(1ms, 100ms), std::move(then)) : then();
+            });
 }
 
 void SimulatedNode::begin_catch_up() {
@@ -100,6 +113,14 @@ void SimulatedNode::damage(const Blob& blob) {
 
 bool SimulatedNode::has(const Blob& blob) const {
   return disk->has_file(path_of(blob)) && disk->content(path_of(blob)) == blob.data.view();
+}
+
+std::string SimulatedNode::journals() const {
+  std::string contents;
+  for (const char* const path : {"data/blobs/journal-0", "data/blobs/journal-1"}) {
+    contents += disk->has_file(path) ? disk->content(path) : "";
+  }
+  return contents;
 }
 
 bool SimulatedNode::send(base::NodeId to, Message message) {

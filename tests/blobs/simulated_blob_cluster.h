@@ -32,10 +32,13 @@ class SimulatedNode final : private Environment {
   // Flips one bit in this node's copy of `blob`, if the node has an intact copy.
   void damage(const Blob& blob);
   [[nodiscard]] bool has(const Blob& blob) const;
+  // Returns the contents of the node's journal files, from which a restart would restore blobs.
+  [[nodiscard]] std::string journals() const;
 
   std::unique_ptr<sim::FaultyFileSystem> disk;
   Members view;
   bool is_cut_off = false;
+  sim::Duration write_delay{100};       // How long a job of the disk takes in a run without faults.
   std::size_t incoming_blob_bytes = 0;  // Blob bytes sent to this node, including those that were lost.
   std::string warning;
 
@@ -46,6 +49,10 @@ class SimulatedNode final : private Environment {
   bool send(base::NodeId to, Message message) override;
   void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& text) override { warning = text; }
+  // Runs `job` after `delay`, unless the process has ended by then.
+  void run_later(sim::Duration delay, Job job);
+  // Implements RunJob.
+  void run_job(Job work, Job then);
 
   SimulatedCluster& cluster_;
   std::optional<BlobService> service_;
@@ -77,8 +84,8 @@ struct SimulatedCluster {
   std::deque<SimulatedNode> nodes;
   std::map<base::BlobHash, BlobRow> state;
   std::uint64_t files = 0;
-  std::uint64_t wipes = 0;               // Counts wipes, each of which changes the membership.
-  std::uint64_t concurrent_batches = 0;  // Counts the batches that wrote to several buckets.
+  std::uint64_t wipes = 0;    // Counts wipes, each of which changes the membership.
+  std::uint64_t replays = 0;  // Counts the starts that found a journal file.
   // The chance that a message or a read of the state is lost. It is also the chance of a delay of up to 4 s.
   std::uint64_t fault_percent = 0;
 };

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests files on real nodes, through the CLI and HTTP GET, while nodes are killed and disks fail."""
+import base64
 import contextlib
 import fcntl
 import hashlib
@@ -11,6 +12,7 @@ import shutil
 import signal
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -50,7 +52,7 @@ class Files(CliTest):
         return self.nodes.request(node, verb, f"/files/{file}", None, {"Authorization": f"Bearer {self.token('bob')}"} | headers)
 
     def blobs(self, node: int) -> dict[str, Path]:
-        return {path.name: path for path in self.nodes.folder.glob(f"n{node}/blobs/??/*") if path.name != "incoming"}
+        return {path.name: path for path in self.nodes.folder.glob(f"n{node}/blobs/??/*") if not path.name.startswith("incoming")}
 
     def wait_until_all_nodes_hold(self, hashes: set[str]) -> None:
         for node in self.nodes.running:
@@ -182,6 +184,39 @@ class Files(CliTest):
             for node in pair:
                 self.nodes.start_node(node)
 
+    def test_journal_restores_small_files_after_a_crash_and_is_gone_after_a_stop(self) -> None:
+        self.start_with_users(1)
+        token, blobs = self.token("ann"), self.folder / "n1/blobs"
+        contents: dict[str, bytes] = {}
+
+        def upload(file: str) -> None:
+            self.nodes.call("FileService/WriteFile", token, fileId=file, data=base64.b64encode(contents[file]).decode())
+
+        def upload_burst() -> bool:
+            """Uploads small files concurrently, and returns whether the node has a journal afterwards."""
+            with ThreadPoolExecutor(24) as pool:
+                files = list(pool.map(lambda _: self.nodes.call("FileService/CreateFile", token, name="a", sizeBytes=99)["fileId"], range(48)))
+                contents.update({file: random.randbytes(99) for file in files})
+                list(pool.map(upload, files))
+            return any(blobs.glob("journal-*"))
+
+        def kill_with_journal() -> bytes:
+            wait_until(upload_burst, "the node uses a journal")
+            self.nodes.kill_node(1)
+            if not (journals := b"".join(path.read_bytes() for path in blobs.glob("journal-*"))):
+                self.nodes.start_node(1)
+            return journals
+        journals = wait_until(kill_with_journal, "the node is killed before its checkpoint")
+        for name, path in self.blobs(1).items():
+            if bytes.fromhex(name) in journals:
+                path.write_bytes(b"")  # A power failure can leave an unsynced file like this.
+        self.nodes.start_node(1)
+        for file, content in contents.items():
+            self.assertEqual(self.get(file, Authorization=f"Bearer {token}")[2], content)
+        wait_until(upload_burst, "the node uses a journal")
+        self.nodes.stop()
+        self.assertEqual(list(blobs.glob("journal-*")), [])
+
     def test_lost_and_damaged_blobs_are_repaired_and_deleted_ones_are_removed(self) -> None:
         self.start_with_users()
         content = random.randbytes(3 * CHUNK_BYTES)
@@ -193,6 +228,7 @@ class Files(CliTest):
         last = hashes_of(content[-CHUNK_BYTES:]).pop()
         flip_bit(self.blobs(1)[last])
         self.assertTrue(self.get(full_file)[2] == content)
+        wait_until(lambda: self.blobs(1)[last].read_bytes() == content[-CHUNK_BYTES:], "the read repairs the blob")
         flip_bit(self.blobs(2)[last])
         self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  complete\n +2 +3  complete; 1 repaired")
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK_BYTES:])

@@ -19,6 +19,24 @@ constexpr std::size_t kMaxBlobGets = 512;
 constexpr std::size_t kMaxBlobMessages = 4'096;
 constexpr std::size_t kMaxBlobTasks = 2 * (kMaxBlobPuts + kMaxBlobGets + kMaxBlobMessages);
 constexpr std::chrono::seconds kBlobDiskCheckInterval{1};
+constexpr std::size_t kBlobReadThreads = 4;
+constexpr std::chrono::milliseconds kBlobTaskSlice{1};
+
+// Takes a permit and calls `operation` with a callback that holds the permit and calls `done`. If no permit
+// is available, calls `done` with RESOURCE_EXHAUSTED instead.
+void with_blob_permit(const std::shared_ptr<Permits>& permits, auto done, auto operation) {
+  auto permit = Permit::try_acquire(permits);
+  if (!permit) {
+    auto error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                               "This node is busy: too many file transfers are in progress. Try again.");
+    error.retry_after_ms = 100;
+    done(std::unexpected(std::move(error)));
+    return;
+  }
+  operation([permit = *std::move(permit), done = std::move(done)](auto result) mutable {
+    done(std::move(result));
+  });
+}
 
 }  // namespace
 
@@ -31,9 +49,13 @@ BlobThread::BlobThread(ChatNode& node, Transport& transport, const PeerFormats& 
       get_permits_(std::make_shared<Permits>(kMaxBlobGets)),
       message_permits_(std::make_shared<Permits>(kMaxBlobMessages)),
       tasks_("blobs", kMaxBlobTasks),
+      blob_files_(files, data_folder),
+      read_pool_("blob-read", kBlobReadThreads, kMaxBlobGets),
+      write_pool_("blob-write", blobs::WriteQueue::kMaxJobs, blobs::WriteQueue::kMaxJobs),
       last_request_id_(seed >> 1U),
-      service_(std::in_place, files, data_folder, static_cast<blobs::Environment&>(*this),
-               [this](std::size_t count, const auto& job) { write_pool_.run(count, job); }) {}
+      service_(
+          std::in_place, files, data_folder, static_cast<blobs::Environment&>(*this),
+          [this](blobs::Job work, blobs::Job then) { run_write_job(std::move(work), std::move(then)); }) {}
 
 void BlobThread::start() {
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -43,28 +65,38 @@ void BlobThread::stop() {
   thread_.request_stop();
   tasks_.close();
   thread_ = {};
+  read_pool_.stop();
   std::ignore = tasks_.pop_all();
   service_.reset();
 }
 
 void BlobThread::run(const std::stop_token& stop) {
   set_thread_name("blobs");
+  service_->checkpoint();
   std::deque<Task> tasks;
-  for (blobs::Time next = blobs::Time::max(); !stop.stop_requested(); next = step()) {
+  for (blobs::Time next = service_->step(); !stop.stop_requested(); next = step()) {
     if (tasks.empty()) {
       tasks = tasks_.pop_all_until(next);
     }
     members_.reset();
-    // Run only one task before the next call of step(), which advances the BlobService. Each task may wait
-    // for the disk, and the service's responses should not have to wait for all queued tasks.
-    // The exception is a task that only adds a blob to the batch that the next step stores.
-    while (!tasks.empty()) {
+    // Most tasks are quick, and their writes and messages are cheaper if step() handles them together. But a
+    // task may wait for the disk, and the service's responses should not have to wait for all queued tasks.
+    for (const blobs::Time end = now() + kBlobTaskSlice; !tasks.empty() && now() < end; tasks.pop_front()) {
       tasks.front()();
-      tasks.pop_front();
-      if (!service_->is_collecting_writes()) {
-        break;
-      }
     }
+    flush_transport();
+  }
+  write_pool_.stop();
+  service_->checkpoint();
+}
+
+void BlobThread::run_write_job(blobs::Job work, blobs::Job then) {
+  BlobDiskPool::Job job = [this, work = std::move(work), then = std::move(then)]() mutable {
+    work();
+    post(std::move(then));
+  };
+  if (!write_pool_.try_run(job)) {
+    job();
   }
 }
 
@@ -78,6 +110,7 @@ blobs::Time BlobThread::step() {
     is_disk_full_ = !service_->inspect_disk();
   }
   const blobs::Time next = service_->step();
+  flush_transport();
   missing_blobs_ = service_->scrubber().missing_count();
   readiness_.set_behind(service_->is_behind());
   return has_files ? std::min(next, next_disk_check_) : next;
@@ -92,19 +125,10 @@ void BlobThread::fill_status(NodeStatus& status) const {
 void BlobThread::post(Task task) { std::ignore = tasks_.try_push(std::move(task)); }
 
 void BlobThread::post_call(const std::shared_ptr<Permits>& permits, auto done, auto operation) {
-  auto permit = Permit::try_acquire(permits);
-  if (!permit) {
-    auto error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                               "This node is busy: too many file transfers are in progress. Try again.");
-    error.retry_after_ms = 100;
-    done(std::unexpected(std::move(error)));
-    return;
-  }
-  auto respond = [permit = *std::move(permit), done = std::move(done)](auto result) mutable {
-    done(std::move(result));
-  };
-  post([operation = std::move(operation), respond = std::move(respond)]() mutable {
-    operation(std::move(respond));
+  with_blob_permit(permits, std::move(done), [this, &operation](auto respond) {
+    post([operation = std::move(operation), respond = std::move(respond)]() mutable {
+      operation(std::move(respond));
+    });
   });
 }
 
@@ -115,8 +139,20 @@ void BlobThread::put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) {
 }
 
 void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) {
-  post_call(get_permits_, std::move(done), [this, hash, deadline](blobs::GetDone respond) {
-    service_->get(hash, deadline, std::move(respond));
+  with_blob_permit(get_permits_, std::move(done), [this, &hash, deadline](blobs::GetDone respond) {
+    // The pool reads an intact blob without the blob thread, which handles only missing and damaged blobs.
+    BlobDiskPool::Job job = [this, hash, deadline, respond = std::move(respond)]() mutable {
+      if (auto data = blob_files_.read(hash); data && !data->empty()) {
+        respond(*std::move(data));
+        return;
+      }
+      post([this, hash, deadline, respond = std::move(respond)]() mutable {
+        service_->get(hash, deadline, std::move(respond));
+      });
+    };
+    if (!read_pool_.try_run(job)) {
+      post(std::move(job));
+    }
   });
 }
 
@@ -189,8 +225,14 @@ bool BlobThread::send(base::NodeId to, blobs::Message message) {
       !transport_.send(to, std::move(message))) {
     return false;
   }
-  transport_.flush();
+  has_unflushed_messages_ = true;
   return true;
+}
+
+void BlobThread::flush_transport() {
+  if (std::exchange(has_unflushed_messages_, false)) {
+    transport_.flush();
+  }
 }
 
 void BlobThread::read_referenced_blobs(unsigned first_bucket) {

@@ -1,5 +1,6 @@
 // BlobThread runs the blobs::BlobService on its own thread, so that no other thread waits for disk access to
-// blobs. The thread is idle while the chat has no files. Thread-safe.
+// blobs. Two pools of threads write blobs and read them. The threads are idle while the chat has no files.
+// Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -9,8 +10,8 @@
 
 #include "base/threads/bounded_queue.h"
 #include "blobs/blob_service.h"
+#include "node/files/blob_disk_pool.h"
 #include "node/files/blob_readiness.h"
-#include "node/files/blob_write_pool.h"
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
 #include "node/requests/pending_requests.h"
@@ -24,7 +25,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
 
   // Starts the thread. `node` must be ready to serve reads and status() by then.
   void start();
-  // Joins the thread. The callbacks of unfinished calls are never called.
+  // Joins the threads. The callbacks of unfinished calls are never called.
   void stop();
 
   void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) override;
@@ -56,12 +57,15 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& message) override;
 
-  // Queues a task. The queue has enough capacity, because each task either holds a permit or is the only
-  // queued task of its kind.
+  // Queues a task. The queue has enough capacity, because each task holds a permit, ends one of the few
+  // write jobs, or is the only queued task of its kind.
   void post(Task task);
   // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`
   // with RESOURCE_EXHAUSTED instead.
   void post_call(const std::shared_ptr<Permits>& permits, auto done, auto operation);
+  // Implements blobs::RunJob.
+  void run_write_job(blobs::Job work, blobs::Job then);
+  void flush_transport();
   void run(const std::stop_token& stop);
   // Does the work that is due now, and returns the time at which the next step is due.
   [[nodiscard]] blobs::Time step();
@@ -79,12 +83,15 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   std::atomic<bool> is_disk_full_{false};
   BlobReadiness readiness_;
   base::BoundedQueue<Task> tasks_;
+  const blobs::BlobFiles blob_files_;
+  BlobDiskPool read_pool_;
+  BlobDiskPool write_pool_;
   // The following fields are used only on the blob thread.
   blobs::CorrelationId last_request_id_;
   std::optional<blobs::Members> members_;  // Cached for one loop iteration.
   blobs::Time next_warning_at_;
   blobs::Time next_disk_check_;
-  BlobWritePool write_pool_;
+  bool has_unflushed_messages_ = false;
   std::optional<blobs::BlobService> service_;
   std::jthread thread_;
 };

@@ -91,6 +91,23 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
     return {};
   }
 
+  DiskResult<bool> sync_file_system() override {
+    const std::scoped_lock lock(disk_.mutex_);
+    if (generation_ != disk_.generation_) return failed("syncfs", path_, EBADF);
+    for (const auto& [id, inode] : disk_.inodes_) {
+      const auto error = inode.dirty.empty() ? std::nullopt : disk_.sync(id);
+      if (error) return failed("syncfs", path_, *error);
+    }
+    if (const auto error = disk_.begin_operation()) return failed("syncfs", path_, *error);
+    if (!disk_.lies_) {
+      for (const NameChange& change : std::exchange(disk_.pending_names_, {})) {
+        FaultyFileSystem::apply(disk_.durable_names_, change);
+      }
+      disk_.durable_folders_ = disk_.cached_folders_;
+    }
+    return true;
+  }
+
  private:
   FaultyFileSystem& disk_;
   InodeId inode_;

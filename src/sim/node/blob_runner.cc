@@ -10,7 +10,7 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kBlobTaskDelay{100};
-// The virtual time that one step of the blob service takes. A real step may write a blob and sync it twice.
+// The virtual time that one step of the blob service takes. It stands in for the disk's latency.
 // If steps took no time, every catch-up would be too short for faults to hit it.
 constexpr Duration kBlobStepTime{2'000};
 
@@ -20,7 +20,15 @@ BlobRunner::BlobRunner(Process& process, wal::FileSystem& disk, const std::strin
                        std::uint64_t seed)
     : process_(process),
       last_ask_(seed >> 1U),
-      blob_service_(disk, data_folder, static_cast<blobs::Environment&>(*this)) {}
+      blob_service_(disk, data_folder, static_cast<blobs::Environment&>(*this),
+                    [this](blobs::Job work, blobs::Job then) {
+                      post([this, work = std::move(work), then = std::move(then)]() mutable {
+                        work();
+                        post(std::move(then));
+                      });
+                    }) {
+  blob_service_.checkpoint();
+}
 
 void BlobRunner::post(std::move_only_function<void()> task) {
   process_.schedule(kBlobTaskDelay, [this, task = std::move(task)]() mutable {
