@@ -42,6 +42,7 @@ nav:
       - operate/push.md
       - operate/monitor.md
       - operate/backup.md
+      - operate/file-store.md
       - operate/upgrade.md
       - operate/machines.md
       - operate/rotate-ca.md

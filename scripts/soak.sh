@@ -40,6 +40,7 @@ Operations
   upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
   s3 [MB]                   make, damage and restore scheduled backups of MB of files on SeaweedFS (default 5,000)
+  file_store [N]            move N files to SeaweedFS and back while nodes are killed (default 10,000)
   ca_rotation [N]           rotate the CA N times under load; fail on any loss or a pause of a second (default 20)
   acme [TEST…]              issue and renew certificates from pebble on three nodes, while the leader or pebble fails
   manual                    run the commands of the operator's manual on bare Debian 12 machines (needs root)
@@ -206,7 +207,8 @@ soak_upgrade() {
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
 # Tests backups against SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program is taken
 # from the PATH or installed from conda-forge.
-soak_s3() {
+# Sets PARLEY_WEED to the program of SeaweedFS, which it installs if necessary.
+require_seaweedfs() {
   local weed
   weed=$(command -v weed) || weed=$REPO_ROOT/build/seaweedfs/bin/weed
   if [[ ! -x $weed ]]; then
@@ -215,8 +217,16 @@ soak_s3() {
     heading "installing SeaweedFS from conda-forge"
     micromamba create -y -p "$REPO_ROOT/build/seaweedfs" --override-channels -c conda-forge seaweedfs
   fi
+  export PARLEY_WEED=$weed
+}
+soak_s3() {
+  require_seaweedfs
   build_targets release backup_s3_soak
-  PARLEY_WEED=$weed run_python_soak s3 "$@"
+  run_python_soak s3 "$@"
+}
+soak_file_store() {
+  require_seaweedfs
+  run_python_soak file_store "$@"
 }
 soak_ca_rotation() { run_python_soak ca_rotation "$@"; }
 soak_acme() { run_python_soak acme "$@"; }

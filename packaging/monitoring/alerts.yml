@@ -87,6 +87,11 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "Backups are failing. Run parley cluster doctor for the reason."}
+      - alert: ParleyFileStoreFails
+        expr: parley_file_store_failing == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot use the file store, so uploads and downloads fail. Run parley cluster doctor for the reason."}
       - alert: ParleyAcmeFails
         expr: >
           count((parley_acme_last_attempt_failed == 1 or parley_acme_certificate_expiry_timestamp_seconds == 0)

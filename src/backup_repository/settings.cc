@@ -7,7 +7,6 @@
 
 #include "backup_repository/format/object_codec.h"
 #include "backup_repository/store/folder_store.h"
-#include "backup_repository/store/s3_store.h"
 #include "base/os/read_file.h"
 #include "base/text/trim_and_split.h"
 
@@ -47,36 +46,6 @@ SettingResult<S3Credentials> load_s3_credentials(const std::string& path) {
   return *std::move(credentials);
 }
 
-SettingResult<S3Options> load_s3_options(const RepositorySettings& settings) {
-  const auto location = parse_s3_location(settings.location);
-  if (!location) {
-    return invalid_setting("backup-to", location.error());
-  }
-  const auto endpoint = parse_s3_endpoint(settings.s3_endpoint);
-  if (!endpoint) {
-    return invalid_setting("s3-endpoint", endpoint.error());
-  }
-  const auto region = parse_s3_region(settings.s3_region, *endpoint);
-  if (!region) {
-    return invalid_setting("s3-region", region.error());
-  }
-  const auto credentials = load_s3_credentials(settings.s3_credentials_file);
-  if (!credentials) {
-    return std::unexpected(credentials.error());
-  }
-  S3Options options{
-      .location = *location, .endpoint = *endpoint, .region = *region, .credentials = *credentials};
-  if (!settings.s3_ca_file.empty()) {
-    const auto pem = base::read_text_file(settings.s3_ca_file);
-    if (!pem || !pem->contains("-----BEGIN CERTIFICATE-----")) {
-      return invalid_setting("s3-ca",
-                             pem ? settings.s3_ca_file + " holds no certificate in PEM format" : pem.error());
-    }
-    options.trusted_cas_pem = *pem;
-  }
-  return options;
-}
-
 struct LoadedSettings {
   std::string secret;
   std::optional<S3Options> s3;  // Empty if the repository is in a folder and not in S3.
@@ -107,6 +76,36 @@ SettingResult<LoadedSettings> load_settings(const RepositorySettings& settings) 
 }
 
 }  // namespace
+
+std::expected<S3Options, SettingError> load_s3_options(const RepositorySettings& settings) {
+  const auto location = parse_s3_location(settings.location);
+  if (!location) {
+    return invalid_setting("backup-to", location.error());
+  }
+  const auto endpoint = parse_s3_endpoint(settings.s3_endpoint);
+  if (!endpoint) {
+    return invalid_setting("s3-endpoint", endpoint.error());
+  }
+  const auto region = parse_s3_region(settings.s3_region, *endpoint);
+  if (!region) {
+    return invalid_setting("s3-region", region.error());
+  }
+  const auto credentials = load_s3_credentials(settings.s3_credentials_file);
+  if (!credentials) {
+    return std::unexpected(credentials.error());
+  }
+  S3Options options{
+      .location = *location, .endpoint = *endpoint, .region = *region, .credentials = *credentials};
+  if (!settings.s3_ca_file.empty()) {
+    const auto pem = base::read_text_file(settings.s3_ca_file);
+    if (!pem || !pem->contains("-----BEGIN CERTIFICATE-----")) {
+      return invalid_setting("s3-ca",
+                             pem ? settings.s3_ca_file + " holds no certificate in PEM format" : pem.error());
+    }
+    options.trusted_cas_pem = *pem;
+  }
+  return options;
+}
 
 std::expected<std::string, SettingError> read_backup_key(const std::string& path) {
   constexpr std::size_t kMaxKeyFileBytes = std::size_t{1} << 20U;

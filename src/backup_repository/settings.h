@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "backup_repository/store/object_store.h"
+#include "backup_repository/store/s3_store.h"
 #include "outbound/sender.h"
 
 namespace parley::backup_repository {
@@ -39,6 +40,10 @@ using SettingLookup = std::function<std::string(std::string_view key)>;
 
 // Checks the settings and the files that they name, without contacting the location.
 [[nodiscard]] std::expected<void, SettingError> check_settings(const RepositorySettings& settings);
+
+// Parses an s3:// location and the s3-* settings, and reads the files that they name. An error in the
+// location has the key "backup-to".
+[[nodiscard]] std::expected<S3Options, SettingError> load_s3_options(const RepositorySettings& settings);
 
 // Returns true for an s3:// address or an existing folder, as opposed to a single backup file.
 [[nodiscard]] bool is_repository_location(const std::string& location);

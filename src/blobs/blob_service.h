@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "blobs/catch_up.h"
 #include "blobs/scrubber.h"
@@ -40,6 +41,8 @@ class BlobService {
   // rounds. If the deadline comes first, `done` receives their progress so far.
   void survey(const ScrubRequest& request, Time deadline, SurveyDone done);
   [[nodiscard]] Scrubber& scrubber() { return scrubber_; }
+  // Returns the sorted hashes of the blobs that this node's disk has in a bucket.
+  [[nodiscard]] std::vector<base::BlobHash> list_local(unsigned bucket) { return store_.list(bucket); }
   // Starts a catch-up, during which is_behind() returns true and the node does not report ready (see
   // CatchUp).
   void begin_catch_up();

@@ -49,10 +49,14 @@ struct TaskStates {
   bool is_restore_unconfirmed = false;
 };
 
+// The subject of the findings about the file store, which the operations layer produces.
+inline constexpr const char* kFileStoreSubject = "file-store";
+
 // Returns the findings about the tasks. A feature that the operator has not turned on causes no warning.
 [[nodiscard]] std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_unix_s);
 
-// Returns true for the subjects of the findings that diagnose_tasks() and diagnose_delivery() return.
+// Returns true for the subjects of the findings that diagnose_tasks() and diagnose_delivery() return, and for
+// kFileStoreSubject.
 [[nodiscard]] bool is_task_subject(std::string_view subject);
 
 // Returns true if the current phase of the CA rotation has lasted far longer than it does when all nodes are

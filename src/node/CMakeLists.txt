@@ -9,7 +9,8 @@ parley_library(parley_node
     core/core_loop.cc core/core_thread.cc core/heartbeat_reports.cc core/leader_history.cc
     core/maintenance_proposer.cc core/peer_directory.cc core/removal_tracker.cc core/status_reporter.cc
     core/write_batcher.cc
-    files/blob_membership.cc files/blob_readiness.cc files/blob_thread.cc
+    files/blob_membership.cc files/blob_placement.cc files/blob_readiness.cc files/blob_thread.cc
+    files/file_storage_record.cc
     log/cluster_clock.cc log/raft_log.cc log/timestamped_entry.cc
     membership/address_book.cc membership/bootstrapper.cc membership/duplicate_process_guard.cc
     membership/membership_manager.cc membership/peer_admission.cc membership/rollback_detector.cc

@@ -52,6 +52,7 @@ class RunningReplica final : public Replica {
   }
   void publish_typing(const TypingNotice& notice) override { components_.publish_typing(notice); }
   [[nodiscard]] BlobAccess& blobs() override { return components_.blobs(); }
+  [[nodiscard]] BlobRouter& blob_router() override { return components_.blobs(); }
   [[nodiscard]] DirectChannel* direct_channel() override { return &components_.direct_channel(); }
   void call_leader(CallToLeader call, ApiCallback done) override {
     components_.intake().call_leader(std::move(call), std::move(done));

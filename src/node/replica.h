@@ -17,6 +17,8 @@
 
 namespace parley::node {
 
+class BlobRouter;
+
 class Replica : public ChatNode {
  public:
   // Recovers the log and the state, and starts the node. `files` and `transport` must outlive the replica. On
@@ -32,6 +34,9 @@ class Replica : public ChatNode {
   // writes that were acknowledged before the call. Any thread may call this, but only one source may exist at
   // a time, and the source must be destroyed before the replica stops.
   [[nodiscard]] virtual backup::SourceResult open_backup_source(const std::stop_token& stop) = 0;
+
+  // Returns the same object as blobs(), with the methods through which a file store is added.
+  [[nodiscard]] virtual BlobRouter& blob_router() = 0;
 
   // Shuts down cleanly: hands over leadership, completes all pending requests, seals the log, and commits and
   // checkpoints the state. This takes well under two seconds.

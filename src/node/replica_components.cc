@@ -64,7 +64,7 @@ ReplicaComponents::ReplicaComponents(ChatNode& node, ReplicaOptions options, wal
                  [this](SnapshotFiles::Outcome outcome) { on_snapshot(std::move(outcome)); }),
       blobs_(node, transport, formats_, files, options_.data_folder, random_seed()),
       backups_(
-          node, blobs_, files, options_.data_folder, options_.sqlite_vfs,
+          node, blob_router_, files, options_.data_folder, options_.sqlite_vfs,
           [this](const std::string& file) { return apply_queue_.try_push(CopyState{kBackupCopyId, file}); }),
       call_server_(
           options_.limits.max_calls, options_.limits.max_call_bytes,

@@ -15,6 +15,7 @@
 #include "node/apply_thread.h"
 #include "node/core/core_inbox.h"
 #include "node/core/core_loop.h"
+#include "node/files/blob_router.h"
 #include "node/files/blob_thread.h"
 #include "node/marker_writer.h"
 #include "node/peer/online_presence.h"
@@ -60,7 +61,7 @@ class ReplicaComponents {
   [[nodiscard]] WatchHub& watch_hub() { return hub_; }
   // Returns null if search is disabled.
   [[nodiscard]] Searcher* searcher() { return searcher_ ? &*searcher_ : nullptr; }
-  [[nodiscard]] BlobAccess& blobs() { return blobs_; }
+  [[nodiscard]] BlobRouter& blobs() { return blob_router_; }
   [[nodiscard]] DirectChannel& direct_channel() { return direct_; }
   [[nodiscard]] BackupMaker& backups() { return backups_; }
   [[nodiscard]] ForwardedCallServer& call_server() { return call_server_; }
@@ -112,6 +113,7 @@ class ReplicaComponents {
   LogFetcher fetcher_;
   SnapshotThread snapshots_;
   BlobThread blobs_;
+  BlobRouter blob_router_{blobs_};
   BackupMaker backups_;
   ForwardedCallServer call_server_;
   ReplicaApplierPorts applier_ports_;

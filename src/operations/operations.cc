@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <future>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "operations/cluster/node_id_reservation.h"
 #include "operations/cluster/restore_guard.h"
 #include "operations/cluster/task_thread.h"
+#include "operations/file_storage.h"
 #include "operations/health/api_messages.h"
 #include "operations/health/health_checks.h"
 #include "operations/integrations.h"
@@ -73,6 +75,7 @@ class Operations::Parts final : public service::OperationsApi {
         chat_(replica, cluster_),
         concurrent_sender_(settings.outgoing, max_deliveries_in_flight() + TestPushSender::kMaxRunningTests),
         integrations_(cluster_, chat_, concurrent_sender_, integrations_settings(settings, keyring)),
+        files_(replica.blob_router(), cluster_, settings.file_store, settings.data_folder, settings.outgoing),
         sender_(std::move(settings.outgoing)),
         secrets_(cluster_, keyring),
         makes_backups_(settings.backups.has_value()),
@@ -88,7 +91,7 @@ class Operations::Parts final : public service::OperationsApi {
                  .keyring = keyring,
                  .accepts_plaintext = settings.accepts_plaintext,
                  .uses_acme = settings.acme.has_value()},
-                [this] { return integrations_.findings(); }) {
+                [this] { return collect_task_findings(); }) {
     if (settings.acme && keyring) {
       certificate_.emplace(*std::move(settings.acme), cluster_, secrets_, restore_guard_, *keyring, sender_);
     }
@@ -100,6 +103,7 @@ class Operations::Parts final : public service::OperationsApi {
   void start() {
     cluster_.start();
     integrations_.start();
+    files_.start();
     const std::scoped_lock lock(threads_mutex_);
     if (certificate_) {
       threads_.push_back(std::make_unique<TaskThread>("certificate", *certificate_));
@@ -121,11 +125,13 @@ class Operations::Parts final : public service::OperationsApi {
       thread->request_stop();
     }
     integrations_.request_stop();
+    files_.request_stop();
     // Ends the calls in which tasks and workers are blocked, so that the joins below are brief.
     cluster_.stop();
     health_workers_.stop();
     operator_workers_.stop();
     integrations_.stop();
+    files_.stop();
     // The callback of a test push responds to an API call, so it must run before the Service is destroyed.
     concurrent_sender_.shut_down();
     threads.clear();
@@ -200,6 +206,7 @@ class Operations::Parts final : public service::OperationsApi {
   [[nodiscard]] service::OperationsMetrics metrics() const override {
     service::OperationsMetrics metrics = monitor_.metrics();
     metrics.delivery = integrations_.metrics();
+    metrics.file_store = files_.metrics();
     return metrics;
   }
 
@@ -211,6 +218,16 @@ class Operations::Parts final : public service::OperationsApi {
       return std::unexpected(replaced.error());
     }
     return restore_guard_.confirm();
+  }
+
+  // Returns the findings about delivery and the file store. Both ask other nodes, so they run concurrently.
+  v1::GetHealthResponse collect_task_findings() {
+    auto file_store = std::async(std::launch::async, [this] { return files_.findings(); });
+    v1::GetHealthResponse response = integrations_.findings();
+    for (const health::Finding& finding : file_store.get()) {
+      *response.add_findings() = to_message(finding);
+    }
+    return response;
   }
 
   TaskSources task_sources() {
@@ -234,6 +251,7 @@ class Operations::Parts final : public service::OperationsApi {
   NodeChatAccess chat_;
   outbound::ConcurrentClient concurrent_sender_;
   Integrations integrations_;
+  FileStorage files_;
   outbound::Client sender_;
   SecretRecords secrets_;
   RestoreGuard restore_guard_{cluster_};

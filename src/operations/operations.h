@@ -1,8 +1,8 @@
 // Operations owns a node's background tasks. It uses them to implement the methods of OperationsService, and
 // to send pushes and webhook calls.
 //
-// Create it after the replica and before the Service, and destroy it after the Service. Only the thread that
-// created it may call start() and stop().
+// Create it after the replica and before the Service, and destroy it after the Service, once the replica has
+// stopped. Only the thread that created it may call start() and stop().
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include <string>
 
 #include "operations/backups/backup_settings.h"
+#include "operations/file_store/file_store_settings.h"
 #include "operations/public_certificate/settings.h"
 #include "outbound/client.h"
 #include "web_push/contact.h"
@@ -35,7 +36,8 @@ struct OperationsSettings {
   outbound::ClientOptions outgoing;
   // Empty if ACME is off. Ignored if the node runs without TLS.
   std::optional<PublicCertificateSettings> acme;
-  std::optional<BackupSettings> backups;  // Empty if this node makes no backups.
+  std::optional<BackupSettings> backups;        // Empty if this node makes no backups.
+  std::optional<FileStoreSettings> file_store;  // Empty if the settings name no file store.
   // The setting `backup-key-file`, or empty. It is set even if this node makes no backups, because the key
   // also recovers the keys for push and webhooks after a restore.
   std::string backup_key_file;

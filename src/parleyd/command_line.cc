@@ -23,6 +23,7 @@ constexpr const char* kNetworkGroup = "Network options";
 constexpr const char* kTlsGroup = "TLS options";
 constexpr const char* kOutgoingGroup = "Outgoing options";
 constexpr const char* kBackupGroup = "Backup options";
+constexpr const char* kFileStoreGroup = "File options";
 constexpr const char* kRecoveryGroup = "Recovery options";
 
 struct Flag {
@@ -99,6 +100,13 @@ constexpr Flag kFlags[] = {
      "An AWS credentials file (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)"},
     {kBackupGroup, "--s3-ca", "FILE",
      "Check the S3 server's certificate against the CAs in this PEM file (default: the system's CAs)"},
+
+    {kFileStoreGroup, "--file-store", "s3://BUCKET/PREFIX",
+     "Keep the contents of files in this location on the server of --s3-endpoint (default: off)"},
+    {kFileStoreGroup, "--keep-files", "store|nodes",
+     "With --file-store: move the files to this place once all nodes agree (default: store)"},
+    {kFileStoreGroup, "--file-cache", "SIZE",
+     "With --file-store: the most disk space for this node's cache, or 0 for none (default: 1GB)"},
 
     {kRecoveryGroup, "--restore", "FILE|DIR|s3://BUCKET/PREFIX",
      "Restore a backup (- for stdin) into an empty --data as a single-node cluster, and exit"},
@@ -177,7 +185,7 @@ std::expected<std::string, EarlyExit> last_value(const std::string& flag,
       return usage_error(repeated + "give it once, with commas between the " + items);
     }
   }
-  if (differs && (flag == "--advertise-http" || flag == "--backup-to")) {
+  if (differs && (flag == "--advertise-http" || flag == "--backup-to" || flag == "--file-store")) {
     return usage_error(repeated + "it accepts only one address");
   }
   // An empty value usually comes from an unset variable in a script. It must not be treated like an absent

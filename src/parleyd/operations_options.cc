@@ -1,8 +1,10 @@
 #include "parleyd/operations_options.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
+#include "args/value_parsers.h"
 #include "base/net/listen_address.h"
 #include "base/text/trim_and_split.h"
 #include "outbound/destination.h"
@@ -221,6 +223,54 @@ Parsed<void> fill_backups(const Settings& settings, Options& options) {
   return {};
 }
 
+// Checks the location in `file-store` and the s3-* settings, including the files that they name.
+Parsed<void> check_file_store_access(const Settings& settings,
+                                     const backup_repository::RepositorySettings& s3, Options& options) {
+  const auto loaded = backup_repository::load_s3_options(s3);
+  if (!loaded) {
+    const auto& [key, message] = loaded.error();
+    return setting_error(find_setting(settings, key == "backup-to" ? "file-store" : key), message);
+  }
+  const auto backups = backup_repository::parse_s3_location(options.restore_repository.location);
+  if (backups && backups->bucket == loaded->location.bucket &&
+      loaded->location.prefix.starts_with(backups->prefix)) {
+    return setting_error(find_setting(settings, "file-store"),
+                         "must not be inside backup-to; use another bucket or another prefix");
+  }
+  for (const std::string& path : {s3.s3_credentials_file, s3.s3_ca_file}) {
+    if (!path.empty() && std::ranges::count(options.operations_files, path) == 0) {
+      options.operations_files.push_back(path);
+    }
+  }
+  return {};
+}
+
+Parsed<void> fill_file_store(const Settings& settings, Options& options) {
+  const Setting location = find_setting(settings, "file-store");
+  const Setting place = find_setting(settings, "keep-files");
+  const Setting cache = find_setting(settings, "file-cache");
+  if (!place.text.empty() && place.text != "store" && place.text != "nodes") {
+    return setting_error(place, "expected store or nodes");
+  }
+  std::optional<std::uint64_t> cache_bytes;
+  if (!cache.text.empty()) {
+    if (const auto parsed = args::size_into(cache_bytes)(cache.text); !parsed) {
+      return setting_error(cache, parsed.error());
+    }
+  }
+  if (location.text.empty() || is_turned_off(location)) {
+    return place.text == "store" ? setting_error(place, "requires file-store, which says where the store is")
+                                 : Parsed<void>();
+  }
+  operations::FileStoreSettings store{
+      .s3 = options.restore_repository,
+      .place = place.text == "nodes" ? operations::FilePlace::nodes : operations::FilePlace::store};
+  store.s3.location = base::trimmed(location.text);
+  store.cache_bytes = cache_bytes.value_or(store.cache_bytes);
+  options.file_store = std::move(store);
+  return check_file_store_access(settings, options.file_store->s3, options);
+}
+
 }  // namespace
 
 Parsed<void> fill_operations_options(const Settings& settings, Options& options) {
@@ -236,7 +286,7 @@ Parsed<void> fill_operations_options(const Settings& settings, Options& options)
       (!options.restore_file.empty() || options.recover_alone || options.set_aside)) {
     return {};
   }
-  for (const auto fill : {fill_acme, fill_redirect, fill_backups, fill_delivery}) {
+  for (const auto fill : {fill_acme, fill_redirect, fill_backups, fill_file_store, fill_delivery}) {
     if (auto filled = fill(settings, options); !filled) {
       return filled;
     }

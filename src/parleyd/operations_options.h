@@ -1,5 +1,5 @@
 // Validates the settings of a node's background work: automatic certificates, the redirect port, outgoing
-// requests, push and scheduled backups.
+// requests, push, scheduled backups and the file store.
 #pragma once
 
 #include "parleyd/options.h"

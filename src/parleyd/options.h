@@ -15,6 +15,7 @@
 #include "base/net/ip_network.h"
 #include "base/net/web_address.h"
 #include "operations/backups/backup_settings.h"
+#include "operations/file_store/file_store_settings.h"
 #include "operations/public_certificate/settings.h"
 #include "outbound/client.h"
 #include "parleyd/command_line.h"
@@ -60,6 +61,7 @@ struct Options {
   // `push-contact`, `acme-email` and `advertise-http`, if there is one.
   std::optional<web_push::Contact> push_contact;
   std::optional<operations::BackupSettings> backups;
+  std::optional<operations::FileStoreSettings> file_store;
   // The paths of the files that the ACME, outgoing and backup settings refer to, such as `acme-ca`. `parleyd
   // check-config` verifies that the user as whom the service runs can read them.
   std::vector<std::string> operations_files;

@@ -55,11 +55,19 @@ struct OperationsMetrics {
     std::int64_t expires_unix_s = 0;
     bool has_last_attempt_failed = false;
   };
+  struct FileStore {
+    bool is_relied_on = false;  // Downloads depend on the store.
+    bool is_failing = false;    // This node cannot use the store, although the cluster needs it.
+    bool is_moving = false;
+    double copied_ratio = 0;  // The share of the chunks that the running move has copied.
+    std::uint64_t cache_bytes = 0;
+  };
   std::optional<Backups> backups;                       // Empty if no backups are scheduled.
   std::optional<PublicCertificate> public_certificate;  // Empty if this node does not use ACME.
   bool is_restore_unconfirmed = false;
   bool is_ca_rotating = false;
   DeliveryMetrics delivery;
+  FileStore file_store;
 };
 
 class OperationsApi {

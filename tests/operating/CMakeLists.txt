@@ -35,3 +35,10 @@ register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 
 parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
 add_dependencies(tls_suite parley_exit_preload)
+
+add_custom_target(file_store_suite)
+add_dependencies(file_store_suite parley parleyd)
+parley_register_test(file_store_suite
+  COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
+    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/file_store/file_store_suite.py
+  LABELS process TIMEOUT 400)

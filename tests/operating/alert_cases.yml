@@ -35,6 +35,17 @@ tests:
         eval_time: 4h30m
         exp_samples: [{labels: '{alertname="ParleyBackupIsOld"}', value: 1}]
 
+  - name: the file store fails briefly, and later for good
+    interval: 1m
+    input_series:
+      - {series: 'parley_writable{instance="a"}', values: 1x30}
+      - {series: 'parley_file_store_failing{instance="a"}', values: 1x2 0x9 1x17}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 6m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="ParleyFileStoreFails"}', value: 1}]
+
   - name: a certificate that lasts five hours is not renewed
     interval: 5m
     input_series:

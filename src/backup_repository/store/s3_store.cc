@@ -61,6 +61,12 @@ std::chrono::milliseconds requested_retry_delay(const outbound::Result& result) 
   return std::chrono::seconds(std::min(parse_decimal<unsigned>(header).value_or(0), kLongestDelay_s));
 }
 
+std::chrono::milliseconds time_until(const std::optional<std::chrono::steady_clock::time_point>& deadline) {
+  return deadline
+             ? std::chrono::floor<std::chrono::milliseconds>(*deadline - std::chrono::steady_clock::now())
+             : std::chrono::milliseconds::max();
+}
+
 // Returns false if a stop was requested first.
 bool sleep_before_retry(std::chrono::milliseconds delay, const std::stop_token& stop) {
   std::mutex mutex;
@@ -176,15 +182,24 @@ std::string S3Store::object_target(const std::string& name) const {
   return "/" + encode_for_signature(options_.location.prefix + name, "/");
 }
 
-Result<std::string> S3Store::send(const outbound::Request& request, const std::string& name,
+Result<std::string> S3Store::send(outbound::Request request, const std::string& name,
                                   const std::stop_token& stop) {
-  outbound::Result result = sender_.send(request, stop);
+  const auto send_once = [&] {
+    request.timeout =
+        std::clamp(time_until(options_.deadline), std::chrono::milliseconds(1), request.timeout);
+    return sender_.send(request, stop);
+  };
+  outbound::Result result = send_once();
   std::chrono::milliseconds delay = options_.first_retry_delay;
   for (int attempt = 1; is_worth_retrying(result, attempt); ++attempt, delay *= 3) {
-    if (!sleep_before_retry(std::max(delay, requested_retry_delay(result)), stop)) {
+    const std::chrono::milliseconds pause = std::max(delay, requested_retry_delay(result));
+    if (pause >= time_until(options_.deadline)) {
+      break;
+    }
+    if (!sleep_before_retry(pause, stop)) {
       return interrupted();
     }
-    result = sender_.send(request, stop);
+    result = send_once();
   }
   if (!result) {
     return std::unexpected(explain_failure(result.error(), location() + "/" + name));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,6 +21,8 @@ struct S3Options {
   S3Credentials credentials;
   std::string trusted_cas_pem;                       // If empty, the system's CAs are trusted.
   std::chrono::milliseconds first_retry_delay{250};  // Each further delay is three times as long.
+  // If set, every request and retry ends by this time.
+  std::optional<std::chrono::steady_clock::time_point> deadline;
 };
 
 class S3Store final : public ObjectStore {
@@ -41,7 +44,7 @@ class S3Store final : public ObjectStore {
   [[nodiscard]] std::string object_target(const std::string& name) const;
   // Sends the request, and returns the body of the response if it succeeded. `name` identifies the object in
   // error messages.
-  [[nodiscard]] Result<std::string> send(const outbound::Request& request, const std::string& name,
+  [[nodiscard]] Result<std::string> send(outbound::Request request, const std::string& name,
                                          const std::stop_token& stop);
   [[nodiscard]] Error explain_response(const outbound::Response& response, const std::string& name) const;
 

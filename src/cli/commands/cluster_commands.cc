@@ -361,6 +361,7 @@ void add_cluster_commands(Command& program) {
   add_invite_command(cluster);
   add_doctor_command(cluster);
   add_may_restart_command(cluster);
+  add_file_store_command(cluster);
   add_backup_command(cluster);
   add_scheduled_backup_commands(cluster);
   add_tls_commands(cluster);

@@ -1,16 +1,19 @@
 // The `cluster doctor` command: probes the ports, /metrics and /readyz of all nodes in parallel, which needs
 // no login, and prints the resulting diagnosis. The findings about background tasks come from the local node.
+// The `cluster file-store` command prints only that node's findings about the file store.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <future>
 #include <memory>
+#include <thread>
 
 #include "base/limits.h"
 #include "base/net/web_address.h"
 #include "base/os/read_file.h"
 #include "base/text/terminal_escaping.h"
+#include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
 #include "cli/context/node_settings.h"
@@ -87,6 +90,12 @@ std::optional<bool> has_admin(client::AdminClient& node, std::chrono::millisecon
   return found;
 }
 
+Finding to_finding(const v1::Finding& finding) {
+  const Health unless_ok = finding.severity() == v1::SEVERITY_ERROR ? Health::wrong : Health::warning;
+  return {finding.subject(), finding.severity() == v1::SEVERITY_OK ? Health::ok : unless_ok,
+          finding.description(), finding.remedy()};
+}
+
 // Returns the local node's findings about its background tasks, such as ordering certificates and making
 // backups. A node of an older release runs no such tasks, and so has no findings.
 std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
@@ -103,9 +112,7 @@ std::vector<Finding> fetch_task_findings(const CliContext& context, client::Admi
   }
   for (const v1::Finding& finding : response->findings()) {
     if (health::is_task_subject(finding.subject())) {
-      const Health unless_ok = finding.severity() == v1::SEVERITY_ERROR ? Health::wrong : Health::warning;
-      findings.push_back({finding.subject(), finding.severity() == v1::SEVERITY_OK ? Health::ok : unless_ok,
-                          finding.description(), finding.remedy()});
+      findings.push_back(to_finding(finding));
     }
   }
   return findings;
@@ -162,6 +169,60 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   return code;
 }
 
+// The first finding says where the files are.
+base::Result<std::vector<Finding>> fetch_file_store_findings(client::AdminClient& node,
+                                                             const client::AdminCallOptions& call) {
+  const auto response = node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);
+  if (!response) {
+    return std::unexpected(response.error());
+  }
+  if (response->nodes().empty()) {
+    return std::unexpected(
+        base::refused(base::Code::unavailable, "NOT_FOUNDED", "this node has not joined a cluster yet"));
+  }
+  std::vector<Finding> findings;
+  for (const v1::Finding& finding : response->findings()) {
+    if (finding.subject() == health::kFileStoreSubject) {
+      findings.push_back(to_finding(finding));
+    }
+  }
+  if (findings.empty()) {
+    findings.push_back({health::kFileStoreSubject, Health::ok, "files are kept on the nodes"});
+  }
+  return findings;
+}
+
+struct FileStoreArgs {
+  std::string data;
+  bool wait = false;
+};
+
+ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
+  auto admin = connect_to_local_node(context, args.data);
+  if (!admin) {
+    return admin.error();
+  }
+  Progress progress("checking the file store");
+  const client::AdminCallOptions call{.timeout = context.timeout(),
+                                      .stop = context.call_options(progress).stop};
+  auto findings = fetch_file_store_findings(*admin, call);
+  while (args.wait && findings && findings->front().health != Health::ok) {
+    // The last finding is a problem that holds up the move, if there is one.
+    progress.set_text(base::escape_line(findings->back().description));
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+    findings = fetch_file_store_findings(*admin, call);
+  }
+  progress.end();
+  if (!findings) {
+    return context.fail(findings.error());
+  }
+  for (const Finding& finding : *findings) {
+    print_finding(finding, context.json());
+  }
+  return std::ranges::count(*findings, Health::wrong, &Finding::health) > 0 ? ExitCode::refused
+                                                                            : ExitCode::done;
+}
+
 // Returns a parser that reads the named settings file, and stores the data folder that the file names.
 ValueParser configured_data_folder_into(std::string& into) {
   return [&into](const std::string& file) -> ParseStatus {
@@ -194,6 +255,19 @@ void add_doctor_command(Command& cluster) {
                       .parse = configured_data_folder_into(*data),
                       .excludes = "--data"}};
   set_handler(command, [data](CliContext& context) { return run_doctor(context, *data); });
+}
+
+void add_file_store_command(Command& cluster) {
+  const auto args = std::make_shared<FileStoreArgs>();
+  Command& command = add_command(cluster, "file-store",
+                                 "Show where the contents of files are kept, and how far a move has come",
+                                 "parley cluster file-store --wait");
+  command.options = {data_option(args->data),
+                     {.name = "--wait",
+                      .value_name = {},
+                      .help = "Wait until the files are where the nodes' settings ask for them",
+                      .parse = flag_into(args->wait)}};
+  set_handler(command, [args](CliContext& context) { return show_file_store(context, *args); });
 }
 
 }  // namespace parley::cli

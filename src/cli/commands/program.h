@@ -38,6 +38,7 @@ void add_admin_push_command(Command& admin, const std::string& data);
 void add_rate_limits_command(Command& admin, const std::string& data);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
+void add_file_store_command(Command& cluster);
 void add_may_restart_command(Command& cluster);
 void add_invite_command(Command& cluster);
 void add_backup_command(Command& cluster);

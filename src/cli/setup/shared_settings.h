@@ -14,7 +14,8 @@ namespace parley::cli::setup {
 
 inline constexpr std::array kSharedKeys = {"advertise-http", "proxies",        "acme",      "acme-email",
                                            "outgoing-proxy", "outgoing-allow", "backup-to", "backup-every",
-                                           "backup-keep",    "s3-endpoint",    "s3-region", "push-contact"};
+                                           "backup-keep",    "s3-endpoint",    "s3-region", "push-contact",
+                                           "file-store",     "keep-files"};
 
 // A shared setting whose value is the path of a file. The file's contents are shared instead of the path.
 struct SharedFile {

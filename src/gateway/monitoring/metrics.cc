@@ -214,6 +214,17 @@ void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& task
             tasks.is_restore_unconfirmed ? 1 : 0);
   out.gauge("parley_ca_rotation_in_progress", "1 while the cluster's CA is being rotated.",
             tasks.is_ca_rotating ? 1 : 0);
+  const service::OperationsMetrics::FileStore& store = tasks.file_store;
+  out.gauge("parley_file_store_in_use", "1 if downloads depend on the file store.",
+            store.is_relied_on ? 1 : 0);
+  out.gauge("parley_file_store_failing",
+            "1 if the cluster needs the file store, and this node cannot use it.", store.is_failing ? 1 : 0);
+  out.gauge("parley_file_move_in_progress", "1 while files are moving to or from the file store.",
+            store.is_moving ? 1 : 0);
+  out.gauge("parley_file_move_copied_ratio",
+            "Share of the file chunks that the running move has copied, from 0 to 1.", store.copied_ratio);
+  out.gauge("parley_file_cache_bytes", "Disk space that this node's cache of the file store uses.",
+            static_cast<double>(store.cache_bytes));
 }
 
 void add_delivery_metrics(MetricSamples& out, const service::DeliveryMetrics& delivery) {

@@ -119,7 +119,7 @@ blobs::Time BlobThread::step() {
 void BlobThread::fill_status(NodeStatus& status) const {
   status.blob_state = readiness_.state(status.as_of.age_ms);
   status.missing_blobs = missing_blobs_;
-  status.is_blob_disk_full = is_disk_full_;
+  status.is_blob_disk_full = is_disk_full_ && placement_.stores_uploads();
 }
 
 void BlobThread::post(Task task) { std::ignore = tasks_.try_push(std::move(task)); }
@@ -134,6 +134,7 @@ void BlobThread::post_call(const std::shared_ptr<Permits>& permits, auto done, a
 
 void BlobThread::put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) {
   post_call(put_permits_, std::move(done), [this, blob = std::move(blob), deadline](blobs::PutDone respond) {
+    placement_.forget_count();
     service_->put(blob, deadline, std::move(respond));
   });
 }
@@ -189,6 +190,17 @@ void BlobThread::on_blobs_changed(base::Position position) {
   if (!is_change_queued_.exchange(true)) {
     post([this] {
       is_change_queued_ = false;
+      if (placement_.needs_rounds()) {
+        service_->scrubber().schedule_round();
+      }
+    });
+  }
+}
+
+void BlobThread::schedule_round() {
+  if (!is_round_queued_.exchange(true)) {
+    post([this] {
+      is_round_queued_ = false;
       service_->scrubber().schedule_round();
     });
   }
@@ -236,14 +248,12 @@ void BlobThread::flush_transport() {
 }
 
 void BlobThread::read_referenced_blobs(unsigned first_bucket) {
-  node_.read(ReadMode::linearizable, now() + std::chrono::milliseconds(base::kDefaultDeadline_ms),
-             [this, first_bucket](const base::Result<chat::Reader*>& reader, const AsOf&) {
-               auto referenced =
-                   reader ? (*reader)->referenced_blobs(first_bucket) : std::unexpected(reader.error());
-               post([this, referenced = referenced ? std::optional(*std::move(referenced)) : std::nullopt] {
-                 service_->scrubber().on_referenced_blobs(referenced);
-               });
-             });
+  node_.read(
+      ReadMode::linearizable, now() + std::chrono::milliseconds(base::kDefaultDeadline_ms),
+      [this, first_bucket](const base::Result<chat::Reader*>& reader, const AsOf&) {
+        auto read = reader ? read_chunk_range(**reader, first_bucket) : std::unexpected(reader.error());
+        post([this, range = std::move(read)]() mutable { placement_.on_range(std::move(range), *service_); });
+      });
 }
 
 void BlobThread::warn(const std::string& message) {

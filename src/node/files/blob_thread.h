@@ -11,6 +11,7 @@
 #include "base/threads/bounded_queue.h"
 #include "blobs/blob_service.h"
 #include "node/files/blob_disk_pool.h"
+#include "node/files/blob_placement.h"
 #include "node/files/blob_readiness.h"
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
@@ -36,6 +37,8 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   // Reports that the set of blobs that the state refers to may have changed, as of `position`.
   void on_blobs_changed(base::Position position);
   void on_link_changed();
+  void schedule_round();
+  [[nodiscard]] BlobPlacement& placement() { return placement_; }
   // Passes the node's status to BlobReadiness::observe(), and wakes the blob thread if that requests a
   // catch-up.
   void on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
@@ -81,7 +84,9 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   std::atomic<bool> is_link_change_queued_{false};
   std::atomic<std::uint64_t> missing_blobs_{0};
   std::atomic<bool> is_disk_full_{false};
+  std::atomic<bool> is_round_queued_{false};
   BlobReadiness readiness_;
+  BlobPlacement placement_{[this](Task task) { post(std::move(task)); }};
   base::BoundedQueue<Task> tasks_;
   const blobs::BlobFiles blob_files_;
   BlobDiskPool read_pool_;

@@ -50,7 +50,7 @@ backup::Status pack_backup(backup::Source& source, const std::function<backup::S
 
 }  // namespace
 
-BackupMaker::BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, std::string folder,
+BackupMaker::BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
                          std::string sqlite_vfs, std::function<bool(const std::string&)> copy_state)
     : node_(node),
       blobs_(blobs),

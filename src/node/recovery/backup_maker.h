@@ -16,7 +16,7 @@
 
 #include "backup/backup_source.h"
 #include "node/api/chat_node.h"
-#include "node/files/blob_thread.h"
+#include "node/files/blob_router.h"
 #include "node/storage/snapshot_job.h"
 #include "wal/file_system.h"
 
@@ -26,7 +26,7 @@ class BackupMaker {
  public:
   // `copy_state` starts copying the state to `file` in the data folder, with the id kBackupCopyId. If it
   // returns true, on_copied() is called when the copy ends.
-  BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, std::string folder,
+  BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
               std::string sqlite_vfs, std::function<bool(const std::string& file)> copy_state);
 
   // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
@@ -52,7 +52,7 @@ class BackupMaker {
   void count_open_copies(int change);
 
   ChatNode& node_;
-  BlobThread& blobs_;
+  BlobRouter& blobs_;
   wal::FileSystem& files_;
   const std::string folder_;
   const std::string sqlite_vfs_;

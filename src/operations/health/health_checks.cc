@@ -61,20 +61,20 @@ health::TaskStates to_task_states(const TaskSample& sample) {
 }  // namespace
 
 HealthChecks::HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local,
-                           std::function<v1::GetHealthResponse()> ask_for_delivery_findings)
+                           std::function<v1::GetHealthResponse()> ask_for_task_findings)
     : cluster_(cluster),
       tasks_(tasks),
       data_option_(data_option_for(local.data_folder)),
       reports_(cluster, std::move(local)),
-      ask_for_delivery_findings_(std::move(ask_for_delivery_findings)) {}
+      ask_for_task_findings_(std::move(ask_for_task_findings)) {}
 
 HealthChecks::PeerReports HealthChecks::recent_reports(const node::NodeStatus& status) {
   const std::scoped_lock lock(cache_mutex_);
   if (std::chrono::steady_clock::now() >= cache_expires_at_) {
-    auto delivery = std::async(std::launch::async, [this] {
-      return ask_for_delivery_findings_ ? ask_for_delivery_findings_() : v1::GetHealthResponse();
+    auto tasks = std::async(std::launch::async, [this] {
+      return ask_for_task_findings_ ? ask_for_task_findings_() : v1::GetHealthResponse();
     });
-    cached_reports_ = {.nodes = reports_.collect(status), .delivery = delivery.get()};
+    cached_reports_ = {.nodes = reports_.collect(status), .tasks = tasks.get()};
     cache_expires_at_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   }
   return cached_reports_;
@@ -98,7 +98,7 @@ v1::GetHealthResponse HealthChecks::get_health() {
   for (const health::Finding& finding : findings) {
     *response.add_findings() = to_message(finding);
   }
-  response.mutable_findings()->MergeFrom(reports.delivery.findings());
+  response.mutable_findings()->MergeFrom(reports.tasks.findings());
   for (v1::Finding& finding : *response.mutable_findings()) {
     if (finding.command().starts_with("parley ")) {
       finding.mutable_command()->append(to_valid_utf8(data_option_));

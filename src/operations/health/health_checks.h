@@ -18,9 +18,10 @@ class HealthChecks {
  public:
   // Registers the handler that answers other nodes' requests for this node's health report. ClusterAccess
   // requires all handlers to be set before the background tasks start, so construct this object before then.
-  // `ask_for_delivery_findings` returns a response that holds only the findings about push and webhooks.
+  // `ask_for_task_findings` returns a response that holds only the findings about push, webhooks and the
+  // file store.
   HealthChecks(ClusterAccess& cluster, TaskMonitor& tasks, LocalNode local,
-               std::function<v1::GetHealthResponse()> ask_for_delivery_findings = {});
+               std::function<v1::GetHealthResponse()> ask_for_task_findings = {});
 
   [[nodiscard]] v1::GetHealthResponse get_health();
   [[nodiscard]] v1::CheckRestartResponse check_restart();
@@ -29,7 +30,7 @@ class HealthChecks {
   // The parts of a response that come from other nodes.
   struct PeerReports {
     std::vector<health::NodeObservation> nodes;
-    v1::GetHealthResponse delivery;
+    v1::GetHealthResponse tasks;
   };
 
   // Returns reports that are at most a second old. However many admins ask, the peers therefore get at most
@@ -42,7 +43,7 @@ class HealthChecks {
   // node's data folder by itself.
   const std::string data_option_;
   NodeReports reports_;
-  const std::function<v1::GetHealthResponse()> ask_for_delivery_findings_;
+  const std::function<v1::GetHealthResponse()> ask_for_task_findings_;
   std::mutex cache_mutex_;
   PeerReports cached_reports_;
   std::chrono::steady_clock::time_point cache_expires_at_;

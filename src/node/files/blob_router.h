@@ -1,0 +1,54 @@
+// BlobRouter is the BlobAccess that the service and backups use. It passes each call to the ExternalStore if
+// one is attached, and otherwise to the blob thread. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "node/files/blob_thread.h"
+
+namespace parley::node {
+
+class BlobRouter final : public BlobAccess {
+ public:
+  explicit BlobRouter(BlobThread& local) : local_(local) {}
+
+  void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) override {
+    target().put(std::move(blob), deadline, std::move(done));
+  }
+  void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) override {
+    target().get(hash, deadline, std::move(done));
+  }
+  void survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) override {
+    target().survey(verify_position, deadline, std::move(done));
+  }
+
+  // `store` must exist until the replica has stopped.
+  void attach(ExternalStore& store) { local_.placement().attach(&store); }
+  // The blobs on the nodes' own disks.
+  [[nodiscard]] BlobAccess& local() { return local_; }
+  // Call this when the file storage record has changed, so that the node fetches or deletes blobs to match.
+  void on_record_changed() { local_.schedule_round(); }
+  // See BlobPlacement::surplus_blobs().
+  [[nodiscard]] std::optional<std::uint64_t> surplus_blobs() const {
+    return local_.placement().surplus_blobs();
+  }
+
+  // A backup pauses deletion, because its copy of the state may refer to chunks of deleted files.
+  void pause_deletion(bool is_paused) {
+    local_.placement().set_backup_open(is_paused);
+    local_.pause_deletion(is_paused);
+  }
+  [[nodiscard]] bool is_deletion_paused() const { return local_.placement().is_backup_open(); }
+
+ private:
+  [[nodiscard]] BlobAccess& target() {
+    BlobAccess* const external = local_.placement().external();
+    return external != nullptr ? *external : local();
+  }
+
+  BlobThread& local_;
+};
+
+}  // namespace parley::node

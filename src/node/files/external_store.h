@@ -1,0 +1,24 @@
+// ExternalStore is the interface through which the operations layer adds a file store to a node. As a
+// BlobAccess, it receives all of the node's blob calls, and passes those that concern the nodes' own disks
+// back to BlobRouter::local(). Thread-safe. No method blocks.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "node/api/chat_node.h"
+#include "node/files/file_storage_record.h"
+
+namespace parley::node {
+
+using SecureDone = std::move_only_function<void(std::vector<base::BlobHash> secured)>;
+
+class ExternalStore : public BlobAccess {
+ public:
+  // Makes sure that the store has these chunks, which are on this node's disk, and to which the state
+  // referred in the read snapshot of `view`. Calls `done` exactly once, with the sorted hashes of the chunks
+  // whose local copies may be deleted.
+  virtual void secure(FileStorageView view, std::vector<base::BlobHash> hashes, SecureDone done) = 0;
+};
+
+}  // namespace parley::node

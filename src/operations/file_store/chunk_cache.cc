@@ -1,0 +1,114 @@
+#include "operations/file_store/chunk_cache.h"
+
+#include <fcntl.h>
+#include <spdlog/spdlog.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <system_error>
+#include <utility>
+
+#include "blobs/store.h"
+
+namespace parley::operations {
+namespace {
+
+// A chunk takes at least this much of the ring, which limits the index in memory to 1% of the cache's size.
+constexpr std::uint64_t kMinExtentBytes = 16UL * 1024;
+
+int create_nameless_file(const std::string& folder) {
+  std::string path = folder + "/file-cache-XXXXXX";
+  const int fd = ::mkostemp(path.data(), O_CLOEXEC);
+  if (fd < 0) {
+    spdlog::warn("cannot create the cache of the file store in {}: {}", folder,
+                 std::generic_category().message(errno));
+  } else {
+    ::unlink(path.c_str());
+  }
+  return fd;
+}
+
+}  // namespace
+
+ChunkCache::ChunkCache(const std::string& folder, std::uint64_t max_bytes)
+    : file_(create_nameless_file(folder)), max_bytes_(max_bytes) {}
+
+bool ChunkCache::contains(const base::BlobHash& hash) const {
+  const std::scoped_lock lock(mutex_);
+  return extents_.contains(hash);
+}
+
+base::Payload ChunkCache::get(const base::BlobHash& hash) {
+  std::unique_lock lock(mutex_);
+  const auto found = extents_.find(hash);
+  if (found == extents_.end()) {
+    return {};
+  }
+  const Extent extent = found->second;
+  lock.unlock();
+  std::string bytes(extent.size_bytes, '\0');
+  const bool is_read =
+      ::pread(file_.fd(), bytes.data(), bytes.size(), static_cast<off_t>(extent.offset_bytes)) > 0;
+  if (blobs::Blob blob{hash, base::Payload(std::move(bytes))}; is_read && blobs::is_intact(blob)) {
+    return blob.data;
+  }
+  lock.lock();
+  erase(hash);
+  return {};
+}
+
+void ChunkCache::put(const blobs::Blob& blob) {
+  const std::string_view bytes = blob.data.view();
+  const std::uint64_t extent_bytes = std::max<std::uint64_t>(bytes.size(), kMinExtentBytes);
+  const bool may_grow = has_disk_space();
+  std::unique_lock lock(mutex_);
+  const std::uint64_t ring_bytes = may_grow ? max_bytes_ : file_bytes_.load();
+  if (extent_bytes > ring_bytes || extents_.contains(blob.hash)) {
+    return;
+  }
+  const std::uint64_t offset_bytes = next_offset_bytes_ + extent_bytes > ring_bytes ? 0 : next_offset_bytes_;
+  next_offset_bytes_ = offset_bytes + extent_bytes;
+  file_bytes_ = std::max(file_bytes_.load(), next_offset_bytes_);
+  evict_range(offset_bytes, next_offset_bytes_);
+  // The lock is released for the write, because the network thread calls contains().
+  lock.unlock();
+  if (::pwrite(file_.fd(), bytes.data(), bytes.size(), static_cast<off_t>(offset_bytes)) !=
+      std::ssize(bytes)) {
+    return;
+  }
+  lock.lock();
+  erase(blob.hash);
+  evict_range(offset_bytes, offset_bytes + extent_bytes);
+  extents_[blob.hash] = {offset_bytes, bytes.size()};
+  hashes_by_offset_[offset_bytes] = blob.hash;
+}
+
+// The cache grows only while the disk has more free space than the reserve that blobs leave for messages.
+bool ChunkCache::has_disk_space() const {
+  struct ::statvfs disk{};
+  if (::fstatvfs(file_.fd(), &disk) != 0) {
+    return false;
+  }
+  const std::uint64_t reserve_bytes =
+      std::min<std::uint64_t>(3ULL << 30U, (256U << 20U) + disk.f_blocks * disk.f_frsize / 10);
+  return disk.f_blocks == 0 || disk.f_bavail * disk.f_frsize > reserve_bytes;
+}
+
+// Writes are sequential, so an extent that begins before the range has been evicted by an earlier write.
+void ChunkCache::evict_range(std::uint64_t first_byte, std::uint64_t end_byte) {
+  for (auto at = hashes_by_offset_.lower_bound(first_byte);
+       at != hashes_by_offset_.end() && at->first < end_byte; at = hashes_by_offset_.erase(at)) {
+    extents_.erase(at->second);
+  }
+}
+
+void ChunkCache::erase(const base::BlobHash& hash) {
+  if (const auto extent = extents_.extract(hash)) {
+    hashes_by_offset_.erase(extent.mapped().offset_bytes);
+  }
+}
+
+}  // namespace parley::operations

@@ -1,0 +1,45 @@
+// FileCluster is what the file store's algorithms need from their cluster: the state, the other members, and
+// the blobs on the nodes' disks. They depend only on this interface and on an ObjectStore, so a test can run
+// them in a simulation. Thread-safe. The methods block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "node/api/chat_node.h"
+#include "node/files/file_storage_record.h"
+#include "operations/file_store/member_report.h"
+
+namespace parley::operations {
+
+class FileCluster {
+ public:
+  using Job = std::function<base::Result<void>(std::size_t index)>;
+
+  virtual ~FileCluster() = default;
+
+  [[nodiscard]] virtual bool is_leader() = 0;
+  [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
+  // See RestoreGuard::may_act().
+  [[nodiscard]] virtual bool may_act() = 0;
+
+  [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;
+  // A linearizable read of the chunks from `first_bucket` on, as far as one query goes.
+  [[nodiscard]] virtual base::Result<node::ChunkRange> read_range(unsigned first_bucket) = 0;
+  // Stores `view.record` if the stored record still has `view.version`.
+  [[nodiscard]] virtual base::Result<void> write(const node::FileStorageView& view) = 0;
+  // Sends `request` to all members, including this node (see kFileStoreTopic).
+  [[nodiscard]] virtual MemberReports ask_members(const std::string& request) = 0;
+
+  // These three methods correspond to those of node::BlobAccess, for the nodes' own disks.
+  [[nodiscard]] virtual base::Result<void> put_on_nodes(const blobs::Blob& blob) = 0;
+  [[nodiscard]] virtual base::Result<base::Payload> get_from_nodes(const base::BlobHash& hash) = 0;
+  [[nodiscard]] virtual base::Result<blobs::ScrubReports> survey_nodes() = 0;
+
+  // Calls `job` with each number below `count`, possibly concurrently, and stops after an error.
+  [[nodiscard]] virtual base::Result<void> run_jobs(std::size_t count, const Job& job) = 0;
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,288 @@
+#include "operations/file_store/file_mover.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <iterator>
+
+#include "operations/cluster/cluster_access.h"
+
+namespace parley::operations {
+namespace {
+
+using node::FilePhase;
+
+// The value of the cursor after the last chunk of a bucket.
+base::BlobHash end_of_bucket(unsigned bucket) {
+  base::BlobHash hash;
+  hash.bytes.fill(0xff);
+  hash.bytes.front() = static_cast<std::uint8_t>(bucket);
+  return hash;
+}
+
+bool has_copied_all(const node::FileStorageRecord& record) {
+  return record.copied_through == end_of_bucket(base::kBucketCount - 1);
+}
+
+bool all_report(const MemberReports& reports, const auto& condition) {
+  return !reports.empty() && std::ranges::all_of(reports, [&condition](const auto& member) {
+    return member.second && condition(*member.second);
+  });
+}
+
+bool all_ask_for(FilePlace place, const MemberReports& reports) {
+  return all_report(reports, [place](const MemberReport& report) { return report.place == place; });
+}
+
+base::Error move_error(std::string message) {
+  return base::refused(base::Code::failed_precondition, "MOVE_BLOCKED", std::move(message));
+}
+
+// Whether an object may be deleted. `objects` is the listing of its bucket.
+bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
+               const node::ChunkRange& range) {
+  if (range.view.record.phase == FilePhase::emptying) {
+    // Any later move sets the fence to this position or a higher one before it writes an object.
+    return object.position <= range.view.position;
+  }
+  // The upload that wrote this object had its hash in the log before the fence, and so before the read.
+  return object.position <= range.view.record.deletion_fence &&
+         (newest_object(objects, object.hash) != object ||
+          !std::ranges::binary_search(range.referenced.blobs, object.hash, {}, &base::ReferencedBlob::hash));
+}
+
+}  // namespace
+
+std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
+  const Step next = cluster_.is_leader() && cluster_.may_act() ? step() : Next::later;
+  const bool has_failed = !next && next.error().reason != kRecordChanged && !stop.stop_requested();
+  const std::string message = has_failed ? next.error().message : "";
+  const std::scoped_lock lock(mutex_);
+  if (has_failed && problem_.empty()) {
+    spdlog::warn("the work on the file store is held up, and will be retried: {}", message);
+  }
+  problem_ = message;
+  return std::chrono::seconds(!next ? 3 : *next == Next::later ? 1 : 0);
+}
+
+std::string FileMover::problem() const {
+  const std::scoped_lock lock(mutex_);
+  return problem_;
+}
+
+FileMover::Step FileMover::step() {
+  const auto view = cluster_.read_view(node::ReadMode::linearizable);
+  if (!view) {
+    return std::unexpected(view.error());
+  }
+  if (std::exchange(deletion_version_, view->version) != view->version) {
+    next_bucket_ = 0;
+  }
+  const MemberReports reports = cluster_.ask_members({});
+  switch (view->record.phase) {
+    case FilePhase::on_nodes:
+      return all_ask_for(FilePlace::store, reports) ? begin_move_out(*view) : Next::later;
+    case FilePhase::copying_out:
+      if (all_ask_for(FilePlace::nodes, reports)) {
+        return enter_phase(*view, FilePhase::emptying);
+      }
+      return has_copied_all(view->record) ? enter_phase(*view, FilePhase::freeing) : copy_next_chunks(*view);
+    case FilePhase::freeing:
+      if (all_ask_for(FilePlace::nodes, reports)) {
+        return enter_phase(*view, FilePhase::copying_back);
+      }
+      // The first sweep moves the fence, after which a node would have to upload its remaining blobs again.
+      return all_report(reports, [](const MemberReport& report) { return report.surplus_blobs == 0U; })
+                 ? enter_phase(*view, FilePhase::in_store)
+                 : Next::later;
+    case FilePhase::in_store:
+      return all_ask_for(FilePlace::nodes, reports) ? enter_phase(*view, FilePhase::copying_back)
+                                                    : sweep(*view);
+    case FilePhase::copying_back:
+      if (all_ask_for(FilePlace::store, reports)) {
+        return enter_phase(*view, FilePhase::freeing);
+      }
+      return has_copied_all(view->record) ? finish_copying_back(*view) : copy_next_chunks(*view);
+    case FilePhase::emptying:
+      return empty_store(*view);
+  }
+  return Next::later;
+}
+
+FileMover::Step FileMover::enter_phase(View view, FilePhase phase) {
+  constexpr std::array kAnnouncements = {"files are now kept on the nodes",
+                                         "copying the files to the file store",
+                                         "the file store has all files, so the nodes delete their copies",
+                                         "files are now kept in the file store",
+                                         "copying the files from the file store to the nodes",
+                                         "the nodes have all files, so the file store is being emptied"};
+  view.record.phase = phase;
+  view.record.copied_through = {};
+  if (phase == FilePhase::copying_out) {
+    view.record.deletion_fence = view.position;
+  } else if (phase == FilePhase::copying_back) {
+    ++view.record.moves_back;
+  }
+  if (const auto written = cluster_.write(view); !written) {
+    return std::unexpected(written.error());
+  }
+  spdlog::info("{}", kAnnouncements.at(std::to_underlying(phase)));
+  return Next::at_once;
+}
+
+// Every member must read back a marker that the leader has just written, which proves that all members use
+// the same store.
+FileMover::Step FileMover::begin_move_out(const View& view) {
+  const std::string marker =
+      fmt::format("Parley keeps the contents of files here. Checked at {}, entry {}.\n",
+                  cluster_.now_unix_s(), view.position.value());
+  const auto store = open_(view.record);
+  if (const auto put = store ? store->put_marker(marker) : std::unexpected(store.error()); !put) {
+    return std::unexpected(put.error());
+  }
+  for (const auto& [id, report] : cluster_.ask_members(marker)) {
+    if (!report || !report->store_problem.empty()) {
+      return std::unexpected(
+          move_error(fmt::format("node {} cannot use the store: {}", id.value(),
+                                 report ? report->store_problem : report.error().message)));
+    }
+  }
+  return enter_phase(view, FilePhase::copying_out);
+}
+
+FileMover::Step FileMover::copy_next_chunks(View view) {
+  base::BlobHash& cursor = view.record.copied_through;
+  const unsigned bucket = cursor.bytes.front();
+  const auto range = cluster_.read_range(cursor == end_of_bucket(bucket) ? bucket + 1 : bucket);
+  const auto store = range ? open_(view.record) : std::unexpected(range.error());
+  if (!store) {
+    return std::unexpected(store.error());
+  }
+  const auto& chunks = range->referenced.blobs;
+  const auto first = std::ranges::upper_bound(chunks, cursor, {}, &base::ReferencedBlob::hash);
+  const std::vector<base::ReferencedBlob> batch(
+      first, std::ranges::next(first, static_cast<std::ptrdiff_t>(chunks_per_step_), chunks.end()));
+  // Chunks that are not yet marked as stored are copied too, because their uploads may already have put them
+  // in the old place only.
+  auto done = cluster_.run_jobs(batch.size(), [&](std::size_t index) {
+    return view.record.phase == FilePhase::copying_out
+               ? copy_out(*store, batch[index].hash, range->view.position)
+               : copy_back(*store, batch[index].hash);
+  });
+  cursor =
+      batch.size() == chunks_per_step_ ? batch.back().hash : end_of_bucket(range->referenced.next_bucket - 1);
+  done = done ? cluster_.write(view) : done;
+  return done ? Step(Next::at_once) : std::unexpected(done.error());
+}
+
+base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::BlobHash& hash,
+                                       base::Position position) {
+  auto data = cluster_.get_from_nodes(hash);
+  if (!data) {
+    // After a recovery, the chunk may exist only in the folder of the former cluster.
+    auto inherited = store.get(hash);
+    if (inherited || inherited.error().code != base::Code::data_loss) {
+      data = std::move(inherited);
+    }
+  }
+  if (data) {
+    return store.put({hash, *data}, position);
+  }
+  // A chunk that exists nowhere is lost, or its upload is unfinished. Neither holds up the move.
+  return data.error().code == base::Code::data_loss ? base::Result<void>() : std::unexpected(data.error());
+}
+
+base::Result<void> FileMover::copy_back(const ChunkStore& store, const base::BlobHash& hash) {
+  const auto data = store.get(hash);
+  if (data) {
+    return cluster_.put_on_nodes({hash, *data});
+  }
+  // finish_copying_back() finds out whether the nodes lack this chunk too.
+  return data.error().code == base::Code::data_loss ? base::Result<void>() : std::unexpected(data.error());
+}
+
+// The store is emptied only when every member has every chunk.
+FileMover::Step FileMover::finish_copying_back(const View& view) {
+  const auto reports = cluster_.survey_nodes();
+  const auto store = reports ? open_(view.record) : std::unexpected(reports.error());
+  if (!store) {
+    return std::unexpected(store.error());
+  }
+  for (const auto& [id, report] : *reports) {
+    if (!report || !report->is_finished) {
+      return report ? Step(Next::later)
+                    : std::unexpected(move_error(fmt::format("node {} does not respond", id.value())));
+    }
+    if (report->missing > 0) {
+      // The operator may have put lost objects back in the meantime.
+      const std::vector<base::BlobHash>& not_found = report->not_found;
+      const auto copied = cluster_.run_jobs(
+          not_found.size(), [&](std::size_t index) { return copy_back(*store, not_found[index]); });
+      return std::unexpected(
+          copied
+              ? move_error(fmt::format("node {} lacks {} chunks, because its disk is full or the chunks are "
+                                       "lost; parley cluster verify lists lost files",
+                                       id.value(), report->missing))
+              : copied.error());
+    }
+  }
+  return enter_phase(view, FilePhase::emptying);
+}
+
+FileMover::Step FileMover::sweep(View view) {
+  const std::int64_t now_unix_s = cluster_.now_unix_s();
+  if (next_bucket_ < base::kBucketCount) {
+    const auto deleted = delete_unused_objects(FilePhase::in_store);
+    return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
+  }
+  if (std::abs(now_unix_s - view.record.swept_unix_s) < kSweepInterval.count()) {
+    return Next::later;
+  }
+  view.record.deletion_fence = view.position;
+  view.record.swept_unix_s = now_unix_s;
+  const auto written = cluster_.write(view);
+  return written ? Step(Next::at_once) : std::unexpected(written.error());
+}
+
+FileMover::Step FileMover::empty_store(const View& view) {
+  if (next_bucket_ == base::kBucketCount) {
+    return enter_phase(view, FilePhase::on_nodes);
+  }
+  const auto deleted = delete_unused_objects(FilePhase::emptying);
+  return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
+}
+
+base::Result<bool> FileMover::delete_unused_objects(FilePhase phase) {
+  const auto range = cluster_.read_range(next_bucket_);
+  const auto store = range ? open_(range->view.record) : std::unexpected(range.error());
+  if (!store) {
+    return std::unexpected(store.error());
+  }
+  // A backup that began before the read may still need the chunks of files that have since been deleted.
+  const auto is_making_backup = [](const auto& member) {
+    return member.second && member.second->is_making_backup;
+  };
+  if (range->view.record.phase != phase || std::ranges::any_of(cluster_.ask_members({}), is_making_backup)) {
+    return false;
+  }
+  for (; next_bucket_ < range->referenced.next_bucket; ++next_bucket_) {
+    const auto objects = store->list(next_bucket_);
+    if (!objects) {
+      return std::unexpected(objects.error());
+    }
+    std::vector<ChunkObject> unused;
+    std::ranges::copy_if(*objects, std::back_inserter(unused),
+                         [&](const ChunkObject& object) { return is_unused(object, *objects, *range); });
+    const auto removed =
+        cluster_.run_jobs(unused.size(), [&](std::size_t index) { return store->remove(unused[index]); });
+    if (!removed) {
+      return std::unexpected(removed.error());
+    }
+  }
+  return true;
+}
+
+}  // namespace parley::operations

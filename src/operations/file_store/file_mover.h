@@ -1,0 +1,66 @@
+// FileMover is the task with which the leader moves the contents of files to the file store and back, and
+// deletes the store's unused objects (docs/protocol.md, rule 24). A move begins when the settings of all
+// members ask for it.
+//
+// Each run does one step, and stores its progress in the file storage record by compare-and-set. A step may
+// be repeated, and may still be running on a former leader, without harm. problem() is thread-safe.
+#pragma once
+
+#include <chrono>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "operations/cluster/task.h"
+#include "operations/file_store/chunk_store.h"
+#include "operations/file_store/file_cluster.h"
+
+namespace parley::operations {
+
+class FileMover final : public Task {
+ public:
+  // The time between two sweeps, in which the leader deletes the objects of deleted files.
+  static constexpr std::chrono::seconds kSweepInterval = std::chrono::hours(1);
+
+  // A step copies at most `chunks_per_step` chunks, which bounds the work that a crash can undo.
+  FileMover(FileCluster& cluster, OpenStore open, std::size_t chunks_per_step = 128)
+      : cluster_(cluster), open_(std::move(open)), chunks_per_step_(chunks_per_step) {}
+
+  [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
+  // Returns why the last step failed, or empty text.
+  [[nodiscard]] std::string problem() const;
+
+ private:
+  enum class Next : std::uint8_t { at_once, later };
+  using Step = base::Result<Next>;
+  using View = node::FileStorageView;
+
+  [[nodiscard]] Step step();
+  [[nodiscard]] Step enter_phase(View view, node::FilePhase phase);
+  [[nodiscard]] Step begin_move_out(const View& view);
+  // Copies the chunks that follow the cursor, in the direction of the view's phase.
+  [[nodiscard]] Step copy_next_chunks(View view);
+  [[nodiscard]] base::Result<void> copy_out(const ChunkStore& store, const base::BlobHash& hash,
+                                            base::Position position);
+  [[nodiscard]] base::Result<void> copy_back(const ChunkStore& store, const base::BlobHash& hash);
+  [[nodiscard]] Step finish_copying_back(const View& view);
+  [[nodiscard]] Step sweep(View view);
+  [[nodiscard]] Step empty_store(const View& view);
+  // Deletes the objects of the next buckets that the phase of the record does not need. Returns false if it
+  // had to postpone that.
+  [[nodiscard]] base::Result<bool> delete_unused_objects(node::FilePhase phase);
+
+  FileCluster& cluster_;
+  const OpenStore open_;
+  const std::size_t chunks_per_step_;
+  // The bucket at which the running sweep, or the emptying of the store, continues. It is valid while the
+  // record has the version `deletion_version_`. Another leader starts at the first bucket again.
+  unsigned next_bucket_ = 0;
+  base::Position deletion_version_;
+  mutable std::mutex mutex_;
+  std::string problem_;  // Guarded by mutex_.
+};
+
+}  // namespace parley::operations

@@ -1,0 +1,129 @@
+#include "operations/file_store/file_store_findings.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "health/task_diagnosis.h"
+
+namespace parley::operations {
+namespace {
+
+using health::Finding;
+using health::Health;
+
+Finding store_finding(Health health, std::string description, std::string remedy = {}) {
+  return {health::kFileStoreSubject, health, std::move(description), std::move(remedy)};
+}
+
+// Returns the ids of the members that did not respond, or whose report does not meet the condition.
+std::vector<std::uint32_t> members_without(const MemberReports& reports, const auto& condition) {
+  std::vector<std::uint32_t> ids;
+  for (const auto& [id, report] : reports) {
+    if (!report || !condition(*report)) {
+      ids.push_back(id.value());
+    }
+  }
+  return ids;
+}
+
+std::string name_nodes(const std::vector<std::uint32_t>& ids) {
+  return fmt::format("{} {}", ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "));
+}
+
+Finding describe_move(std::string description) {
+  return store_finding(Health::warning, std::move(description),
+                       "keep all nodes running; parley cluster file-store --wait follows the move");
+}
+
+Finding describe_resting_place(FilePlace place, const MemberReports& reports, bool is_rehearsal) {
+  const bool is_store = place == FilePlace::store;
+  const FilePlace other = is_store ? FilePlace::nodes : FilePlace::store;
+  const std::string kept = is_store ? "files are kept in the file store" : "files are kept on the nodes";
+  const auto others = members_without(reports, [other](const auto& report) { return report.place == other; });
+  if (others.size() == reports.size()) {
+    return store_finding(Health::ok, kept);
+  }
+  const std::string move = kept + (is_store ? "; the move to the nodes" : "; the move to the file store");
+  if (is_rehearsal) {
+    return store_finding(Health::warning, move + " does not begin in a rehearsal",
+                         "if this cluster replaces the original, run parley cluster confirm-restore");
+  }
+  if (others.empty()) {
+    return describe_move(move + " is about to begin");
+  }
+  return store_finding(Health::warning, move + " waits for " + name_nodes(others),
+                       "run this release on all nodes, with the same file-store and keep-files settings");
+}
+
+Finding describe_freeing(const MemberReports& reports) {
+  std::uint64_t most_blobs = 0;
+  for (const auto& [id, report] : reports) {
+    most_blobs = std::max(most_blobs, report ? report->surplus_blobs.value_or(0) : 0);
+  }
+  const auto busy = members_without(reports, [](const auto& report) { return report.surplus_blobs == 0U; });
+  return describe_move("the file store has all files, and the nodes are deleting their copies" +
+                       (busy.empty() ? "" : "; waiting for " + name_nodes(busy)) +
+                       (most_blobs == 0 ? "" : fmt::format(", with up to {} chunks left", most_blobs)));
+}
+
+Finding describe_phase(const node::FileStorageRecord& record, const MemberReports& reports,
+                       bool is_rehearsal) {
+  const auto percent = static_cast<int>(100 * copied_ratio(record));
+  switch (record.phase) {
+    case node::FilePhase::on_nodes:
+      break;
+    case node::FilePhase::copying_out:
+      return describe_move(fmt::format("copying the files to the file store: {}% done", percent));
+    case node::FilePhase::freeing:
+      return describe_freeing(reports);
+    case node::FilePhase::in_store:
+      return describe_resting_place(FilePlace::store, reports, is_rehearsal);
+    case node::FilePhase::copying_back:
+      return describe_move(fmt::format("copying the files to the nodes: {}% done", percent));
+    case node::FilePhase::emptying:
+      return describe_move("the nodes have all files, and the file store is being emptied");
+  }
+  return describe_resting_place(FilePlace::nodes, reports, is_rehearsal);
+}
+
+}  // namespace
+
+double copied_ratio(const node::FileStorageRecord& record) {
+  const auto& cursor = record.copied_through.bytes;
+  if (record.phase == node::FilePhase::copying_out || record.phase == node::FilePhase::copying_back) {
+    return (cursor[0] * 256 + cursor[1]) / 65'535.0;
+  }
+  return record.phase == node::FilePhase::freeing || record.phase == node::FilePhase::emptying ? 1 : 0;
+}
+
+std::vector<Finding> diagnose_file_store(const node::FileStorageRecord& record, const MemberReports& reports,
+                                         bool is_rehearsal) {
+  std::vector<Finding> findings{describe_phase(record, reports, is_rehearsal)};
+  for (const auto& [id, report] : reports) {
+    const std::string name = name_nodes({id.value()});
+    const bool lacks_support = report ? !report->place : report.error().code == base::Code::unimplemented;
+    if (lacks_support && record.phase != node::FilePhase::on_nodes) {
+      findings.push_back(store_finding(
+          Health::wrong,
+          name + (report ? " has no file-store setting" : " runs a release without a file store"),
+          "run this release on that node, with the same file-store and s3-* settings as the other nodes"));
+    }
+    if (report && !report->store_problem.empty()) {
+      findings.push_back(store_finding(Health::wrong,
+                                       name + " cannot use the file store: " + report->store_problem,
+                                       "repair the store or the node's settings; messages are not affected"));
+    }
+    if (report && !report->move_problem.empty()) {
+      findings.push_back(store_finding(Health::wrong,
+                                       "the work on the file store is held up: " + report->move_problem,
+                                       "remove the cause; the leader retries every few seconds"));
+    }
+  }
+  return findings;
+}
+
+}  // namespace parley::operations

@@ -1,0 +1,20 @@
+// The settings of the file store.
+#pragma once
+
+#include <cstdint>
+
+#include "backup_repository/settings.h"
+
+namespace parley::operations {
+
+// The place where a node's settings ask the cluster to keep the contents of files.
+enum class FilePlace : std::uint8_t { nodes, store };
+
+struct FileStoreSettings {
+  backup_repository::RepositorySettings
+      s3;                              // The setting `file-store` as the location, and the s3-* settings.
+  FilePlace place = FilePlace::store;  // keep-files
+  std::uint64_t cache_bytes = 1'000'000'000;  // file-cache
+};
+
+}  // namespace parley::operations

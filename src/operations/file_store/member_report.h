@@ -1,0 +1,36 @@
+// MemberReport is a node's response to the direct request about the file store. The leader decides from the
+// members' reports when a move may begin or end, and the health check shows them to the operator.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "operations/file_store/file_store_settings.h"
+
+namespace parley::operations {
+
+// The request is empty, or holds the text that the leader has just written to the store's marker. In the
+// second case the member tests its access to the store before it responds.
+inline constexpr std::string_view kFileStoreTopic = "file-store";
+
+struct MemberReport {
+  std::optional<FilePlace> place;              // Empty if the node has no file store in its settings.
+  std::optional<std::uint64_t> surplus_blobs;  // See node::BlobPlacement::surplus_blobs().
+  bool is_making_backup = false;
+  std::string store_problem;  // Why the node cannot use the store. Empty if it can.
+  std::string move_problem;   // Why the last step of the node's FileMover failed. Only the leader has one.
+  bool operator==(const MemberReport&) const = default;
+};
+
+// A member that runs an older release has an error with the code UNIMPLEMENTED.
+using MemberReports = std::map<base::NodeId, base::Result<MemberReport>>;
+
+[[nodiscard]] std::string encode_member_report(const MemberReport& report);
+[[nodiscard]] MemberReport decode_member_report(const std::string& text);
+
+}  // namespace parley::operations

@@ -1,0 +1,30 @@
+// StoreCheck finds the chunks that are missing from the file store, for `parley cluster verify`. It compares
+// the names and sizes of the objects with the state. It does not download the objects, because providers
+// charge for that. Not thread-safe. The methods block.
+#pragma once
+
+#include "operations/file_store/chunk_store.h"
+#include "operations/file_store/file_cluster.h"
+
+namespace parley::operations {
+
+class StoreCheck {
+ public:
+  explicit StoreCheck(FileCluster& cluster) : cluster_(cluster) {}
+
+  // Continues the check for `position` until it is finished or the time `pause_at` has come, and returns its
+  // progress. A higher position than in the last call starts a new check.
+  [[nodiscard]] base::Result<blobs::ScrubReport> advance(const OpenStore& open, base::Position position,
+                                                         node::Deadline pause_at);
+
+ private:
+  [[nodiscard]] base::Result<void> check_next_bucket(const ChunkStore& store,
+                                                     const base::ReferencedBlobs& referenced);
+
+  FileCluster& cluster_;
+  base::Position position_;
+  unsigned next_bucket_ = 0;
+  blobs::ScrubReport report_;
+};
+
+}  // namespace parley::operations

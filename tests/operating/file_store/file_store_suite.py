@@ -1,0 +1,139 @@
+"""Tests the file store with a mock S3 server. `./dev soak file_store` moves many files to a real one."""
+import hashlib
+import os
+import shutil
+import unittest
+
+from file_store.file_store_fixture import FileStoreTest
+from file_store.mock_s3 import MockS3
+from fixtures import BUILD, Refused, request_id, wait_until
+
+
+class FileStoreSuite(FileStoreTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.s3 = self.enterContext(MockS3())
+        (self.folder / "credentials").write_text("id:secret\n")
+        self.store_flags = ["--file-store", "s3://bucket/chat", "--s3-endpoint", f"http://127.0.0.1:{self.s3.server_address[1]}",
+                            "--s3-credentials-file", str(self.folder / "credentials")]
+
+    def start_with_files(self, nodes: int) -> None:
+        self.start_cluster(nodes)
+        for size in (1, 2_000, 2_000, 600_000):
+            self.upload(size)
+
+    def move_to_store(self) -> None:
+        self.ask_for("store")
+        self.assertIn("files are kept in the file store", self.cluster_command("file-store", "--wait"))
+
+    def refusal(self, method: str, node: int, **fields: object) -> str:
+        with self.assertRaises(Refused) as refused:
+            self.nodes.call(method, self.token, node, **fields)
+        return str(refused.exception)
+
+    def test_files_move_to_the_store_and_back(self) -> None:
+        self.start_with_files(3)
+        self.assertIn("files are kept on the nodes", self.cluster_command("file-store"))
+        self.ask_for("store", 1, 2)
+        self.wait_for_status("waits for node 3")
+        self.restart(3, *(flag.replace("bucket/chat", "bucket/typo") for flag in self.store_flags))
+        self.wait_for_status("this is not the cluster's store")
+        self.assertEqual(self.s3.chunks(), {})
+        self.ask_for("store", 3)
+        self.wait_for_status("files are kept in the file store")
+        self.upload(300_000)
+        self.assertEqual([self.blobs_on_disk(node) for node in (1, 2, 3)], [0, 0, 0])
+        self.assertEqual(len(self.s3.chunks()), self.chunk_count())
+        self.assertEqual(self.nodes.metric(1, "parley_file_store_in_use"), 1)
+        self.assert_files_open(2)
+        downloads = self.s3.downloads
+        self.assert_files_open(2)
+        self.assertEqual(self.s3.downloads, downloads, "the second download comes from the cache")
+
+        # A node that lacks the setting stores an upload on the nodes, which then pass it on to the store.
+        self.restart(3)
+        self.wait_for_status("node 3 has no file-store setting")
+        self.upload(2_000, node=3)
+        wait_until(lambda: self.blobs_on_disk(1) + self.blobs_on_disk(2) == 0, "nodes 1 and 2 delete their copies")
+        self.assert_files_open(1)
+
+        self.ask_for("nodes")
+        self.wait_for_status("ok       file-store    files are kept on the nodes")
+        self.assertEqual([self.blobs_on_disk(node) for node in (1, 2, 3)], [self.chunk_count()] * 3)
+        self.assertEqual(self.s3.chunks(), {})
+        self.s3.is_down = True
+        self.upload(2_000)
+        self.assert_files_open()
+
+    def test_messages_go_on_while_the_store_is_down(self) -> None:
+        self.start_with_files(1)
+        self.move_to_store()
+        self.s3.is_down = True
+        self.ask_for("store")  # The node becomes ready without the store.
+        self.call("MessageService/SendMessage", requestId=request_id(), recipient="ann", body="still here")
+        for error in (self.refusal("FileService/WriteFile", 1, fileId=self.create_file(3), data="AAAA"),
+                      self.refusal("FileService/ReadFile", 1, fileId=next(iter(self.files)))):
+            self.assertIn("The server that stores files is not available. You can still send messages.", error)
+            self.assertNotIn("127.0.0.1", error)
+        wait_until(lambda: "node 1 cannot use the file store" in self.cluster_command("doctor", code=None), "doctor reports the store")
+        self.assertEqual(self.nodes.metric(1, "parley_file_store_failing"), 1)
+        self.s3.is_down = False
+        self.upload(2_000)
+        self.assert_files_open()
+
+    def test_verify_lists_a_lost_object_and_a_read_rejects_a_damaged_one(self) -> None:
+        self.start_with_files(1)
+        self.move_to_store()
+        self.assertRegex(self.cluster_command("verify"), rf"{self.chunk_count()}  complete")
+        damaged, lost = list(self.files)[1:3]
+        keys = {file: next(key for key in self.s3.chunks() if hashlib.blake2b(self.files[file], digest_size=32).hexdigest() in key) for file in (damaged, lost)}
+        self.s3.objects[keys[damaged]] = os.urandom(2_000)
+        del self.s3.objects[keys[lost]]
+        self.assertIn("data_loss", self.refusal("FileService/ReadFile", 1, fileId=damaged))
+        self.assertIn(f"file {lost} of ann", self.cluster_command("verify", code=1))
+
+    def test_restored_and_recovered_clusters_leave_the_objects_of_the_original_alone(self) -> None:
+        self.start_with_files(1)
+        self.move_to_store()
+        self.nodes.flags[2] = self.store_flags
+        self.nodes.start_node(2)
+        self.assert_files_open(2)
+        self.assertEqual(self.blobs_on_disk(2), 0, "a node that joins copies no files")
+        self.cluster_command("backup", "chat.backup")
+        self.nodes.stop()
+        original, files = dict(self.s3.objects), self.files
+
+        self.nodes = self.cluster(1, "restored")
+        self.command(BUILD / "parleyd", "--id", 1, "--data", "restored/n1", "--restore", "chat.backup")
+        self.nodes.start()
+        self.assert_files_open()  # This node has no settings for the store, so the files come from the backup.
+        self.nodes.stop()
+
+        self.nodes, self.files = self.cluster(1, "recovered"), dict(files)
+        shutil.copytree(self.folder / "n1", self.folder / "recovered/n1")
+        self.command(BUILD / "parleyd", "--id", 1, "--data", "recovered/n1", "--recover-alone")
+        self.nodes.flags[1] = self.store_flags
+        self.nodes.start()
+        self.upload(2_000)
+        self.assert_files_open()
+        self.wait_for_status("does not begin in a rehearsal")
+        self.assertEqual(self.s3.objects, original)
+        self.cluster_command("confirm-restore")
+        self.wait_for_status("files are kept in the file store")
+        self.assertLessEqual(original.items(), self.s3.objects.items())
+        for key in original:
+            del self.s3.objects[key]
+        self.ask_for("store")  # The restart empties the cache.
+        self.assert_files_open()
+
+    def test_wrong_settings_are_explained(self) -> None:
+        for flags, error in ((["--keep-files", "store"], "--keep-files: requires file-store"),
+                             (["--file-store", "/var/files"], "--file-store: expected s3://BUCKET"),
+                             ([*self.store_flags, "--keep-files", "s3"], "expected store or nodes"),
+                             ([*self.store_flags, "--file-cache", "much"], "is not a size"),
+                             ([*self.store_flags, "--backup-to", "s3://bucket"], "must not be inside backup-to")):
+            self.assertIn(error, self.command(BUILD / "parleyd", "--data", "unused", *flags, code=2))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,288 @@
+// Runs the real algorithms of the file store in a simulation. PARLEY_SEED sets the first seed of the random
+// runs, and PARLEY_RUNS sets their number.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <spdlog/spdlog.h>
+
+#include <cstdlib>
+#include <optional>
+#include <tuple>
+
+#include "operations/file_store/chunk_transfers.h"
+#include "operations/file_store/file_mover.h"
+#include "operations/file_store/store_check.h"
+#include "tests/operations/file_store/simulated_files.h"
+
+namespace parley::operations {
+namespace {
+
+using node::FilePhase;
+
+// The parts of a node that use the simulated cluster.
+class FileWorkload {
+ public:
+  explicit FileWorkload(std::uint64_t seed = 1) : cluster(seed) { spdlog::set_level(spdlog::level::off); }
+
+  // Follows rule 20. A node whose settings or release lack the file store uses only the nodes' disks.
+  base::Position upload(std::size_t content, bool knows_store = true) {
+    const blobs::Blob blob = blobs::make_blob("chunk " + std::to_string(content));
+    const base::Position id = cluster.append();
+    cluster.files[id] = {blob};
+    const auto needs_nodes = knows_store ? upload_to_store(cluster, cluster.opener(), blob) : true;
+    if (needs_nodes && (!*needs_nodes || cluster.put_on_nodes(blob))) {
+      cluster.pause();
+      if (cluster.files.contains(id)) {
+        cluster.append();
+        cluster.files[id].is_stored = true;
+      }
+    }
+    return id;
+  }
+
+  void delete_file(base::Position id) {
+    cluster.append();
+    cluster.files.erase(id);
+  }
+
+  // Does what the scrubber and node::BlobPlacement do in one round.
+  void scrub() {
+    for (unsigned bucket = 0; bucket < base::kBucketCount;) {
+      cluster.recently_put.clear();
+      const auto range = cluster.read_range(bucket);
+      if (!range) {
+        return;
+      }
+      std::vector<base::BlobHash> unused;
+      std::vector<base::BlobHash> surplus;
+      for (const auto& [hash, data] : cluster.disk) {
+        if (hash.bytes.front() >= bucket && hash.bytes.front() < range->referenced.next_bucket) {
+          const bool is_used =
+              std::ranges::count(range->referenced.blobs, hash, &base::ReferencedBlob::hash) > 0;
+          (is_used ? surplus : unused).push_back(hash);
+        }
+      }
+      if (!surplus.empty() && !node::uploads_to_nodes(range->view.record.phase)) {
+        std::ranges::copy(secure_chunks(cluster, cluster.opener(), range->view, surplus),
+                          std::back_inserter(unused));
+      }
+      for (const base::BlobHash& hash : unused) {
+        cluster.pause();
+        if (!cluster.recently_put.contains(hash)) {
+          cluster.disk.erase(hash);
+        }
+      }
+      bucket = range->referenced.next_bucket;
+    }
+  }
+
+  // Runs a leader and a scrubber for long enough to finish any move and two sweeps. Returns the leader's
+  // problem.
+  std::string settle() {
+    FileMover mover(cluster, cluster.opener(), 2);
+    for (int step = 0; step < 40; ++step) {
+      std::ignore = mover.run_once({});
+      scrub();
+    }
+    return mover.problem();
+  }
+
+  // Returns the contents of the objects, apart from the markers.
+  [[nodiscard]] std::multiset<std::string> chunks_in_store() const {
+    std::multiset<std::string> chunks;
+    for (const auto& [name, bytes] : cluster.objects) {
+      if (!name.ends_with("parley-files")) {
+        chunks.insert(bytes);
+      }
+    }
+    return chunks;
+  }
+
+  SimulatedFiles cluster;
+};
+
+// Uploads and deletes files with few different contents, so that the same chunk often comes back. Two leaders
+// run at once, and crash at random. The operator keeps reversing the move.
+void run_with_faults(FileWorkload& workload) {
+  SimulatedFiles& cluster = workload.cluster;
+  Interleaver& schedule = cluster.schedule;
+  const auto repeat = [&](std::function<void()> action) {
+    return [&, step = std::move(action)] {
+      while (schedule.time() < 4'000) {
+        step();
+        cluster.pause();
+      }
+    };
+  };
+  const auto use_files = repeat([&] {
+    while (!cluster.files.empty() && schedule.pick(4) < cluster.files.size()) {
+      const auto index = static_cast<std::ptrdiff_t>(schedule.pick(cluster.files.size()));
+      workload.delete_file(std::next(cluster.files.begin(), index)->first);
+    }
+    workload.upload(schedule.pick(3), !schedule.one_in(4));
+    for (std::size_t idle = schedule.pick(30); idle > 0; --idle) {
+      cluster.pause();
+    }
+  });
+  const auto lead = [&](std::optional<FileMover>& mover) {
+    if (!mover || schedule.one_in(20)) {
+      mover.emplace(cluster, cluster.opener(), 2);
+    }
+    std::ignore = mover->run_once({});
+    if (schedule.one_in(25)) {
+      cluster.place = cluster.place == FilePlace::store ? FilePlace::nodes : FilePlace::store;
+    }
+  };
+  std::optional<FileMover> leader;
+  std::optional<FileMover> former_leader;
+  cluster.has_faults = true;
+  schedule.run({use_files, use_files, repeat([&] { workload.scrub(); }), repeat([&] { lead(leader); }),
+                repeat([&] { lead(former_leader); })});
+  cluster.end_faults();
+}
+
+void expect_both_moves_finish(FileWorkload& workload) {
+  SimulatedFiles& cluster = workload.cluster;
+  std::erase_if(cluster.files, [](const auto& file) { return !file.second.is_stored; });
+  std::set<std::string> chunks;
+  for (const auto& [id, file] : cluster.files) {
+    chunks.emplace(file.blob.data.view());
+  }
+  cluster.place = FilePlace::store;
+  EXPECT_EQ(workload.settle(), "");
+  EXPECT_EQ(cluster.record().phase, FilePhase::in_store);
+  EXPECT_EQ(cluster.disk.size(), 0U);
+  EXPECT_THAT(workload.chunks_in_store(), testing::ElementsAreArray(chunks));
+  cluster.place = FilePlace::nodes;
+  EXPECT_EQ(workload.settle(), "");
+  EXPECT_EQ(cluster.record().phase, FilePhase::on_nodes);
+  EXPECT_EQ(cluster.disk.size(), chunks.size());
+  EXPECT_THAT(workload.chunks_in_store(), testing::IsEmpty());
+}
+
+std::uint64_t number_in_variable(const char* name, std::uint64_t fallback) {
+  const char* const text = std::getenv(name);
+  return text == nullptr ? fallback : std::stoull(text);
+}
+
+TEST(FileMoveSimulation, NoChunkIsLostAndEveryMoveFinishes) {
+  const std::uint64_t first = number_in_variable("PARLEY_SEED", 1);
+  const std::uint64_t runs = number_in_variable("PARLEY_RUNS", 150);
+  std::uint64_t late_deletes = 0;
+  std::uint64_t moves_back = 0;
+  for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
+    SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
+    FileWorkload workload(seed);
+    run_with_faults(workload);
+    late_deletes += workload.cluster.late_deletes;
+    moves_back += workload.cluster.record().moves_back;
+    expect_both_moves_finish(workload);
+    EXPECT_FALSE(workload.cluster.has_lost_file);
+  }
+  if (runs >= 100 && !HasFailure()) {
+    EXPECT_GT(late_deletes, runs);
+    EXPECT_GT(moves_back, runs);
+  }
+}
+
+class FileMove : public testing::Test, public FileWorkload {
+ protected:
+  FileMove() {
+    for (std::size_t content = 0; content < 6; ++content) {
+      ids_.push_back(upload(content));
+    }
+  }
+  void TearDown() override { EXPECT_EQ(cluster.has_lost_file, expects_loss_); }
+
+  std::vector<base::Position> ids_;
+  bool expects_loss_ = false;
+};
+
+TEST_F(FileMove, BeginsOnlyWhenEveryMemberAsksForItAndCanUseTheStore) {
+  const auto older_release = base::refused(base::Code::unimplemented, "OLDER_RELEASE", "older");
+  for (const base::Result<MemberReport>& other : std::vector<base::Result<MemberReport>>{
+           std::unexpected(older_release), MemberReport{}, MemberReport{.place = FilePlace::nodes},
+           MemberReport{.place = FilePlace::store, .store_problem = "no access"}}) {
+    cluster.other_members[base::NodeId(2)] = other;
+    EXPECT_EQ(settle(),
+              other && other->place == FilePlace::store ? "node 2 cannot use the store: no access" : "");
+    EXPECT_THAT(cluster.writes_by_phase, testing::IsEmpty());
+  }
+}
+
+TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {
+  while (cluster.record().phase != FilePhase::freeing) {
+    std::ignore = FileMover(cluster, cluster.opener(), 1).run_once({});
+  }
+  // Each step has a higher position, so a chunk that was copied twice would have two objects.
+  EXPECT_EQ(chunks_in_store().size(), ids_.size());
+}
+
+TEST_F(FileMove, BackupPostponesTheDeletionOfObjects) {
+  settle();
+  cluster.is_making_backup = true;
+  delete_file(ids_[0]);
+  settle();
+  EXPECT_EQ(chunks_in_store().size(), 6U);
+  cluster.is_making_backup = false;
+  settle();
+  EXPECT_EQ(chunks_in_store().size(), 5U);
+}
+
+TEST_F(FileMove, RecoveredClusterOnlyReadsTheObjectsOfTheOriginal) {
+  settle();
+  const auto original = cluster.objects;
+  cluster.become_new_cluster();
+  delete_file(ids_[0]);
+  upload(9);
+  settle();
+  EXPECT_EQ(cluster.objects, original);
+  cluster.is_rehearsal = false;
+  settle();
+  EXPECT_EQ(chunks_in_store().size(), 12U);
+  cluster.place = FilePlace::nodes;
+  settle();
+  EXPECT_EQ(cluster.disk.size(), 6U);
+  EXPECT_EQ(chunks_in_store().size(), 6U);
+  EXPECT_THAT(cluster.objects, testing::IsSupersetOf(original));
+}
+
+TEST_F(FileMove, DamagedObjectKeepsTheStoreFromBeingEmptiedUntilItIsRepaired) {
+  expects_loss_ = true;
+  settle();
+  const auto original = cluster.objects;
+  cluster.objects.begin()->second = "damaged";
+  cluster.place = FilePlace::nodes;
+  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 1 chunks"));
+  EXPECT_EQ(chunks_in_store().size(), 6U);
+  cluster.objects = original;
+  EXPECT_EQ(settle(), "");
+  EXPECT_EQ(cluster.disk.size(), 6U);
+}
+
+TEST_F(FileMove, ObjectsOfOthersAreNeverDeleted) {
+  const std::string folder = cluster.record().folder;
+  cluster.objects = {{folder + "/00/notes.1", "a"}, {"other/00/" + std::string(64, '0') + ".1", "b"}};
+  settle();
+  cluster.place = FilePlace::nodes;
+  settle();
+  EXPECT_THAT(chunks_in_store(), testing::ElementsAre("a", "b"));
+}
+
+TEST_F(FileMove, CheckFindsMissingAndTruncatedObjects) {
+  expects_loss_ = true;
+  settle();
+  cluster.objects.erase(cluster.objects.begin());
+  cluster.objects.begin()->second.pop_back();
+  StoreCheck check(cluster);
+  base::Result<blobs::ScrubReport> report;
+  while (report && !report->is_finished) {
+    report = check.advance(cluster.opener(), base::Position(1), {});
+  }
+  ASSERT_TRUE(report);
+  EXPECT_EQ(report->blobs, 6U);
+  EXPECT_EQ(report->missing, 2U);
+  EXPECT_EQ(report->not_found.size(), 2U);
+}
+
+}  // namespace
+}  // namespace parley::operations
