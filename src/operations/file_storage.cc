@@ -248,7 +248,7 @@ void FileStorage::check_store(base::Position position, node::Deadline pause_at, 
   });
 }
 
-void FileStorage::secure(node::FileStorageView view, std::vector<base::BlobHash> hashes,
+void FileStorage::secure(node::FileStorageView view, std::vector<base::ReferencedBlob> chunks,
                          node::SecureDone done) {
   if (!configured_) {
     done({});
@@ -256,10 +256,10 @@ void FileStorage::secure(node::FileStorageView view, std::vector<base::BlobHash>
   }
   const node::Deadline deadline = std::chrono::steady_clock::now() + kSecureTimeout;
   configured_->securing.submit(
-      deadline, [this, deadline, view = std::move(view), hashes = std::move(hashes),
+      deadline, [this, deadline, view = std::move(view), chunks = std::move(chunks),
                  done = std::move(done)](const std::optional<base::Error>& refusal) mutable {
         done(refusal ? std::vector<base::BlobHash>()
-                     : secure_chunks(cluster_, configured_->connection.opener(deadline), view, hashes));
+                     : secure_chunks(cluster_, configured_->connection.opener(deadline), view, chunks));
       });
 }
 
@@ -294,7 +294,12 @@ std::string FileStorage::answer_member(const std::string& request) {
 std::vector<health::Finding> FileStorage::findings() {
   const auto view = cluster_.read_view(node::ReadMode::stale);
   if (!configured_ && (!view || view->record.phase == node::FilePhase::on_nodes)) {
-    return {};
+    if (!view || view->record.inherited_folders.empty() || access_.status().missing_blobs == 0) {
+      return {};
+    }
+    return {{health::kFileStoreSubject, health::Health::wrong,
+             "this node lacks files that may exist only in the original cluster's file store",
+             "give all nodes the file-store and s3-* settings of the original cluster"}};
   }
   if (!view) {
     return {{health::kFileStoreSubject, health::Health::warning,

@@ -53,7 +53,8 @@ class FileStorage final : private node::ExternalStore {
   void put(blobs::Blob blob, node::Deadline deadline, blobs::PutDone done) override;
   void get(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done) override;
   void survey(base::Position verify_position, node::Deadline deadline, blobs::SurveyDone done) override;
-  void secure(node::FileStorageView view, std::vector<base::BlobHash> hashes, node::SecureDone done) override;
+  void secure(node::FileStorageView view, std::vector<base::ReferencedBlob> chunks,
+              node::SecureDone done) override;
 
   // Reads the chunk from the cache, or else from the store.
   void get_from_store(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done);

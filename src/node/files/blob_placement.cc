@@ -13,7 +13,7 @@ void BlobPlacement::on_range(base::Result<ChunkRange> range, blobs::BlobService&
     blob.is_stored = blob.is_stored && belongs_on_nodes(range->view.record, blob.hash);
   }
   stores_uploads_ = uploads_to_nodes(range->view.record.phase);
-  std::vector<base::BlobHash> surplus;
+  std::vector<base::ReferencedBlob> surplus;
   if (stores_uploads_) {
     forget_count();
   } else {
@@ -35,16 +35,16 @@ void BlobPlacement::on_range(base::Result<ChunkRange> range, blobs::BlobService&
   store->secure(std::move(range->view), std::move(surplus), std::move(on_secured));
 }
 
-std::vector<base::BlobHash> BlobPlacement::count_surplus(const ChunkRange& range,
-                                                         blobs::BlobService& service) {
+std::vector<base::ReferencedBlob> BlobPlacement::count_surplus(const ChunkRange& range,
+                                                               blobs::BlobService& service) {
   if (range.first_bucket == 0) {
     round_count_ = 0;
   }
-  std::vector<base::BlobHash> surplus;
+  std::vector<base::ReferencedBlob> surplus;
   for (unsigned bucket = range.first_bucket; bucket < range.referenced.next_bucket; ++bucket) {
     for (const base::BlobHash& hash : service.list_local(bucket)) {
-      if (std::ranges::binary_search(range.referenced.blobs, hash, {}, &base::ReferencedBlob::hash)) {
-        surplus.push_back(hash);
+      if (const auto chunk = find_chunk(range, hash)) {
+        surplus.push_back(*chunk);
       }
     }
   }

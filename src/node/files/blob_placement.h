@@ -50,8 +50,8 @@ class BlobPlacement {
   static constexpr std::uint64_t kNotCounted = UINT64_MAX;
 
   // Adds the blobs of the range's buckets to the round's count, and returns those that the state refers to.
-  [[nodiscard]] std::vector<base::BlobHash> count_surplus(const ChunkRange& range,
-                                                          blobs::BlobService& service);
+  [[nodiscard]] std::vector<base::ReferencedBlob> count_surplus(const ChunkRange& range,
+                                                                blobs::BlobService& service);
 
   const std::function<void(std::move_only_function<void()>)> post_;
   std::atomic<ExternalStore*> external_{nullptr};

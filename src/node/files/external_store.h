@@ -18,7 +18,7 @@ class ExternalStore : public BlobAccess {
   // Makes sure that the store has these chunks, which are on this node's disk, and to which the state
   // referred in the read snapshot of `view`. Calls `done` exactly once, with the sorted hashes of the chunks
   // whose local copies may be deleted.
-  virtual void secure(FileStorageView view, std::vector<base::BlobHash> hashes, SecureDone done) = 0;
+  virtual void secure(FileStorageView view, std::vector<base::ReferencedBlob> chunks, SecureDone done) = 0;
 };
 
 }  // namespace parley::node

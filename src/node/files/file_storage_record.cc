@@ -94,4 +94,10 @@ base::Result<ChunkRange> read_chunk_range(chat::Reader& reader, unsigned first_b
   return ChunkRange{*std::move(view), first_bucket, *std::move(referenced)};
 }
 
+std::optional<base::ReferencedBlob> find_chunk(const ChunkRange& range, const base::BlobHash& hash) {
+  const auto [first, end] =
+      std::ranges::equal_range(range.referenced.blobs, hash, {}, &base::ReferencedBlob::hash);
+  return first == end ? std::nullopt : std::optional(*first);
+}
+
 }  // namespace parley::node

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,7 +48,8 @@ struct FileStorageRecord {
   FilePhase phase = FilePhase::on_nodes;
   std::string folder;  // This cluster's folder in the store, which is named after the cluster id.
   // The folders of the clusters from which this one was restored or recovered, newest first. Those clusters
-  // may still be running, so their folders are only read.
+  // may still be running, so their folders are only read. The list is cleared once this cluster has its own
+  // copy of every chunk.
   std::vector<std::string> inherited_folders;
   // The cursor of the two copying phases, which copy the chunks in the order of their hashes.
   base::BlobHash copied_through;
@@ -80,6 +82,9 @@ struct ChunkRange {
 
 [[nodiscard]] base::Result<FileStorageView> read_file_storage(chat::Reader& reader);
 [[nodiscard]] base::Result<ChunkRange> read_chunk_range(chat::Reader& reader, unsigned first_bucket);
+
+[[nodiscard]] std::optional<base::ReferencedBlob> find_chunk(const ChunkRange& range,
+                                                             const base::BlobHash& hash);
 
 // Whether every node must have the chunk on its disk.
 [[nodiscard]] inline bool belongs_on_nodes(const FileStorageRecord& record, const base::BlobHash& hash) {

@@ -26,7 +26,7 @@ base::Result<bool> upload_to_store(FileCluster& cluster, const OpenStore& open, 
 
 std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore& open,
                                           const node::FileStorageView& view,
-                                          const std::vector<base::BlobHash>& hashes) {
+                                          const std::vector<base::ReferencedBlob>& chunks) {
   const auto store = open(view.record);
   if (!store) {
     return {};
@@ -34,7 +34,8 @@ std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore&
   std::vector<base::BlobHash> secured;
   std::optional<unsigned> listed_bucket;
   base::Result<std::vector<ChunkObject>> objects;
-  for (const base::BlobHash& hash : hashes) {
+  for (const base::ReferencedBlob& chunk : chunks) {
+    const base::BlobHash& hash = chunk.hash;
     if (const unsigned bucket = hash.bytes.front(); std::exchange(listed_bucket, bucket) != bucket) {
       objects = store->list(bucket);
     }
@@ -43,7 +44,7 @@ std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore&
     }
     // An object behind the fence does not count, because a DELETE request for it may still arrive.
     if (const auto object = newest_object(*objects, hash);
-        object && object->position > view.record.deletion_fence) {
+        object && object->position > view.record.deletion_fence && object->size_bytes == chunk.size_bytes) {
       secured.push_back(hash);
     } else if (const auto data = cluster.get_from_nodes(hash)) {
       if (!store->put({hash, *data}, view.position)) {

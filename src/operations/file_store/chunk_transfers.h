@@ -18,11 +18,11 @@ namespace parley::operations {
 [[nodiscard]] base::Result<bool> upload_to_store(FileCluster& cluster, const OpenStore& open,
                                                  const blobs::Blob& blob);
 
-// Implements node::ExternalStore::secure(), and returns the secured hashes. `hashes` must be sorted. The
+// Implements node::ExternalStore::secure(), and returns the secured hashes. `chunks` must be sorted. The
 // function copies a chunk to the store unless the store has a lasting object for it, and skips the chunks for
 // which that fails.
 [[nodiscard]] std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore& open,
                                                         const node::FileStorageView& view,
-                                                        const std::vector<base::BlobHash>& hashes);
+                                                        const std::vector<base::ReferencedBlob>& chunks);
 
 }  // namespace parley::operations

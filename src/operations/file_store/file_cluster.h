@@ -28,6 +28,8 @@ class FileCluster {
   [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;
   // A linearizable read of the chunks from `first_bucket` on, as far as one query goes.
   [[nodiscard]] virtual base::Result<node::ChunkRange> read_range(unsigned first_bucket) = 0;
+  // Returns the id of a file that contains the chunk, or none.
+  [[nodiscard]] virtual chat::FileId file_with_chunk(const base::BlobHash& hash) = 0;
   // Stores `view.record` if the stored record still has `view.version`.
   [[nodiscard]] virtual base::Result<void> write(const node::FileStorageView& view) = 0;
   // Sends `request` to all members, including this node (see kFileStoreTopic).

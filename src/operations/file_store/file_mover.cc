@@ -48,10 +48,13 @@ bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& object
     // Any later move sets the fence to this position or a higher one before it writes an object.
     return object.position <= range.view.position;
   }
+  if (object.position > range.view.record.deletion_fence) {
+    return false;
+  }
   // The upload that wrote this object had its hash in the log before the fence, and so before the read.
-  return object.position <= range.view.record.deletion_fence &&
-         (newest_object(objects, object.hash) != object ||
-          !std::ranges::binary_search(range.referenced.blobs, object.hash, {}, &base::ReferencedBlob::hash));
+  const auto chunk = node::find_chunk(range, object.hash);
+  const auto newest = newest_object(objects, object.hash);
+  return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
 }
 
 }  // namespace
@@ -78,12 +81,16 @@ FileMover::Step FileMover::step() {
   if (!view) {
     return std::unexpected(view.error());
   }
-  if (std::exchange(deletion_version_, view->version) != view->version) {
+  if (std::exchange(known_version_, view->version) != view->version) {
     next_bucket_ = 0;
+    has_finished_survey_ = false;
   }
   const MemberReports reports = cluster_.ask_members({});
   switch (view->record.phase) {
     case FilePhase::on_nodes:
+      if (!view->record.inherited_folders.empty() && all_ask_for(FilePlace::nodes, reports)) {
+        return continue_copying_back(*view);
+      }
       return all_ask_for(FilePlace::store, reports) ? begin_move_out(*view) : Next::later;
     case FilePhase::copying_out:
       if (all_ask_for(FilePlace::nodes, reports)) {
@@ -105,7 +112,7 @@ FileMover::Step FileMover::step() {
       if (all_ask_for(FilePlace::store, reports)) {
         return enter_phase(*view, FilePhase::freeing);
       }
-      return has_copied_all(view->record) ? finish_copying_back(*view) : copy_next_chunks(*view);
+      return continue_copying_back(*view);
     case FilePhase::emptying:
       return empty_store(*view);
   }
@@ -113,18 +120,20 @@ FileMover::Step FileMover::step() {
 }
 
 FileMover::Step FileMover::enter_phase(View view, FilePhase phase) {
-  constexpr std::array kAnnouncements = {"files are now kept on the nodes",
+  constexpr std::array kAnnouncements = {"uploads now go only to the nodes",
                                          "copying the files to the file store",
                                          "the file store has all files, so the nodes delete their copies",
                                          "files are now kept in the file store",
                                          "copying the files from the file store to the nodes",
-                                         "the nodes have all files, so the file store is being emptied"};
+                                         "deleting this cluster's objects from the file store"};
   view.record.phase = phase;
   view.record.copied_through = {};
   if (phase == FilePhase::copying_out) {
     view.record.deletion_fence = view.position;
   } else if (phase == FilePhase::copying_back) {
     ++view.record.moves_back;
+  } else if (phase == FilePhase::freeing) {
+    view.record.inherited_folders.clear();
   }
   if (const auto written = cluster_.write(view); !written) {
     return std::unexpected(written.error());
@@ -168,9 +177,13 @@ FileMover::Step FileMover::copy_next_chunks(View view) {
   // Chunks that are not yet marked as stored are copied too, because their uploads may already have put them
   // in the old place only.
   auto done = cluster_.run_jobs(batch.size(), [&](std::size_t index) {
-    return view.record.phase == FilePhase::copying_out
-               ? copy_out(*store, batch[index].hash, range->view.position)
-               : copy_back(*store, batch[index].hash);
+    const base::ReferencedBlob& chunk = batch[index];
+    if (view.record.phase == FilePhase::copying_out) {
+      return copy_out(*store, chunk, range->view.position);
+    }
+    // A restored cluster has its chunks from the backup, and does not need the inherited folders.
+    const bool is_present = view.record.phase == FilePhase::on_nodes && cluster_.get_from_nodes(chunk.hash);
+    return is_present ? base::Result<void>() : copy_back(*store, chunk.hash);
   });
   cursor =
       batch.size() == chunks_per_step_ ? batch.back().hash : end_of_bucket(range->referenced.next_bucket - 1);
@@ -178,21 +191,28 @@ FileMover::Step FileMover::copy_next_chunks(View view) {
   return done ? Step(Next::at_once) : std::unexpected(done.error());
 }
 
-base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::BlobHash& hash,
+base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::ReferencedBlob& chunk,
                                        base::Position position) {
-  auto data = cluster_.get_from_nodes(hash);
-  if (!data) {
-    // After a recovery, the chunk may exist only in the folder of the former cluster.
-    auto inherited = store.get(hash);
-    if (inherited || inherited.error().code != base::Code::data_loss) {
-      data = std::move(inherited);
-    }
-  }
+  const auto local = cluster_.get_from_nodes(chunk.hash);
+  // After a recovery, the chunk may exist only in the folder of the original cluster.
+  const auto data = local ? local : store.get(chunk.hash);
   if (data) {
-    return store.put({hash, *data}, position);
+    return store.put({chunk.hash, *data}, position);
   }
-  // A chunk that exists nowhere is lost, or its upload is unfinished. Neither holds up the move.
-  return data.error().code == base::Code::data_loss ? base::Result<void>() : std::unexpected(data.error());
+  if (data.error().code != base::Code::data_loss) {
+    return std::unexpected(data.error());
+  }
+  if (!chunk.is_stored) {
+    return {};  // If this upload ever finishes on the nodes only, the nodes copy the chunk themselves.
+  }
+  if (local.error().code != base::Code::data_loss) {
+    return std::unexpected(local.error());
+  }
+  // The move must not end without this chunk, because the operator might then delete its last copy.
+  return std::unexpected(move_error(
+      fmt::format("no node has a good copy of file {}; upload it again or delete it, or, if this cluster was "
+                  "recovered, set file-store as it was in the original cluster",
+                  cluster_.file_with_chunk(chunk.hash).value())));
 }
 
 base::Result<void> FileMover::copy_back(const ChunkStore& store, const base::BlobHash& hash) {
@@ -204,8 +224,12 @@ base::Result<void> FileMover::copy_back(const ChunkStore& store, const base::Blo
   return data.error().code == base::Code::data_loss ? base::Result<void>() : std::unexpected(data.error());
 }
 
-// The store is emptied only when every member has every chunk.
-FileMover::Step FileMover::finish_copying_back(const View& view) {
+FileMover::Step FileMover::continue_copying_back(const View& view) {
+  return has_copied_all(view.record) ? finish_copying_back(view) : copy_next_chunks(view);
+}
+
+// The cluster gives up the store only when every member has every chunk.
+FileMover::Step FileMover::finish_copying_back(View view) {
   const auto reports = cluster_.survey_nodes();
   const auto store = reports ? open_(view.record) : std::unexpected(reports.error());
   if (!store) {
@@ -229,7 +253,13 @@ FileMover::Step FileMover::finish_copying_back(const View& view) {
               : copied.error());
     }
   }
-  return enter_phase(view, FilePhase::emptying);
+  // The first survey may have continued an older one, whose rounds expected only some of the chunks.
+  if (!std::exchange(has_finished_survey_, true)) {
+    return Next::at_once;
+  }
+  view.record.inherited_folders.clear();
+  return enter_phase(view,
+                     view.record.phase == FilePhase::on_nodes ? FilePhase::on_nodes : FilePhase::emptying);
 }
 
 FileMover::Step FileMover::sweep(View view) {

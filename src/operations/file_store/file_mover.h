@@ -42,10 +42,11 @@ class FileMover final : public Task {
   [[nodiscard]] Step begin_move_out(const View& view);
   // Copies the chunks that follow the cursor, in the direction of the view's phase.
   [[nodiscard]] Step copy_next_chunks(View view);
-  [[nodiscard]] base::Result<void> copy_out(const ChunkStore& store, const base::BlobHash& hash,
+  [[nodiscard]] base::Result<void> copy_out(const ChunkStore& store, const base::ReferencedBlob& chunk,
                                             base::Position position);
   [[nodiscard]] base::Result<void> copy_back(const ChunkStore& store, const base::BlobHash& hash);
-  [[nodiscard]] Step finish_copying_back(const View& view);
+  [[nodiscard]] Step continue_copying_back(const View& view);
+  [[nodiscard]] Step finish_copying_back(View view);
   [[nodiscard]] Step sweep(View view);
   [[nodiscard]] Step empty_store(const View& view);
   // Deletes the objects of the next buckets that the phase of the record does not need. Returns false if it
@@ -55,10 +56,10 @@ class FileMover final : public Task {
   FileCluster& cluster_;
   const OpenStore open_;
   const std::size_t chunks_per_step_;
-  // The bucket at which the running sweep, or the emptying of the store, continues. It is valid while the
-  // record has the version `deletion_version_`. Another leader starts at the first bucket again.
-  unsigned next_bucket_ = 0;
-  base::Position deletion_version_;
+  // The next two fields are reset when the record no longer has this version.
+  base::Position known_version_;
+  unsigned next_bucket_ = 0;  // Where the running sweep, or the emptying of the store, continues.
+  bool has_finished_survey_ = false;
   mutable std::mutex mutex_;
   std::string problem_;  // Guarded by mutex_.
 };

@@ -15,6 +15,9 @@ namespace {
 using health::Finding;
 using health::Health;
 
+constexpr const char* kConfirmRemedy =
+    "if this cluster replaces the original, run parley cluster confirm-restore";
+
 Finding store_finding(Health health, std::string description, std::string remedy = {}) {
   return {health::kFileStoreSubject, health, std::move(description), std::move(remedy)};
 }
@@ -49,8 +52,7 @@ Finding describe_resting_place(FilePlace place, const MemberReports& reports, bo
   }
   const std::string move = kept + (is_store ? "; the move to the nodes" : "; the move to the file store");
   if (is_rehearsal) {
-    return store_finding(Health::warning, move + " does not begin in a rehearsal",
-                         "if this cluster replaces the original, run parley cluster confirm-restore");
+    return store_finding(Health::warning, move + " does not begin in a rehearsal", kConfirmRemedy);
   }
   if (others.empty()) {
     return describe_move(move + " is about to begin");
@@ -85,19 +87,27 @@ Finding describe_phase(const node::FileStorageRecord& record, const MemberReport
     case node::FilePhase::copying_back:
       return describe_move(fmt::format("copying the files to the nodes: {}% done", percent));
     case node::FilePhase::emptying:
-      return describe_move("the nodes have all files, and the file store is being emptied");
+      return describe_move("deleting this cluster's objects from the file store");
   }
-  return describe_resting_place(FilePlace::nodes, reports, is_rehearsal);
+  if (record.inherited_folders.empty()) {
+    return describe_resting_place(FilePlace::nodes, reports, is_rehearsal);
+  }
+  return store_finding(
+      Health::warning,
+      fmt::format("some files may exist only in the original cluster's folder of the file store; {}",
+                  is_rehearsal ? "copying them does not begin in a rehearsal"
+                               : fmt::format("copying them is {}% done", percent)),
+      is_rehearsal ? kConfirmRemedy
+                   : "keep that folder, and run all nodes with the same file-store and keep-files settings");
 }
 
 }  // namespace
 
 double copied_ratio(const node::FileStorageRecord& record) {
   const auto& cursor = record.copied_through.bytes;
-  if (record.phase == node::FilePhase::copying_out || record.phase == node::FilePhase::copying_back) {
-    return (cursor[0] * 256 + cursor[1]) / 65'535.0;
-  }
-  return record.phase == node::FilePhase::freeing || record.phase == node::FilePhase::emptying ? 1 : 0;
+  const bool has_copied =
+      record.phase == node::FilePhase::freeing || record.phase == node::FilePhase::emptying;
+  return has_copied ? 1 : (cursor[0] * 256 + cursor[1]) / 65'535.0;
 }
 
 std::vector<Finding> diagnose_file_store(const node::FileStorageRecord& record, const MemberReports& reports,

@@ -39,6 +39,14 @@ base::Result<node::ChunkRange> NodeFileCluster::read_range(unsigned first_bucket
       [first_bucket](chat::Reader& reader) { return node::read_chunk_range(reader, first_bucket); });
 }
 
+chat::FileId NodeFileCluster::file_with_chunk(const base::BlobHash& hash) {
+  constexpr std::size_t kMaxFiles = 16;  // The first few may be deleted already.
+  const auto files = cluster_.query_state<std::vector<chat::OwnedFile>>(
+      node::ReadMode::stale,
+      [hash](chat::Reader& reader) { return reader.files_with_blobs({hash}, kMaxFiles); });
+  return files && !files->empty() ? files->front().id : chat::FileId();
+}
+
 base::Result<void> NodeFileCluster::write(const node::FileStorageView& view) {
   const auto written = cluster_.write({.name = std::string(node::kFileStorageRecordName),
                                        .value = node::encode_file_storage(view.record),

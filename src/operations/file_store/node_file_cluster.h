@@ -20,6 +20,7 @@ class NodeFileCluster final : public FileCluster {
   [[nodiscard]] bool may_act() override;
   [[nodiscard]] base::Result<node::FileStorageView> read_view(node::ReadMode mode) override;
   [[nodiscard]] base::Result<node::ChunkRange> read_range(unsigned first_bucket) override;
+  [[nodiscard]] chat::FileId file_with_chunk(const base::BlobHash& hash) override;
   [[nodiscard]] base::Result<void> write(const node::FileStorageView& view) override;
   [[nodiscard]] MemberReports ask_members(const std::string& request) override;
   [[nodiscard]] base::Result<void> put_on_nodes(const blobs::Blob& blob) override;

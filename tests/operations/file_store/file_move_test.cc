@@ -53,12 +53,12 @@ class FileWorkload {
         return;
       }
       std::vector<base::BlobHash> unused;
-      std::vector<base::BlobHash> surplus;
+      std::vector<base::ReferencedBlob> surplus;
       for (const auto& [hash, data] : cluster.disk) {
-        if (hash.bytes.front() >= bucket && hash.bytes.front() < range->referenced.next_bucket) {
-          const bool is_used =
-              std::ranges::count(range->referenced.blobs, hash, &base::ReferencedBlob::hash) > 0;
-          (is_used ? surplus : unused).push_back(hash);
+        if (const auto chunk = node::find_chunk(*range, hash)) {
+          surplus.push_back(*chunk);
+        } else if (hash.bytes.front() >= bucket && hash.bytes.front() < range->referenced.next_bucket) {
+          unused.push_back(hash);
         }
       }
       if (!surplus.empty() && !node::uploads_to_nodes(range->view.record.phase)) {
@@ -166,7 +166,7 @@ std::uint64_t number_in_variable(const char* name, std::uint64_t fallback) {
 
 TEST(FileMoveSimulation, NoChunkIsLostAndEveryMoveFinishes) {
   const std::uint64_t first = number_in_variable("PARLEY_SEED", 1);
-  const std::uint64_t runs = number_in_variable("PARLEY_RUNS", 150);
+  const std::uint64_t runs = number_in_variable("PARLEY_RUNS", 250);
   std::uint64_t late_deletes = 0;
   std::uint64_t moves_back = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
@@ -193,6 +193,15 @@ class FileMove : public testing::Test, public FileWorkload {
   }
   void TearDown() override { EXPECT_EQ(cluster.has_lost_file, expects_loss_); }
 
+  // Returns an opener that first lets a whole move back to the nodes overtake its caller.
+  OpenStore overtaken_opener() {
+    return [this](const node::FileStorageRecord& record) {
+      cluster.place = FilePlace::nodes;
+      settle();
+      return cluster.opener()(record);
+    };
+  }
+
   std::vector<base::Position> ids_;
   bool expects_loss_ = false;
 };
@@ -215,6 +224,30 @@ TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {
   }
   // Each step has a higher position, so a chunk that was copied twice would have two objects.
   EXPECT_EQ(chunks_in_store().size(), ids_.size());
+}
+
+TEST_F(FileMove, UploadThatAMoveBackOvertakesAlsoGoesToTheNodes) {
+  settle();
+  const auto needs_nodes = upload_to_store(cluster, overtaken_opener(), blobs::make_blob("chunk 9"));
+  EXPECT_TRUE(needs_nodes.value_or(false));
+}
+
+TEST_F(FileMove, NodeThatAMoveBackOvertakesKeepsItsBlobs) {
+  settle();
+  const base::BlobHash hash = cluster.files[upload(9, false)].blob.hash;
+  const auto view = cluster.read_view(node::ReadMode::linearizable);
+  const std::vector<base::ReferencedBlob> chunks{{hash, SimulatedFiles::kChunkBytes, true}};
+  EXPECT_THAT(secure_chunks(cluster, overtaken_opener(), *view, chunks), testing::IsEmpty());
+}
+
+TEST_F(FileMove, NewMoveDistrustsTheObjectsOfAnEarlierOne) {
+  settle();
+  cluster.place = FilePlace::nodes;
+  settle();
+  const base::Position emptied_at = cluster.append();
+  cluster.place = FilePlace::store;
+  std::ignore = FileMover(cluster, cluster.opener()).run_once({});
+  EXPECT_GE(cluster.record().deletion_fence.value(), emptied_at.value());
 }
 
 TEST_F(FileMove, BackupPostponesTheDeletionOfObjects) {
@@ -244,6 +277,45 @@ TEST_F(FileMove, RecoveredClusterOnlyReadsTheObjectsOfTheOriginal) {
   EXPECT_EQ(cluster.disk.size(), 6U);
   EXPECT_EQ(chunks_in_store().size(), 6U);
   EXPECT_THAT(cluster.objects, testing::IsSupersetOf(original));
+}
+
+TEST_F(FileMove, RecoveredClusterCopiesItsFilesToTheNodes) {
+  settle();
+  const auto original = cluster.objects;
+  cluster.become_new_cluster();
+  cluster.is_rehearsal = false;
+  cluster.place = FilePlace::nodes;
+  EXPECT_EQ(settle(), "");
+  EXPECT_EQ(cluster.disk.size(), 6U);
+  EXPECT_THAT(cluster.record().inherited_folders, testing::IsEmpty());
+  EXPECT_EQ(cluster.objects, original);
+}
+
+TEST_F(FileMove, RecoveredClusterThatCannotFindItsFilesFinishesNoMove) {
+  expects_loss_ = true;
+  settle();
+  cluster.become_new_cluster();
+  cluster.is_rehearsal = false;
+  cluster.objects.clear();  // The operator has named another bucket.
+  EXPECT_THAT(settle(), testing::HasSubstr("no node has a good copy of file"));
+  EXPECT_EQ(cluster.record().phase, FilePhase::copying_out);
+  cluster.place = FilePlace::nodes;
+  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 6 chunks"));
+  EXPECT_EQ(cluster.record().inherited_folders.size(), 1U);
+}
+
+TEST_F(FileMove, TruncatedObjectReplacesNeitherABlobNorAnOlderObject) {
+  while (cluster.record().phase != FilePhase::freeing) {
+    std::ignore = FileMover(cluster, cluster.opener()).run_once({});
+  }
+  cluster.objects.begin()->second.clear();
+  settle();
+  const auto store = cluster.opener()(cluster.record());
+  ASSERT_TRUE(store->put({cluster.files[ids_[0]].blob.hash, base::Payload("cut")}, cluster.append()));
+  settle();
+  for (const auto& [id, file] : cluster.files) {
+    EXPECT_TRUE(store->get(file.blob.hash));
+  }
 }
 
 TEST_F(FileMove, DamagedObjectKeepsTheStoreFromBeingEmptiedUntilItIsRepaired) {

@@ -96,7 +96,8 @@ TEST(FileStoreFindings, ShowProgressAndTheMembersThatHoldUpAMove) {
   EXPECT_TRUE(decode_member_report(encode_member_report(failing)) == failing);
   const MemberReports reports{{base::NodeId(1), failing}, {base::NodeId(2), MemberReport()}};
   EXPECT_THAT(diagnose_file_store({}, reports, false).front().description, HasSubstr("waits for node 2"));
-  EXPECT_THAT(diagnose_file_store({}, reports, true).front().remedy, HasSubstr("confirm-restore"));
+  EXPECT_THAT(diagnose_file_store({.inherited_folders = {"old"}}, reports, true).front().remedy,
+              HasSubstr("confirm-restore"));
   const auto findings =
       diagnose_file_store({.phase = node::FilePhase::copying_out, .copied_through = {{64}}}, reports, false);
   ASSERT_EQ(findings.size(), 3U);

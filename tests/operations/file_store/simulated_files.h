@@ -90,6 +90,10 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       return range;
     });
   }
+  chat::FileId file_with_chunk(const base::BlobHash& hash) override {
+    const auto file = std::ranges::find(files, hash, [](const auto& each) { return each.second.blob.hash; });
+    return file == files.end() ? chat::FileId() : chat::FileId(file->first.value());
+  }
   base::Result<void> write(const node::FileStorageView& changed) override {
     return call<void>([&]() -> base::Result<void> {
       if (changed.version != record_version_) {
