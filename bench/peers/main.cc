@@ -104,7 +104,8 @@ double cpu_us(const std::vector<pid_t>& processes) {
   return static_cast<double>(ticks) * 1e6 / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-// Returns the CPU time of this process in microseconds. Clock ticks would be too coarse for the lean client.
+// Returns the CPU time of this process in microseconds. The clock ticks that /proc reports would be too
+// coarse, because the lean client uses very little CPU time.
 double own_cpu_us() { return static_cast<double>(std::clock()) * 1e6 / CLOCKS_PER_SEC; }
 
 // Runs one load and prints its result. Returns an error message on failure.

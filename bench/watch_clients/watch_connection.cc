@@ -24,8 +24,8 @@ base::FileDescriptor start_connect(in_addr source, std::uint16_t port) {
   const int on = 1;
   const sockaddr_in from{.sin_family = AF_INET, .sin_addr = source};
   const sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  // IP_BIND_ADDRESS_NO_PORT makes connect() choose the source port instead of bind(). The same port can then
-  // be reused for each pair of source and destination addresses.
+  // With IP_BIND_ADDRESS_NO_PORT, the kernel chooses the source port in connect() and not in bind(). It then
+  // knows the destination, and can give the same port to connections with different destinations.
   base::ensure(::setsockopt(socket.fd(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) == 0 &&
                    ::setsockopt(socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
                    ::bind(socket.fd(), reinterpret_cast<const sockaddr*>(&from), sizeof from) == 0,

@@ -180,7 +180,8 @@ class Outbox : public ReplyStream {
   std::list<Queued> messages_;  // Not a deque: most outboxes are empty, and an empty deque takes 600 bytes.
   std::size_t size_bytes_ = 0;
   std::size_t held_bytes_ = 0;
-  std::unique_ptr<base::Error> end_status_;  // A std::optional would double the size of an outbox.
+  // This is a pointer because an Error is large: a std::optional would double the size of an outbox.
+  std::unique_ptr<base::Error> end_status_;
   bool wake_is_posted_ = false;
   bool closed_ = false;
 };

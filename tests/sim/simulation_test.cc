@@ -62,8 +62,8 @@ TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   }
 }
 
-// Only some seeds include the integration client, so this test selects them. It runs extra seeds until each
-// of the client's checks has occurred.
+// Runs only the seeds that include the integration client. After the usual number of runs, it continues with
+// more seeds until each event in `kinds` has occurred.
 TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
   std::vector<std::string_view> kinds = {"integration_command_repeated",
                                          "integration_compared_after_snapshot", "subscribed_session_ended"};

@@ -1,6 +1,6 @@
-// LaneCache mirrors the newest end of the index of lanes (chat/model/lanes.h), so that listing the newest
-// messages of a conversation needs no SQL statement. It learns ids from the results of MessageTable's
-// statements, and stays current by following the changes in the ChangeJournal.
+// LaneCache holds the newest message ids of recently listed lanes (chat/model/lanes.h), so that listing the
+// newest messages of a conversation needs no SQL statement. MessageTable fills it with the results of its
+// queries, and the Reader keeps it current by applying the changes in the ChangeJournal.
 //
 // Private to src/chat. Not thread-safe.
 #pragma once
@@ -46,7 +46,8 @@ class LaneCache {
       return (key.conversation.value() << 8U) ^ static_cast<std::size_t>(key.lane);
     }
   };
-  // The ids of a lane's messages that are at least `lowest`. If `lowest` is none, this is the whole lane.
+  // The cached part of one lane: all its message ids from `lowest` upwards. If `lowest` is none, this is the
+  // whole lane.
   struct Window {
     MessageId lowest;
     std::vector<MessageId> ascending;

@@ -77,7 +77,8 @@ struct Store {
     clear_lasting_caches();
     reload_except_lasting_caches();
   }
-  // A reader keeps these caches from one read snapshot to the next, as long as the ChangeJournal allows it.
+  // Clears the *lasting* caches: those that a reader keeps from one read snapshot to the next, until the
+  // ChangeJournal shows that their rows have changed.
   void clear_lasting_caches() {
     accounts.clear_cache();
     sessions.clear_cache();

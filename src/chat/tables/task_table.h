@@ -33,8 +33,9 @@ enum class TaskKind : std::uint8_t {
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
-  // A marker that makes the next Sweep apply only deferred changes (from format 6 on). These changes record
-  // an event, and a command can record only one, so that Sweep cannot do other work that records an event.
+  // Not a real task, but a marker that reserves the next Sweep for deferred changes (from format 6 on).
+  // Deferred changes record an event, and a command can record only one event. So if a Sweep's other work has
+  // recorded an event, that Sweep stores this marker and leaves the deferred changes to the next one.
   reserve_for_deferred_changes = 13,
 };
 

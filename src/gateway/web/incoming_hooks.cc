@@ -14,9 +14,8 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::chrono::milliseconds kLeaderPollInterval{100};
-// The factor by which a payload's size is multiplied to estimate its work for the worker threads. They
-// measure work in bytes of protobuf to parse, and converting a byte of a payload takes about this many times
-// as long.
+// The worker threads measure a job's size in bytes of protobuf to parse. Converting one byte of a hook's
+// payload takes about as long as parsing this many bytes of protobuf.
 constexpr std::size_t kWorkBytesPerPayloadByte = 16;
 
 // Checks the HTTP request, and converts it into a PostToHookRequest. Leaves the request id for the caller to
@@ -42,8 +41,9 @@ base::Result<v1::PostToHookRequest> to_hook_request(Request request) {
   return message;
 }
 
-// Returns true if the post should be attempted again after `error`. An overload error is retried here only
-// if an earlier attempt may have posted the message, because a retry by the sender could then post it twice.
+// Returns true if the post should be attempted again after `error`. An overload error is normally returned to
+// the sender, which then retries. But if an earlier attempt may have posted the message, the sender's retry
+// could post it twice, so this node retries instead, with the same request id.
 bool is_worth_retrying(const base::Error& error, bool may_have_posted) {
   const bool is_temporary = error.code == base::Code::unavailable ||
                             error.outcome == base::Outcome::unknown ||

@@ -8,8 +8,8 @@
 namespace parley::node {
 namespace {
 
-// A piece counts as prompt if its round trip exceeds the shortest one so far by at most this delay plus a
-// quarter of that shortest round trip. The quarter allows for jitter.
+// A piece is *late* if its round trip takes more than 1.25 times the shortest round trip so far, plus this
+// delay. Otherwise it is *prompt*. The factor allows for jitter.
 constexpr std::chrono::milliseconds kToleratedQueueDelay{10};
 
 }  // namespace
@@ -64,8 +64,9 @@ bool DownloadWindow::on_piece(std::uint64_t offset_bytes, base::Payload data, St
   return true;
 }
 
-// Within one round trip, prompt pieces double the window, and late pieces halve it. The window grows only
-// while it is full, because otherwise the disk may be the bottleneck, and the link's capacity is untested.
+// Each prompt piece enlarges the window by one piece, and each late piece shrinks it by half a piece. The
+// window can thus double or halve within one round trip. It grows only while it is full. Otherwise the disk
+// may be the bottleneck, and prompt pieces do not show that the link could carry more.
 void DownloadWindow::adapt_to(SteadyTime::duration round_trip) {
   const SteadyTime::duration shortest = std::min(round_trip, shortest_round_trip_.value_or(round_trip));
   shortest_round_trip_ = shortest;
@@ -103,7 +104,8 @@ void DownloadWindow::on_write_queued() {
 }
 
 void DownloadWindow::on_written(std::uint64_t end_bytes) {
-  // A write beyond the queued ones belongs to an earlier attempt to download the same snapshot.
+  // Ignore a write that ends beyond all writes that this object has queued. It belongs to an earlier attempt
+  // to download the same snapshot.
   if (end_bytes <= queued_bytes_) {
     written_bytes_ = end_bytes;
   }

@@ -27,7 +27,8 @@ class DownloadWindow {
   // of a transfer on both nodes. The sender's queue for a peer must be able to hold this many pieces.
   static constexpr std::size_t kMaxPieces = 128;
 
-  // The first piece counts as requested, because the snapshot's size becomes known only with that piece.
+  // The receiver learns the snapshot's size from the first piece, so it has requested that piece before it
+  // creates this object. The first piece therefore starts out as in flight.
   explicit DownloadWindow(std::uint64_t size_bytes);
 
   // Returns the offset of the piece to request now, or nullopt if no request may be sent.
@@ -56,7 +57,8 @@ class DownloadWindow {
  private:
   struct Slot {
     bool is_in_flight = true;
-    // Set only if the piece was requested once. Otherwise it is unknown which request a piece answers.
+    // Used to measure the round trip. It is unset once the request has timed out, because the piece could
+    // then be the response to either the first request or a repeated one.
     std::optional<SteadyTime> requested_at;
     base::Payload data;  // Empty until the piece arrives.
   };

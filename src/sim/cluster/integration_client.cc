@@ -270,8 +270,8 @@ void IntegrationClient::change_settings() {
     write(chat::SetPushEnabled{.request = new_request(), .enabled = settings.is_push_enabled});
     return;
   }
-  // The burst stays so high that no message is refused. Whether a message exceeds a limit depends on cluster
-  // time, which this client cannot predict.
+  // Change only the rate, and leave the burst so high that no message is refused. This client could not
+  // predict a refusal, because that depends on cluster time.
   settings.bots.per_minute = static_cast<std::uint32_t>(rng_.between(1, 1'000));
   write(chat::SetRateLimits{.request = new_request(), .bots = settings.bots});
 }

@@ -54,7 +54,8 @@ class IntegrationClient final : public SequentialClient {
   void change_hooks();
   void post();
   void repeat_post();
-  // Sends `post` with a new request id for each attempt, as a node does for each attempt of a hook's sender.
+  // Sends `post` with a new request id for each attempt. That imitates a hook's sender that retries, because
+  // a node generates a new request id for each HTTP request.
   void send_post(const chat::PostHookMessage& post, chat::Verdict expected);
   void subscribe();
   void change_subscription();

@@ -350,8 +350,9 @@ RunResult RandomFaultRun::run() {
 
 }  // namespace
 
-// An extra client changes a seed's run, so this rule avoids the seeds that must keep finding known bugs: the
-// first 1,000, which find the planted bugs in tests/sim/plants, and those in tests/sim/seeds.txt.
+// Adding a client changes everything that happens in a seed's run, so the seed may stop finding a bug that it
+// is known to find. This rule therefore leaves out the first 1,000 seeds, which find the planted bugs in
+// tests/sim/plants, and matches none of the seeds in tests/sim/seeds.txt.
 bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
 
 RunResult run_seed(const RunOptions& options, TraceListener listener) {
