@@ -45,7 +45,7 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 // readmits off that list. Keeps only the newest kMaxRemoved entries.
 void remember_removed(const Configuration& current, Configuration& next);
 
-// Returns the configuration that follows `joint`: its incoming voters, learners and next learners.
+// Returns the configuration that follows `joint`. The outgoing voters in joint.next_learners become learners.
 [[nodiscard]] Configuration leave_joint(const Configuration& joint);
 
 // The history of configurations in one log, by index. The newest configuration is in effect even if it is not

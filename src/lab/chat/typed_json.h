@@ -7,7 +7,7 @@
 // struct, or an optional, vector or variant of these. A variant names its alternative in the field "type".
 //
 // Reading is strict, because the text may come from the network: every field must be present, and must have
-// the right type and range. Only typed_json.cc includes the JSON parser, which is slow to compile.
+// the right type and range. This header does not include the JSON parser, which is slow to compile.
 #pragma once
 
 #include <algorithm>

@@ -61,7 +61,7 @@ class SnapshotInstaller {
   // apply thread during that time.
   [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
   // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
-  // any later entry.
+  // any later entry. Returns nullopt while is_switching() is true.
   [[nodiscard]] std::optional<StateSwitch> take_pending_switch();
 
  private:

@@ -34,7 +34,8 @@ IntegrationKeys::IntegrationKeys(std::string_view root_key, const web_push::Vapi
       push_key_(vapid_key.public_key()),
       push_signer_(vapid_key, contact) {}
 
-// Receivers store the result, so changing this derivation would break every existing hook.
+// Each hook's server stores this secret to verify calls, so changing the derivation would break every
+// existing outgoing hook and slash command.
 webhooks::SigningSecret IntegrationKeys::signing_secret(const chat::LinkHash& salt) const {
   constexpr std::size_t kSecretBytes = 32;
   const std::string key =

@@ -41,7 +41,8 @@ void advance_commit(CoreState& state);
 void replicate(CoreState& state);
 // Steps down if the leader has lost its quorum, expires a leadership transfer, and sends periodic heartbeats.
 void tick_leader(CoreState& state);
-// Sends a heartbeat with a new round number to every peer, and assigns the waiting reads to that round.
+// Sends a heartbeat with a new round number to every peer. If the leader has committed an entry of its own
+// term, also assigns the waiting reads to that round.
 void start_heartbeat_round(CoreState& state, Leader& leader);
 
 // Implements Core::needed_after_snapshot().
