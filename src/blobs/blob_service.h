@@ -41,8 +41,10 @@ class BlobService {
   // rounds. If the deadline comes first, `done` receives their progress so far.
   void survey(const ScrubRequest& request, Time deadline, SurveyDone done);
   [[nodiscard]] Scrubber& scrubber() { return scrubber_; }
-  // Returns the sorted hashes of the blobs that this node's disk has in a bucket.
+  // Returns the sorted hashes of the blobs that this node's disk has in a bucket. The list leaves out new
+  // blobs whose writes are still pending.
   [[nodiscard]] std::vector<base::BlobHash> list_local(unsigned bucket) { return store_.list(bucket); }
+  [[nodiscard]] bool has_pending_writes() const { return !writes_.is_empty(); }
   // Starts a catch-up, during which is_behind() returns true and the node does not report ready (see
   // CatchUp).
   void begin_catch_up();

@@ -43,6 +43,7 @@ class WriteQueue {
   void add(const Blob& blob, Done done);
   // Like add(), but accepts the blob even if the queue is full. The caller must limit these calls itself.
   void add_beyond_limit(const Blob& blob, Done done);
+  [[nodiscard]] bool is_empty() const { return pending_count_ == 0; }
   // Returns true once after a job has ended. The job may have written a blob that the state has dropped
   // meanwhile.
   [[nodiscard]] bool take_has_written() { return std::exchange(has_written_, false); }

@@ -12,6 +12,7 @@
 #include "operations/file_store/file_mover.h"
 #include "operations/file_store/file_store_findings.h"
 #include "operations/file_store/store_check.h"
+#include "service/common_errors.h"
 
 namespace parley::operations {
 namespace {
@@ -190,8 +191,16 @@ void FileStorage::get_from_store(const base::BlobHash& hash, node::Deadline dead
 }
 
 void FileStorage::download(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done) {
-  configured_->downloads.submit(deadline, [this, hash, deadline, done = std::move(done)](
+  // A job may wait in the queue for only half of its time. Otherwise its request would time out, and a long
+  // queue would look like a failed store. Backups retry an overloaded read, and downloads stop reading ahead.
+  const node::Deadline now = std::chrono::steady_clock::now();
+  const node::Deadline start_by = now + (deadline - now) / 2;
+  configured_->downloads.submit(start_by, [this, hash, deadline, done = std::move(done)](
                                               const std::optional<base::Error>& refusal) mutable {
+    if (refusal && refusal->code == base::Code::deadline_exceeded) {
+      done(std::unexpected(service::overloaded()));
+      return;
+    }
     const auto view = refusal ? std::unexpected(*refusal) : cluster_.read_view(node::ReadMode::stale);
     if (view && view->version.is_none()) {
       done(std::unexpected(chunk_not_in_store()));  // The cluster has never used the store.

@@ -48,6 +48,9 @@ std::vector<base::ReferencedBlob> BlobPlacement::count_surplus(const ChunkRange&
       }
     }
   }
+  if (service.has_pending_writes()) {
+    round_count_.reset();  // The lists above may lack a blob that is being written.
+  }
   if (round_count_) {
     *round_count_ += surplus.size();
   }

@@ -29,7 +29,7 @@ class BlobPlacement {
 
   // Passes the result of the scrubber's read to the scrubber of `service`, at once or in a later task.
   void on_range(base::Result<ChunkRange> range, blobs::BlobService& service);
-  // Discards the count of surplus blobs. Call it before this node stores a blob for one of its own clients.
+  // Discards the count of surplus blobs. Call it before this node stores an uploaded blob.
   void forget_count();
   // Whether a change of the state requires a scrubber round. It does not while the store has all chunks and
   // this node has none.

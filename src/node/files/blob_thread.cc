@@ -180,6 +180,9 @@ void BlobThread::on_message(base::NodeId from, blobs::Message message) {
   if (auto permit =
           Permit::try_acquire(message_permits_, 1 + message.data_bytes() / base::kMinChargedBytes)) {
     post([this, from, message = std::move(message), permit = *std::move(permit)] {
+      if (std::holds_alternative<blobs::PutRequest>(message.body)) {
+        placement_.forget_count();
+      }
       service_->on_message(from, message);
     });
   }
