@@ -30,7 +30,8 @@ base::FileDescriptor start_connect(in_addr source, std::uint16_t port) {
                    ::setsockopt(socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
                    ::bind(socket.fd(), reinterpret_cast<const sockaddr*>(&from), sizeof from) == 0,
                "cannot open a socket; check the limit on open files");
-  (void)::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&to), sizeof to);
+  [[maybe_unused]] const int result =
+      ::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&to), sizeof to);
   return socket;
 }
 
