@@ -181,7 +181,7 @@ bool WatchStream::parse_envelopes() {
 void WatchStream::handle_response(const v1::WatchResponse& response) {
   if (!served_) {
     served_ = true;
-    observer_.on_served(lost_at_ ? std::optional(steady_clock::now() - *lost_at_) : std::nullopt);
+    observer_.on_served(!std::exchange(was_ever_served_, true));
   }
   if (response.has_heartbeat()) {
     cluster_id_ = response.heartbeat().as_of().cluster_id();
@@ -203,9 +203,6 @@ void WatchStream::fail_over(const std::string& reason) {
   const std::uint64_t generation = ++generation_;
   boost::system::error_code ignored;
   socket_.close(ignored);
-  if (served_) {
-    lost_at_ = steady_clock::now();
-  }
   observer_.on_lost(std::exchange(served_, false), reason);
   if (stopped_) {
     return;

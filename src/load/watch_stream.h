@@ -26,9 +26,9 @@ namespace parley::load {
 class StreamObserver {
  public:
   virtual ~StreamObserver() = default;
-  // Called for the first response on each connection. `since_lost` is the time since the previous node was
-  // lost, or nullopt if no node has served this stream before.
-  virtual void on_served(std::optional<std::chrono::nanoseconds> since_lost) = 0;
+  // Called for the first response on each connection. `is_first` is true if no node has served this stream
+  // before.
+  virtual void on_served(bool is_first) = 0;
   // Called for each message that the stream receives, unless it is a duplicate or is meant for other
   // accounts.
   virtual void on_event(std::uint64_t position) = 0;
@@ -81,8 +81,7 @@ class WatchStream {
   std::uint64_t generation_ = 0;  // Changes with each connection, so that stale callbacks can be ignored.
   bool stopped_ = false;
   bool served_ = false;
-  // When the stream last lost a connection on which it had received a response.
-  std::optional<std::chrono::steady_clock::time_point> lost_at_;
+  bool was_ever_served_ = false;
   std::string envelopes_;  // The part of the response body that does not form a complete envelope yet.
   std::optional<std::uint64_t> position_;
   std::string cluster_id_;

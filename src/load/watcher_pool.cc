@@ -29,7 +29,6 @@ struct WatcherPool::State final : StreamObserver {
   std::vector<std::unique_ptr<WatchStream>> streams;
   std::size_t started = 0;  // Used only on the loop's thread.
   std::size_t account_count = 0;
-  std::optional<std::size_t> server;
   std::size_t server_count = 0;
   mutable std::mutex mutex;
   mutable std::condition_variable changed;
@@ -39,7 +38,7 @@ struct WatcherPool::State final : StreamObserver {
 
   void start_next_stream() {
     if (started < streams.size()) {
-      streams[started]->start(server.value_or(started) % server_count);
+      streams[started]->start(started % server_count);
       ++started;
     }
   }
@@ -47,16 +46,13 @@ struct WatcherPool::State final : StreamObserver {
     return streams.size() / account_count + (account < streams.size() % account_count ? 1 : 0);
   }
 
-  void on_served(std::optional<std::chrono::nanoseconds> since_lost) override {
+  void on_served(bool is_first) override {
     {
       const std::scoped_lock lock(mutex);
       ++stats.served;
-      if (since_lost) {
-        stats.resume_times.add(*since_lost);
-      }
     }
     changed.notify_all();
-    if (!since_lost) {
+    if (is_first) {
       start_next_stream();
     }
   }
@@ -114,7 +110,6 @@ WatcherPool::WatcherPool(const WatcherPoolOptions& options) : state_(std::make_u
         std::make_unique<WatchStream>(state_->loop, *state_, target, static_cast<std::uint32_t>(i + 1)));
   }
   state_->account_count = options.accounts.size();
-  state_->server = options.server;
   state_->server_count = options.servers.size();
   boost::asio::post(state_->loop, [state = state_.get()] {
     for (std::size_t i = 0; i < kMaxOpeningStreams; ++i) {

@@ -11,7 +11,6 @@
 
 #include "base/net/address.h"
 #include "load/delivery_tracker.h"
-#include "load/histogram.h"
 #include "load/load_generator.h"
 #include "load/temporary_accounts.h"
 #include "tls/types.h"
@@ -22,13 +21,12 @@ namespace parley::load {
 inline constexpr std::chrono::milliseconds kDefaultSilenceLimit{6'000};
 
 struct WatcherPoolOptions {
-  // The addresses of the nodes. Each may name any port of its node that serves HTTP.
+  // The addresses of the nodes. Each may name any port of its node that serves HTTP. The streams are spread
+  // evenly over the nodes.
   std::vector<base::Address> servers;
   std::optional<tls::Trust> tls;
   std::vector<Account> accounts;
   std::size_t streams = 0;  // Stream i watches accounts[i % accounts.size()].
-  // If set, all streams start at this server, and move only if it fails. Otherwise they are spread evenly.
-  std::optional<std::size_t> server;
   std::chrono::milliseconds silence_limit = kDefaultSilenceLimit;
 };
 
@@ -39,8 +37,6 @@ struct WatcherStats {
   std::uint64_t repeated = 0;
   std::uint64_t foreign = 0;
   std::uint64_t resyncs = 0;  // How often a node reported that a stream had missed events.
-  // How long each stream took from losing its node to the first response of the next node.
-  Histogram resume_times;
 };
 
 class WatcherPool {

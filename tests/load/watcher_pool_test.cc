@@ -20,7 +20,6 @@ TEST(WatcherPool, DropsSilentNodeAndReportsTheSilence) {
   const WatcherPool watchers({.servers = {{.host = "127.0.0.1", .port = frozen.local_endpoint().port()}},
                               .accounts = {{.name = "ann", .token = "a"}},
                               .streams = 2,
-                              .server = {},
                               .silence_limit = std::chrono::milliseconds(100)});
   EXPECT_TRUE(testing::wait_until([&] { return watchers.stats().lost >= 4; })) << "each asks again";
   EXPECT_THAT(watchers.stats().last_loss_reason, ::testing::HasSubstr("silent for 0.1 s"));

@@ -117,8 +117,7 @@ std::optional<base::Error> Measurement::open_watches() {
       load::WatcherPoolOptions{.servers = fixture_.client_options().servers,
                                .tls = fixture_.client_options().tls,
                                .accounts = fixture_.accounts(),
-                               .streams = options_.watchers,
-                               .server = {}});
+                               .streams = options_.watchers});
   const Time deadline = steady_clock::now() + context_.timeout();
   while (!watchers_->wait_served(kTimeSlice) && !is_interrupted()) {
     if (steady_clock::now() >= deadline) {
