@@ -119,6 +119,20 @@ test('a message that is marked as unread stays unread while the conversation is 
   await until(() => chat.stored.readUpTo === ids[4] && chat.stored.unreadItems.length === 0);
 });
 
+test('waiting read marks are sent before an unread mark, even if the last heartbeat said read-only', async () => {
+  const chat = new TeamFixture();
+  const ids = postMany(chat, 5, (at) => (at === 1 ? '@alice' : 'chatter'));
+  await chat.signIn();
+  const timeline = await chat.open();
+  chat.cluster.change(() => {
+    for (const node of chat.cluster.nodes) node.reportedWritable = false;
+  });
+  await until(() => chat.tab.app.connection.value.kind === 'read_only');
+  timeline.markSeen(ids);
+  expect(await timeline.markUnread(ids[3]!)).toMatchObject({ ok: true });
+  expect(chat.stored).toEqual({ readUpTo: ids[3]! - 1n, unreadItems: [] });
+});
+
 test('a read position that is still waiting is sent when the user logs out', async () => {
   const chat = new TeamFixture();
   const ids = postMany(chat, 2);

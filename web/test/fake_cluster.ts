@@ -59,6 +59,8 @@ export interface FakeNode {
   readonly origin: string;
   state: 'up' | 'down' | 'frozen';
   writable: boolean;
+  // If set, the node reports this value instead of `writable`. This simulates an outdated report.
+  reportedWritable?: boolean;
   responsesToLose: number; // This many of the next sends are executed, but their responses are lost.
   appliedTo: bigint | undefined; // If set, the node lags and has applied nothing after this position.
   calls: string[];
@@ -359,7 +361,7 @@ export class FakeCluster {
       leaderId: 1,
       commitIndex: this.position,
       appliedIndex: this.position,
-      writable: node.writable,
+      writable: node.reportedWritable ?? node.writable,
       asOf: this.asOf(node),
       version: 'fake',
       leaderChanges: [{ term: 3n, leaderId: 1, at: timestampFromMs(Date.now()), gapMs: 40 }],
@@ -578,7 +580,10 @@ export class FakeCluster {
     const heartbeat = () =>
       create(WatchResponseSchema, {
         position: at,
-        event: { case: 'heartbeat', value: { asOf: this.asOf(node), writable: node.writable } },
+        event: {
+          case: 'heartbeat',
+          value: { asOf: this.asOf(node), writable: node.reportedWritable ?? node.writable },
+        },
       });
     try {
       yield heartbeat();

@@ -111,7 +111,9 @@ export class ReadState {
     // Take the token before the flush, so that the write uses the current session even if another account
     // logs in during the flush.
     const { token } = caller;
-    await this.flush();
+    // A read mark that is sent after this write would undo it. The last heartbeat may be outdated, and the
+    // write is tried in any case, so the marks are sent even if the cluster seems to be read-only.
+    await Promise.all(this.#senders.map((sender) => sender.flush({ evenIfReadOnly: true })));
     return toEmptyOutcome(
       caller.write(activity.markUnread, (requestId) => ({ messageId, requestId }), { token }),
     );

@@ -69,9 +69,10 @@ export class ReadMarks {
   }
 
   // Sends a batch now. Resolves when all writes in flight have ended.
-  async flush(): Promise<void> {
+  async flush({ evenIfReadOnly = false } = {}): Promise<void> {
     const messageIds = [...this.seen].filter((id) => !this.inFlight.has(id)).slice(0, this.context.maxIds);
-    if (messageIds.length > 0 && !this.lifetime.signal.aborted && this.context.mayWrite.peek()) {
+    const mayWrite = evenIfReadOnly || this.context.mayWrite.peek();
+    if (messageIds.length > 0 && !this.lifetime.signal.aborted && mayWrite) {
       const writing = this.#send(messageIds);
       for (const id of messageIds) this.inFlight.set(id, writing);
     }

@@ -35,8 +35,9 @@ export class ReadPositions {
   }
 
   // Sends the waiting positions now. Resolves when all writes in flight have ended.
-  async flush(): Promise<void> {
-    await Promise.all([...this.unconfirmed].map((id) => this.#send(id)));
+  async flush({ evenIfReadOnly = false } = {}): Promise<void> {
+    if (evenIfReadOnly || this.mayWrite.peek())
+      await Promise.all([...this.unconfirmed].map((id) => this.#send(id)));
     await Promise.all([...this.inFlight.values()].map(({ done }) => done));
   }
 
@@ -65,7 +66,7 @@ export class ReadPositions {
     this.scheduled.add(id);
     await pause(kBatchDelay_ms, this.lifetime);
     while (this.unconfirmed.has(id) && !this.lifetime.aborted) {
-      await this.#send(id);
+      if (this.mayWrite.peek()) await this.#send(id);
       await pause(kWriteInterval_ms, this.lifetime);
     }
     this.scheduled.delete(id);
@@ -74,7 +75,7 @@ export class ReadPositions {
   async #send(id: bigint): Promise<void> {
     const upTo = this.#upTo(id);
     const earlier = this.inFlight.get(id);
-    if (earlier?.upTo === upTo || !this.mayWrite.peek() || this.lifetime.aborted) return;
+    if (earlier?.upTo === upTo || this.lifetime.aborted) return;
     const writing = toEmptyOutcome(this.write(id, upTo)).then((outcome) => {
       if ((outcome.ok || kFinalReasons.includes(outcome.reason)) && upTo === this.#upTo(id))
         this.unconfirmed.delete(id);
