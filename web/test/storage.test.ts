@@ -159,6 +159,22 @@ test('a saved message waits for the database, does not block new messages, and i
   expect(timeline.storageProblem.value).toBeNull();
 });
 
+test('a sent message causes no warning if the database fails before the message leaves the outbox', async () => {
+  cluster.onCall = (_node, name) => {
+    if (name === 'sendMessage') breakDatabase();
+    return undefined;
+  };
+  timeline.send('sent');
+  await until(() => statuses(timeline).join() === 'committed', 'the message is committed', 20_000);
+  timeline.send('in memory');
+  await until(
+    () => statuses(timeline).join() === 'committed,committed' && !tabs[0]!.app.hasUnsaved(),
+    'the second message is committed',
+    20_000,
+  );
+  expect(timeline.storageProblem.value).toBeNull();
+});
+
 test('an upload continues after the database was unavailable', async () => {
   cluster.onCall = (_node, name) => {
     if (name === 'createFile' && cluster.files.held.size === 0) breakDatabase();

@@ -65,13 +65,18 @@ export class Outbox {
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
   // A warning for the user if the browser's storage is failing, or null.
   readonly storageProblem = computed(() => {
-    const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
-    if (waiting.some(isInMemory))
+    if (this.unsent.value.some(isInMemory))
       return 'This browser could not save your message. Keep this tab open until the message has been sent.';
-    if (waiting.length > 0 && this.context.store.isFailing.value)
+    if (this.unsent.value.length > 0 && this.context.store.isFailing.value)
       return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
+  // The keys of the entries whose messages are committed. Such an entry stays in the outbox for as long as the
+  // browser's database is failing.
+  private readonly committedKeys = signal<ReadonlySet<string>>(new Set());
+  private readonly unsent = computed(() =>
+    this.entries.value.filter(({ key, state }) => state !== 'failed' && !this.committedKeys.value.has(key)),
+  );
   private readonly lifetime = new AbortController();
   private isSending = false;
   private readonly stops: readonly (() => void)[];
@@ -164,7 +169,17 @@ export class Outbox {
   // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
   async settle(requestId: string): Promise<void> {
     const entry = this.entries.value.find((each) => each.requestId === requestId);
-    if (entry) await this.#change(entry.key, () => undefined);
+    if (!entry) return;
+    this.#markCommitted(entry);
+    await this.#change(entry.key, () => undefined);
+  }
+
+  #markCommitted(entry: OutboxEntry): void {
+    const stillListed = this.entries
+      .peek()
+      .map(({ key }) => key)
+      .filter((key) => this.committedKeys.peek().has(key));
+    this.committedKeys.value = new Set([...stillListed, entry.key]);
   }
 
   async #change(
@@ -376,6 +391,7 @@ export class Outbox {
     const sent = attempt.value.message;
     const message = sent && request.threadId ? withThread(sent, request.threadId, isThreadOnly(entry)) : sent;
     if (message) this.context.onCommitted(message);
+    this.#markCommitted(entry);
     await this.context.store.update(entry.sequence, () => undefined);
     await this.#changed(message);
     return 'committed';
