@@ -47,6 +47,7 @@ nav:
       - operate/machines.md
       - operate/rotate-ca.md
       - operate/data-folder.md
+      - operate/capacity.md
       - operate/troubleshooting.md
       - operate/disaster-recovery.md
       - settings.md

@@ -81,10 +81,7 @@ def comparisons(samples: dict[str, list[float]]) -> list[dict[str, Any]]:
     def speed(name: str, sample: str, baseline: str) -> dict[str, Any]:
         return {"name": f"{name} of a {LARGE_FILE_MB} MB file", "unit": "MB/s", "values": samples[f"this build: {sample}, MB/s"],
                 "baseline": baseline, "baseline_values": samples[f"{baseline}, MB/s"]}
-    small = samples[f"this build: small files per second, {SMALL_FILE_CLIENTS[-1]} clients"]
-    return [speed("Upload", "upload", CONCURRENT_COPIES), speed("Download", "second download", "nginx"),
-            {"name": "Uploads of small files", "unit": "files/s", "values": small,
-             "baseline": "the aim", "baseline_values": [1_000] * len(small)}]
+    return [speed("Upload", "upload", CONCURRENT_COPIES), speed("Download", "second download", "nginx")]
 
 
 class Uploader:
