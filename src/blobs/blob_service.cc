@@ -150,7 +150,8 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
     replicator_.on_receipt(from, correlation_id);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
-    // A probe has the id of a PutRequest. If it were answered first, its sender would take the blob for lost.
+    // A peer sends a ScrubRequest with the id of its PutRequest to check whether that request was lost. Do
+    // not respond while the blob is still being written, or the peer would conclude that it was lost.
     if (!unanswered_puts_.contains({from, correlation_id})) {
       env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
     }
@@ -163,8 +164,8 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
 
 Time BlobService::step() {
   if (writes_.take_has_written()) {
-    // The file that a blob belongs to may have been deleted while the blob was in transit or being written.
-    // The round would then remove the blob again.
+    // The chat file that uses a newly written blob may have been deleted while the blob was in transit or
+    // being written. Schedule a scrubber round, which deletes such a blob.
     scrubber_.schedule_round();
   }
   const Time next_checkpoint_at = writes_.step(env_.now());

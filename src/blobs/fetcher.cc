@@ -49,8 +49,8 @@ void Fetcher::on_fetch_response(base::NodeId from, CorrelationId correlation_id,
       writes_.add(blob, [](PutResult) {});
       finished.done(Fetched{blob.data});
     } else {
-      // A round has few fetches at a time. If a full queue refused them, the node would report ready although
-      // it could still fetch and store blobs (rule 22).
+      // Bypass the write queue's limit, which is safe because the scrubber fetches few blobs at a time. If
+      // the write were refused, the node could report ready while it still lacks the blob (rule 22).
       writes_.add_beyond_limit(blob, [blob, done = std::move(finished.done)](PutResult put_result) mutable {
         done(Fetched{blob.data, put_result == PutResult::on_disk});
       });

@@ -16,7 +16,7 @@ class Fetcher {
  public:
   struct Fetched {
     base::Payload data;
-    // Whether this node's disk has stored the blob. A read does not wait for that, so it always gets false.
+    // Whether the blob is now on this node's disk. Always false for a read, which does not wait for that.
     bool is_stored = false;
   };
   using Done = std::move_only_function<void(base::Result<Fetched>)>;

@@ -120,15 +120,16 @@ wal::DiskResult<void> Journal::checkpoint() {
   return done;
 }
 
-// Writes the blob even if its file looks intact, because after a failed sync the kernel can return data that
-// it will never write to the disk. The journal's record may be such data too, so the write must not endanger
-// a durable file. Overwriting a file with its own bytes does not.
+// Writes a blob from the journal to the blob's own file. It does so even if the file looks intact, because
+// after a failed sync the kernel can return data that it will never write to the disk. The journal may not be
+// durable either, so a crash here must not destroy a good file. Overwriting it in place is safe for that.
 wal::DiskResult<void> Journal::restore(const Blob& blob) const {
   const auto file = blob_files_.file_system().open(blob_files_.path_of(blob.hash));
   if (file && (*file)->size_bytes().value_or(UINT64_MAX) <= blob.data.size_bytes()) {
     return (*file)->write_at(0, blob.data.view());
   }
-  // Except at the start, a direct write may be creating the same file, which this one could replace.
+  // Sync before the rename, so that an unsynced file cannot replace a synced one that WriteQueue is creating
+  // concurrently. That is unnecessary for a missing file at startup, when nothing else writes.
   const bool replaces_nothing = is_starting_ && !file && file.error().errno_value == ENOENT;
   return blob_files_.write_for_journal(
       blob, number_, replaces_nothing ? BlobFiles::Sync::none : BlobFiles::Sync::before_rename);
@@ -160,7 +161,7 @@ wal::DiskResult<void> Journal::replay() {
     hashes_.push_back(blob->hash);
     if (auto written = restore(*blob); !written) {
       done = std::move(written);
-      // The scrubber would take a file that the crash has damaged for a good copy, but notices a missing one.
+      // Delete a damaged file. The scrubber would mistake it for a good copy, but refetches a missing file.
       if (const auto data = blob_files_.read(blob->hash); data && data->empty()) {
         std::ignore = blob_files_.file_system().remove(blob_files_.path_of(blob->hash));
       }
@@ -171,7 +172,7 @@ wal::DiskResult<void> Journal::replay() {
 
 wal::DiskResult<void> Journal::sync_blob_files() {
   if (hashes_.size() >= kMinBlobsForFileSystemSync) {
-    // The journal file was opened before the blobs' files were written, so this call reports their errors.
+    // syncfs() reports write errors since the journal file was opened, which includes those of all its blobs.
     const auto is_synced = file_->sync_file_system();
     if (!is_synced) {
       return std::unexpected(is_synced.error());

@@ -77,8 +77,8 @@ void Replicator::send_pending(base::NodeId to) {
   }
 }
 
-// The request asks for a blob that does not exist. Nodes of all releases answer it, and only after they have
-// received everything that was sent before it.
+// Asks a peer for a *receipt*: a response that proves that it has received the blobs sent so far. The request
+// fetches a nonexistent blob, because peers of every release answer that after all earlier messages arrived.
 void Replicator::request_receipt(base::NodeId to) {
   CorrelationId receipt_id;
   for (auto& [correlation_id, sent] : in_flight_[to]) {
@@ -88,7 +88,7 @@ void Replicator::request_receipt(base::NodeId to) {
     }
   }
   if (!receipt_id.is_none()) {
-    // If the request or its response is lost, the blobs count as travelling until they are stored.
+    // If no receipt arrives, the blobs count towards kConnectionWindowBytes until the peer has stored them.
     env_.send(to, {receipt_id, FetchRequest{}});
   }
 }

@@ -22,7 +22,7 @@ class Replicator {
   void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
     in_flight_[from].erase(correlation_id);
   }
-  // Handles a receipt, which shows that the blobs that were sent before its request have left the connection.
+  // Handles a receipt: a peer's confirmation that it has received all blobs sent before request_receipt().
   void on_receipt(base::NodeId from, CorrelationId receipt_id);
   void step();
   [[nodiscard]] bool is_idle() const { return uploads_.empty(); }

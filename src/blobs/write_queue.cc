@@ -135,7 +135,7 @@ void WriteQueue::on_appended(JournalSlot& slot, std::list<Write> batch,
     }
   }
   if (!appended) {
-    waiting_.splice(waiting_.begin(), batch);  // Direct writes will show which blobs the disk still accepts.
+    waiting_.splice(waiting_.begin(), batch);  // Retry each blob without a journal.
   }
 }
 

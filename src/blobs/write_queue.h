@@ -44,8 +44,8 @@ class WriteQueue {
   // Like add(), but accepts the blob even if the queue is full. The caller must limit these calls itself.
   void add_beyond_limit(const Blob& blob, Done done);
   [[nodiscard]] bool is_empty() const { return pending_count_ == 0; }
-  // Returns true once after a job has ended. The job may have written a blob that the state has dropped
-  // meanwhile.
+  // Returns whether a job has ended since the last call. If so, the scrubber should run, because the job may
+  // have written a blob that the state no longer refers to.
   [[nodiscard]] bool take_has_written() { return std::exchange(has_written_, false); }
   // Starts the jobs that can start, and returns the time at which a checkpoint is due.
   [[nodiscard]] Time step(Time now);

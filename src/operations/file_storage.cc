@@ -17,7 +17,8 @@
 namespace parley::operations {
 namespace {
 
-// The scrubber waits while its chunks are being secured, and a change of membership waits for the scrubber.
+// The time limit for secure(), which makes sure that the file store has chunks before this node deletes its
+// copies. It is short because the scrubber waits for secure(), and membership changes wait for the scrubber.
 constexpr std::chrono::seconds kSecureTimeout{10};
 constexpr std::chrono::seconds kStoreCheckTimeout{8};
 
@@ -27,7 +28,8 @@ base::Error store_not_configured() {
       "operator.");
 }
 
-// Returns the error for a chunk that neither place supplied. The chunk is lost only if both places say so.
+// Picks the error for a chunk that neither the file store nor the nodes returned. The result is DATA_LOSS
+// only if both errors are.
 base::Error combined_error(base::Error of_store, base::Error of_nodes) {
   return of_store.code == base::Code::data_loss ? std::move(of_nodes) : std::move(of_store);
 }
@@ -191,8 +193,8 @@ void FileStorage::get_from_store(const base::BlobHash& hash, node::Deadline dead
 }
 
 void FileStorage::download(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done) {
-  // A job may wait in the queue for only half of its time. Otherwise its request would time out, and a long
-  // queue would look like a failed store. Backups retry an overloaded read, and downloads stop reading ahead.
+  // A download may wait in the queue for only half of its time, and then fails as overloaded, which callers
+  // can handle. If it started later, it could time out, and a long queue would look like a failed store.
   const node::Deadline now = std::chrono::steady_clock::now();
   const node::Deadline start_by = now + (deadline - now) / 2;
   configured_->downloads.submit(start_by, [this, hash, deadline, done = std::move(done)](

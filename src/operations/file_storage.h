@@ -59,10 +59,10 @@ class FileStorage final : private node::ExternalStore {
   // Reads the chunk from the cache, or else from the store.
   void get_from_store(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done);
   void download(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done);
-  // Adds the result of checking the store to this node's report.
+  // Checks which chunks the file store lacks (see StoreCheck), and adds the result to this node's report.
   void check_store(base::Position position, node::Deadline pause_at, blobs::ScrubReports reports,
                    blobs::SurveyDone done);
-  // Replaces an error of the store with one that a client may see, and makes a probe of the store due.
+  // Replaces an error of the store with one that a client may see, and schedules a check of the store.
   [[nodiscard]] base::Error to_client_error(base::Error error);
   [[nodiscard]] std::string answer_member(const std::string& request);
 

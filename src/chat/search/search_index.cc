@@ -29,15 +29,15 @@ namespace {
 constexpr const char* kIndexVersion = "5 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
-// Finding that an entry is unchanged takes a query for each term. One byte of such an entry therefore counts
-// as this many bytes of a step.
+// One call of advance() stops after about kBytesPerStep bytes of work. Finding out that a message's index
+// entry is unchanged is slow (one query per term), so each byte of such an entry counts this many times.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
-// The most candidates of the exact query that one page of hits may use up, as hits or as messages that the
-// caller cannot see. A search first tries an unscoped query, which ignores who may see a message, and then
-// the exact query, which covers only the caller's conversations (see FtsQueries).
+// Limits the work for one page of search results. The page ends after this many messages from the query over
+// the caller's conversations (FtsQueries::exact). Hits and messages that the caller may not see count towards
+// the limit. Visible messages whose text turns out not to match do not count.
 constexpr std::size_t kMaxExactCandidates = 5'000;
-// The same limit for the unscoped query, which also matches messages that the caller cannot see.
+// The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
 // The most profiles that a from: filter examines when it looks for a display name.
 constexpr std::size_t kMaxSenderCandidates = 2'000;
@@ -68,7 +68,7 @@ struct AccountToClear {
 // A tag starts with '_', which real words never contain.
 std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
-// Returns the tag of a message that was indexed after `count` of its files had been deleted.
+// Returns a tag that records how many of a message's files were already deleted when it was indexed.
 std::string deleted_files_tag(std::size_t count) { return "_d" + std::to_string(count); }
 
 std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
@@ -266,7 +266,7 @@ std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) 
   return SearchEntry{.id = row.location.id, .terms = std::move(terms)};
 }
 
-// For each of some messages, the number of its files that have been deleted.
+// Maps a message's id to the number of its attached files that have been deleted.
 using DeletedFileCounts = std::map<MessageId, std::size_t>;
 
 }  // namespace
@@ -319,9 +319,9 @@ class SearchIndex::IndexFile {
     return may_clear && next_account_to_clear() ? Progress::cleaning_up : Progress::complete;
   }
 
-  // Reindexes those of the messages that were indexed before one of their files was deleted, so that the
-  // file's name is purged. Normally the event of the file's deletion updates the index, but the state formats
-  // before 4 have no such event.
+  // Removes the names of deleted files from the index, by reindexing each of `messages` that was indexed
+  // before one of its files was deleted. Normally the deletion records an event that updates the index, but
+  // state formats before 4 have no such event.
   void drop_deleted_file_names(Store& store, const DeletedFileCounts& messages) {
     // After a failed commit has rolled the state back, the state can be older than the index.
     if (messages.empty() || store.state_row.applied < progress_.events) {
@@ -583,7 +583,7 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
       const auto row = store.messages.find(id);
       const bool is_visible = row && can_see(store, caller, row->location);
       if (is_visible && !has_matching_text(*row)) {
-        return continue_below(id);  // Only the deadline limits the number of false candidates.
+        return continue_below(id);  // A text mismatch does not count towards `max_rows`.
       }
       if (max_rows-- == 0 || (is_visible && std::ssize(hits.items) == max_hits)) {
         below = id.next();

@@ -13,7 +13,7 @@
 namespace parley::chat {
 namespace {
 
-// A shorter prefix would match too many words, and search_terms.cc could not compute the terms of its phrase.
+// A shorter prefix would match too many words. Also, pair_term() in search_terms.cc hashes 3 bytes of it.
 constexpr std::size_t kMinPrefixBytes = 3;
 
 // The characters that count as quotation marks. Phones insert the typographic marks in place of the ASCII

@@ -12,10 +12,10 @@
 namespace parley::chat {
 namespace {
 
-// A shard takes about one byte in the file for this many bytes of terms.
+// Used to estimate a shard's size: this many bytes of indexed text take about one byte in the index file.
 constexpr std::size_t kTermBytesPerStoredByte = 3;
-// Checking this many candidates against their text takes about a tenth of the time that FTS5 needs to collect
-// one shard's messages for a common prefix.
+// If a query's `fast_part` matches at most this many messages of a shard, its `slow_part` is skipped.
+// Checking the text of so few messages is about ten times faster than looking up a common prefix in FTS5.
 constexpr std::size_t kFewCandidates = 32;
 
 constexpr const char* kShardList = R"sql(
@@ -23,13 +23,14 @@ CREATE TABLE IF NOT EXISTS shard (number INTEGER PRIMARY KEY, first INTEGER, siz
 )sql";
 constexpr const char* kShardDefinition =
     R"sql( USING fts5 (terms, tokenize = "ascii tokenchars '_+#'", content = '', detail = none, columnsize = 0))sql";
-// `terms` holds the current terms of a replaced message, and is empty for an erased message. Each shard has
-// its own table, because only dropping a table is certain to overwrite every copy of its rows.
+// The columns of the table that lists a shard's changed messages. `terms` holds the new terms of a replaced
+// message, and is empty for an erased one. Each shard has its own such table, because dropping a table is the
+// only sure way to overwrite every copy of the deleted words in the file.
 constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
 
-// A contentless table can answer only whether a message has a given term. So every entry gets two more terms:
-// kEveryEntryTag, which shows whether a shard has a message at all, and the number of the entry's different
-// terms, which shows whether the shard has any other terms for the message.
+// A shard cannot look up the terms of a message. It can only test whether the message has a given term. So
+// each message gets two extra terms. This tag tests whether the shard contains the message at all. The other,
+// such as "_n12", holds the number of distinct terms, so that replace() notices when a term was removed.
 constexpr const char* kEveryEntryTag = "_a";
 
 using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;
@@ -74,7 +75,7 @@ struct SearchShards::Shard {
 
   void create_tables() {
     db.exec("CREATE VIRTUAL TABLE " + table + kShardDefinition);
-    // Let FTS5 buffer up to 8 MiB, which is a whole shard, so that a purge has no segments to merge.
+    // Let FTS5 buffer a whole shard in memory (8 MiB), so that a purge writes the new shard in one piece.
     db.exec("INSERT INTO " + table + " (" + table + ", rank) VALUES ('hashsize', 8388608)");
     db.exec("CREATE TABLE " + changes + kChangesDefinition);
   }
@@ -115,7 +116,7 @@ struct SearchShards::Shard {
     }
     return ids;
   }
-  // Returns false if `take` did.
+  // Calls `take` for this shard's matches, newest first. Stops and returns false if `take` returns false.
   bool for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take) {
     if (!query.fast_part.empty() && !query.slow_part.empty()) {
@@ -134,8 +135,8 @@ struct SearchShards::Shard {
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
   void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
 
-  // Calls `take` with the current entry of each message that is not erased, in id order. Only the unchanged
-  // entries are held in memory together, because edits can make the others arbitrarily large.
+  // Calls `take` with the current entry of each message that is not erased, in id order. Replaced entries are
+  // loaded one at a time, because edits can make their total size arbitrarily large.
   void for_each_entry(const std::function<void(const SearchEntry&)>& take) {
     const std::vector<SearchEntry> unchanged = unchanged_entries();
     auto next = unchanged.begin();
@@ -155,10 +156,10 @@ struct SearchShards::Shard {
     std::for_each(next, unchanged.end(), take);
   }
 
-  // Calls `take` for each term with each message that has the term. An fts5vocab table of the type `instance`
-  // lists exactly that, but reading the term from each of its rows would triple the time. So the terms come
-  // from a table of the type `row`, which lists each term once, in the same order, with its number of
-  // messages.
+  // Calls `take(term, id)` for every term of every message in the shard. FTS5's `instance` vocabulary table
+  // lists these pairs, but reading the term from each of its rows would triple the time. So only the ids come
+  // from that table. The terms come from the `row` vocabulary table, which lists each term once, in the same
+  // order, with its number of messages.
   void for_each_posting(const std::function<void(const std::string&, MessageId)>& take) {
     db.exec("CREATE VIRTUAL TABLE shard_terms USING fts5vocab (" + table + ", row)");
     db.exec("CREATE VIRTUAL TABLE shard_postings USING fts5vocab (" + table + ", instance)");
@@ -244,7 +245,7 @@ void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.i
 bool SearchShards::replace(const SearchEntry& entry) {
   Shard* const shard = shard_of(entry.id);
   const SearchEntry tagged = with_shard_tags(entry);
-  // A dirty shard can have the terms of several versions of the message, so only a clean one can be compared.
+  // Skip the write if the terms are unchanged. A dirty shard may also hold old terms, so it is not compared.
   if (shard == nullptr || (!shard->row.is_dirty && shard->has_all_terms(tagged)) ||
       !shard->record_change(tagged.id, tagged.terms)) {
     return false;

@@ -46,10 +46,10 @@ class SearchShards {
   // A shard does not become dirty if it does not have the message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
-  // Calls `take` for the matches of an FTS5 query with an id in (above, below), newest first, until `take`
-  // returns false. It may also pass a few messages that match only the query's fast part. Before it goes on
-  // to an older shard, it calls `between_shards`, if given, with the lowest id that it has covered, and stops
-  // if that returns false.
+  // Calls `take` for the matches of `query` with an id in (above, below), newest first, until `take` returns
+  // false. A few of those messages may match only `query.fast_part`, so the caller must check their text. If
+  // `between_shards` is given, it is called after each shard but the last, with that shard's lowest id, and
+  // can end the search by returning false.
   void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take,
                       const std::function<bool(MessageId)>& between_shards = {});

@@ -11,16 +11,16 @@
 namespace parley::chat {
 namespace {
 
-// Examples of short words are "the" and "会". parse_search() accepts no prefix that is shorter than this.
+// A word of at most this many bytes, such as "the" or "会", is *short*. No search prefix is shorter.
 constexpr std::size_t kShortWordBytes = 3;
-// The number of different hashes of pairs. With few hashes, the messages that share a hash are close
-// together, so FTS5 needs only one byte for the distance between their ids. With 1,024 hashes, about 3% of
-// all 200-byte messages have a given hash.
+// To find phrases, the index stores a hash of every two adjacent words (see pair_term()). This is the number
+// of possible hash values. A small number keeps the index small: about 3% of all 200-byte messages share each
+// value, so the gaps between their ids, which FTS5 stores, fit in one byte.
 constexpr std::uint32_t kPairHashes = 1'024;
-// Short words are so common that they exclude few candidates, so their pairs need more selective hashes.
+// The number of hash values if both words are short. Such words are common, so the hash must filter better.
 constexpr std::uint32_t kShortPairHashes = 16'384;
-// A text of 16 KiB would have nearly all of the kPairHashes, and so be a candidate for every phrase of its
-// words. Texts with more than kMaxShortTextWords therefore use a separate, larger set of hashes.
+// A text of 16 KiB would contain nearly all kPairHashes values, so they could not rule out any phrase. A text
+// of more than kMaxShortTextWords words therefore uses a separate, larger range of hash values.
 constexpr std::size_t kMaxShortTextWords = 128;
 constexpr std::uint32_t kLongTextPairHashes = 32'768;
 
@@ -36,8 +36,8 @@ std::vector<std::string_view> split_words(std::string_view words) {
   return result;
 }
 
-// Returns the term for two adjacent words, such as "_417". No word contains '_'. The hash covers only the
-// start of the second word, so that the term is also known for a phrase that ends in a prefix.
+// Returns the *pair term* of two adjacent words: '_' and their hash, such as "_417". No word contains '_'.
+// Only the start of the second word is hashed, so that a search can compute the term from a prefix of it.
 std::string pair_term(std::string_view first, std::string_view second, TextLength length) {
   const std::uint32_t hash = base::crc32c(second.substr(0, kShortWordBytes), base::crc32c(first));
   if (length == TextLength::long_text) {
@@ -87,8 +87,8 @@ void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
     if (phrase.is_prefix && at + 1 == words.size()) {
       append_operand(slow_part, "AND", fts_string(words[at]) + '*');
       if (at > 0) {
-        // The prefix may be a short word, while the longer words that start with it are not. All those words
-        // form the same pair term, so any letter can stand for their endings.
+        // pair_term() treats short words differently, and a 3-byte prefix can also start a longer word. Add
+        // the term for that case. Only 3 bytes are hashed, so 'x' can stand for any ending.
         append_operand(pair, "OR",
                        pair_term(words[at - 1], std::string(words[at]) + 'x', TextLength::short_text));
       }

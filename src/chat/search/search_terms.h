@@ -16,27 +16,27 @@
 
 namespace parley::chat {
 
-// Returns the terms of `words`, which must come from search_words(), separated by spaces.
+// Returns the terms to index for a text, separated by spaces. `words` must come from search_words().
 [[nodiscard]] std::string index_terms(std::string_view words);
 
-// A query for the candidates of a search. It consists of two FTS5 expressions, either of which may be empty.
-// A candidate must match both.
+// An FTS5 query for the messages that may match a search. A message must match both `fast_part` and
+// `slow_part`, which are FTS5 expressions. Either may be empty.
 struct FtsQuery {
-  // Requires the terms that every text with `phrase` has.
+  // Narrows the query to messages that may contain `phrase`: those with its words and word-pair hashes.
   void add_phrase(const SearchQuery::Phrase& phrase);
   // Requires a match for `filter`, which is an FTS5 expression without prefixes.
   void add_filter(const std::string& filter);
-  // Returns the conjunction of both expressions.
+  // Returns `fast_part` and `slow_part`, joined with AND.
   [[nodiscard]] std::string expression() const;
 
   std::string fast_part;
-  // The prefixes, for which FTS5 must first merge the lists of many words, and the short words of phrases,
-  // whose lists are long. If `fast_part` alone has few matches, it is faster to leave the rest to
-  // TextMatcher.
+  // The conditions that are slow in FTS5: prefixes, which match many words, and the short words of a phrase,
+  // which occur in many messages. If `fast_part` alone matches few messages, the search skips this part and
+  // relies on TextMatcher to check their text.
   std::string slow_part;
 };
 
-// Extends the FTS5 expression in `expression` with `operand`.
+// Appends `operand` to `expression`, with `fts_operator` (AND or OR) between them unless the latter is empty.
 void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand);
 
 // Decides whether a text contains all phrases of a query.
@@ -48,7 +48,7 @@ class TextMatcher {
   [[nodiscard]] bool matches(const std::string& words) const;
 
  private:
-  // For each phrase, the strings of which the text must contain one. Spaces mark the ends of words.
+  // For each phrase, its accepted forms, such as " cat " and " cats ". The text must contain one of them.
   std::vector<std::vector<std::string>> alternatives_;
 };
 

@@ -226,8 +226,8 @@ std::string unicode_words(std::string_view text) {
   return words;
 }
 
-// Regards `text` as pieces that end after each space. Returns the total length of the leading pieces for
-// which is_simple_ascii() returns `is_simple`.
+// Splits `text` after each space, and returns the length in bytes of the initial run of pieces that are all
+// simple ASCII (if `is_simple` is true) or all not simple ASCII (if it is false).
 std::size_t leading_pieces_length(std::string_view text, bool is_simple) {
   std::size_t length = 0;
   while (length < text.size()) {
@@ -246,7 +246,7 @@ std::string search_words(std::string_view text) {
   if (is_simple_ascii(text)) {
     return simple_ascii_words(text);
   }
-  // No rule looks across a space, so the slow Unicode rules are applied only to the parts that need them.
+  // Text between spaces can be processed on its own, so the slow Unicode rules run only where needed.
   std::string words;
   for (bool is_simple = true; !text.empty(); is_simple = !is_simple) {
     const std::string_view part = text.substr(0, leading_pieces_length(text, is_simple));

@@ -27,7 +27,7 @@ int WalWriteBuffer::write(sqlite3_file& file, std::size_t at, std::string_view b
   }
   const bool is_frame_header = bytes.size() == kFrameHeaderBytes;
   if (bytes_.empty()) {
-    // Only a frame's header may start a buffer. A page might be the last write of the commit.
+    // Do not start a buffer with a page. If it is the commit's last write, nothing would flush it.
     if (!is_frame_header) {
       return write_to_file(file, at, bytes);
     }

@@ -199,7 +199,7 @@ ResultTable::ResultTable(SQLite::Database& db, RowHashHints& hints)
 
 namespace {
 
-// The filter of recent ids starts anew at this size, at which it wrongly matches about 6% of all other ids.
+// `recent_id_suffixes_`, a one-hash Bloom filter, is reset after this many ids, at about 6% false positives.
 constexpr std::size_t kMaxRecentIds = 4'096;
 
 std::size_t id_suffix(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }
@@ -222,7 +222,7 @@ void ResultTable::flush_pending_rows() {
   if (!lowest_pending_) {
     return;
   }
-  // SQLite needs no search from the root of the B-tree for a key that belongs at its end.
+  // Insert in id order, because SQLite is fastest when each key belongs at the end of the B-tree.
   pending_.sort(&Row::id);
   WrittenBounds& bounds = written_bounds();
   bounds.all = std::max(bounds.all, pending_.rows().back().id);

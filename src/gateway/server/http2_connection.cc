@@ -376,7 +376,7 @@ bool Http2Connection::write_output() {
       close_at_ = now + context_.limits.write_timeout;
       progress_.start(*accepted_.socket, now);
       if (out_.size() < out_.capacity() / 2) {
-        out_.shrink_to_fit();  // The borrowed buffer can be far larger than the bytes that are charged.
+        out_.shrink_to_fit();  // The response budget counts only the size, not the capacity.
       }
       out_charge_ = context_.response_budget->charge(out_.size());
       is_waiting_writable_ = true;

@@ -13,8 +13,8 @@ constexpr std::chrono::milliseconds kQuietCopyStepInterval{1};
 constexpr std::chrono::milliseconds kBusyCopyStepInterval{8};
 // A busy node copies one page in this time, which is about 20 MB/s.
 constexpr std::chrono::microseconds kBusyCopyTimePerPage{200};
-// Each step must first commit the open transaction, and frequent commits make applying more expensive. Each
-// entry in that transaction therefore postpones the step by this long, up to the transaction's age limit.
+// The apply thread must commit its open transaction before it copies more pages, and frequent commits are
+// slow. So each uncommitted entry postpones the copying by this long, up to the transaction's age limit.
 constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
 
 }  // namespace

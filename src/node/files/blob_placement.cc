@@ -20,7 +20,8 @@ void BlobPlacement::on_range(base::Result<ChunkRange> range, blobs::BlobService&
     surplus = count_surplus(*range, service);
   }
   ExternalStore* const store = external_;
-  // Readiness must not wait for the store, and the scrubber deletes nothing during a backup.
+  // Keep all local copies if the node is still catching up, because becoming ready must not wait for the file
+  // store, or if a backup is running, because the scrubber then deletes nothing anyway.
   if (surplus.empty() || store == nullptr || service.is_behind() || is_backup_open_) {
     service.scrubber().on_referenced_blobs(range->referenced);
     return;
@@ -49,7 +50,7 @@ std::vector<base::ReferencedBlob> BlobPlacement::count_surplus(const ChunkRange&
     }
   }
   if (service.has_pending_writes()) {
-    round_count_.reset();  // The lists above may lack a blob that is being written.
+    round_count_.reset();  // list_local() omits blobs that are still being written.
   }
   if (round_count_) {
     *round_count_ += surplus.size();

@@ -1,12 +1,13 @@
-// BlobPlacement adapts the scrubber's list of chunks to the file storage record, so that the scrubber keeps
-// on this node's disk only what belongs there (docs/protocol.md, rule 24):
+// BlobPlacement decides which blobs this node keeps on its disk when the cluster uses a file store. The
+// scrubber fetches the blobs on a list of chunks from the state, and deletes all others. BlobPlacement edits
+// that list before the scrubber receives it (docs/protocol.md, rule 24):
 //
-// - A chunk that belongs on the nodes is passed on unchanged.
-// - A chunk that this node has just seen in the file store is left out, so the scrubber deletes its blob.
-// - Any other chunk is passed on as not stored, so the scrubber neither fetches nor deletes its blob.
+// - A chunk that belongs on the nodes stays on the list unchanged.
+// - A chunk that this node has just seen in the file store is removed, so the scrubber deletes its blob.
+// - Any other chunk is marked as not stored, so the scrubber neither fetches nor deletes its blob.
 //
-// The scrubber began to protect new blobs before the list was read (rule 21), so a blob that is uploaded
-// again in the meantime survives. Used on the blob thread, except where a method says otherwise.
+// A blob that is uploaded again after the list was read is safe, because the scrubber never deletes a blob
+// that was written since then (rule 21). Used on the blob thread, except where a method says otherwise.
 #pragma once
 
 #include <atomic>
@@ -27,12 +28,13 @@ class BlobPlacement {
   explicit BlobPlacement(std::function<void(std::move_only_function<void()>)> post)
       : post_(std::move(post)) {}
 
-  // Passes the result of the scrubber's read to the scrubber of `service`, at once or in a later task.
+  // Takes a list of chunks that the scrubber requested from the state, edits it as described above, and
+  // passes it to the scrubber. If the file store must be checked first, that happens in a later task.
   void on_range(base::Result<ChunkRange> range, blobs::BlobService& service);
-  // Discards the count of surplus blobs. Call it before this node stores an uploaded blob.
+  // Makes surplus_blobs() unknown until the next count. Call it before this node stores an uploaded blob.
   void forget_count();
-  // Whether a change of the state requires a scrubber round. It does not while the store has all chunks and
-  // this node has none.
+  // Whether the scrubber must run when the state changes. Returns false only if all chunks belong in the file
+  // store and this node has no local copies left.
   [[nodiscard]] bool needs_rounds() const { return surplus_blobs() != 0U; }
 
   // The remaining methods are thread-safe.
@@ -42,14 +44,14 @@ class BlobPlacement {
   [[nodiscard]] bool is_backup_open() const { return is_backup_open_; }
   // Whether uploads need space on this node's disk.
   [[nodiscard]] bool stores_uploads() const { return stores_uploads_; }
-  // The number of blobs that the last round found on this disk although they belong only in the store.
-  // Returns nullopt if chunks belong on the nodes, or if no round has counted the blobs yet.
+  // The number of blobs that the last scrubber round found on this disk although they belong only in the file
+  // store. Returns nullopt if chunks belong on the nodes, or if no round has counted them yet.
   [[nodiscard]] std::optional<std::uint64_t> surplus_blobs() const;
 
  private:
   static constexpr std::uint64_t kNotCounted = UINT64_MAX;
 
-  // Adds the blobs of the range's buckets to the round's count, and returns those that the state refers to.
+  // Returns the chunks in `range` that still have a blob on this disk, and adds them to `round_count_`.
   [[nodiscard]] std::vector<base::ReferencedBlob> count_surplus(const ChunkRange& range,
                                                                 blobs::BlobService& service);
 
@@ -58,7 +60,7 @@ class BlobPlacement {
   std::atomic<bool> is_backup_open_{false};
   std::atomic<bool> stores_uploads_{true};
   std::atomic<std::uint64_t> surplus_blobs_{kNotCounted};
-  std::optional<std::uint64_t> round_count_;  // Empty if the running round's count would be incomplete.
+  std::optional<std::uint64_t> round_count_;  // Surplus blobs so far in this round. Empty if unreliable.
 };
 
 }  // namespace parley::node

@@ -79,8 +79,8 @@ void BlobThread::run(const std::stop_token& stop) {
       tasks = tasks_.pop_all_until(next);
     }
     members_.reset();
-    // Most tasks are quick, and their writes and messages are cheaper if step() handles them together. But a
-    // task may wait for the disk, and the service's responses should not have to wait for all queued tasks.
+    // Run several queued tasks in a row, so that step() can batch their writes and messages. Stop after
+    // kBlobTaskSlice, because tasks may block on the disk, and would then delay the responses.
     for (const blobs::Time end = now() + kBlobTaskSlice; !tasks.empty() && now() < end; tasks.pop_front()) {
       tasks.front()();
     }

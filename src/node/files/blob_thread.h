@@ -60,13 +60,13 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& message) override;
 
-  // Queues a task. The queue has enough capacity, because each task holds a permit, ends one of the few
-  // write jobs, or is the only queued task of its kind.
+  // Queues a task for the blob thread. The queue cannot overflow, because each task either holds a permit,
+  // reports the end of one of the few write jobs, or is the only queued task of its kind.
   void post(Task task);
   // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`
   // with RESOURCE_EXHAUSTED instead.
   void post_call(const std::shared_ptr<Permits>& permits, auto done, auto operation);
-  // Implements blobs::RunJob.
+  // Runs `work` on a disk thread, and afterwards `then` on the blob thread (see blobs::RunJob).
   void run_write_job(blobs::Job work, blobs::Job then);
   void flush_transport();
   void run(const std::stop_token& stop);

@@ -15,9 +15,9 @@ using SecureDone = std::move_only_function<void(std::vector<base::BlobHash> secu
 
 class ExternalStore : public BlobAccess {
  public:
-  // Makes sure that the store has these chunks, which are on this node's disk, and to which the state
-  // referred in the read snapshot of `view`. Calls `done` exactly once, with the sorted hashes of the chunks
-  // whose local copies may be deleted.
+  // Makes sure that the file store has `chunks`, uploading them if necessary, so that this node can delete
+  // its own copies. `view` must come from the same read of the state as `chunks`. Calls `done` exactly once,
+  // with the sorted hashes of the chunks whose local copies may be deleted.
   virtual void secure(FileStorageView view, std::vector<base::ReferencedBlob> chunks, SecureDone done) = 0;
 };
 

@@ -15,7 +15,7 @@
 namespace parley::node {
 namespace {
 
-// Each inherited folder costs one request when a chunk is missing, so only the newest ones are kept.
+// Limits FileStorageRecord::inherited_folders, because looking for a missing chunk costs a request for each.
 constexpr std::size_t kMaxInheritedFolders = 8;
 
 void read_file_storage_field(std::istream& line, FileStorageRecord& record) {

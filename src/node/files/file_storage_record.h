@@ -51,10 +51,11 @@ struct FileStorageRecord {
   // may still be running, so their folders are only read. The list is cleared once this cluster has its own
   // copy of every chunk.
   std::vector<std::string> inherited_folders;
-  // The cursor of the two copying phases, which copy the chunks in the order of their hashes.
+  // The progress of `copying_out` or `copying_back`: all chunks up to this hash have been copied.
   base::BlobHash copied_through;
   std::uint64_t moves_back = 0;  // How often the phase `copying_back` has begun.
-  // A DELETE request may be on its way for any object that was written for this position or an earlier one.
+  // Each object's name contains a log position. An object at or below this position may be the target of a
+  // delayed DELETE request, so a node must not rely on it when it deletes its own copy of the chunk.
   base::Position deletion_fence;
   std::int64_t swept_unix_s = 0;  // When the leader last began to delete unused objects.
   bool operator==(const FileStorageRecord&) const = default;
@@ -66,14 +67,14 @@ struct FileStorageRecord {
 [[nodiscard]] FileStorageRecord decode_file_storage(const std::string& value,
                                                     const base::ClusterId& cluster_id);
 
-// The record as one read snapshot contains it.
+// The record as one read of the state returned it, with the log positions that identify that read.
 struct FileStorageView {
   FileStorageRecord record;
   base::Position version;   // The position of the record's last write. None if it was never written.
   base::Position position;  // The position of the read snapshot.
 };
 
-// The chunks of consecutive buckets, and the record from the same read snapshot.
+// The chunks whose hashes fall in a range of buckets, and the record from the same read of the state.
 struct ChunkRange {
   FileStorageView view;
   unsigned first_bucket = 0;

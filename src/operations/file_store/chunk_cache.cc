@@ -16,7 +16,7 @@
 namespace parley::operations {
 namespace {
 
-// A chunk takes at least this much of the ring, which limits the index in memory to 1% of the cache's size.
+// Each chunk takes at least this much of the cache file, so the in-memory index stays below 1% of its size.
 constexpr std::uint64_t kMinExtentBytes = 16UL * 1024;
 
 int create_nameless_file(const std::string& folder) {
@@ -86,7 +86,7 @@ void ChunkCache::put(const blobs::Blob& blob) {
   hashes_by_offset_[offset_bytes] = blob.hash;
 }
 
-// The cache grows only while the disk has more free space than the reserve that blobs leave for messages.
+// Whether the cache file may grow. It must leave free the disk space that is reserved for the log and state.
 bool ChunkCache::has_disk_space() const {
   struct ::statvfs disk{};
   if (::fstatvfs(file_.fd(), &disk) != 0) {
@@ -97,7 +97,8 @@ bool ChunkCache::has_disk_space() const {
   return disk.f_blocks == 0 || disk.f_bavail * disk.f_frsize > reserve_bytes;
 }
 
-// Writes are sequential, so an extent that begins before the range has been evicted by an earlier write.
+// Evicts the chunks that start in this byte range of the file. The file is written sequentially, so a chunk
+// that starts earlier and reaches into the range was already evicted by the previous write.
 void ChunkCache::evict_range(std::uint64_t first_byte, std::uint64_t end_byte) {
   for (auto at = hashes_by_offset_.lower_bound(first_byte);
        at != hashes_by_offset_.end() && at->first < end_byte; at = hashes_by_offset_.erase(at)) {

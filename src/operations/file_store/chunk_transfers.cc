@@ -42,7 +42,7 @@ std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore&
     if (!objects) {
       break;
     }
-    // An object behind the fence does not count, because a DELETE request for it may still arrive.
+    // An object at or below the deletion fence is no safe copy, because a delayed DELETE may still remove it.
     if (const auto object = newest_object(*objects, hash);
         object && object->position > view.record.deletion_fence && object->size_bytes == chunk.size_bytes) {
       secured.push_back(hash);

@@ -1,9 +1,9 @@
-// The two operations after which a chunk may exist only in the file store: an upload, and the check that
-// lets a node delete its copy (docs/protocol.md, rule 24).
+// Uploads a new chunk to the file store, and checks that the store has a chunk before a node deletes its own
+// copy. After either operation, the store may hold the only copy (docs/protocol.md, rule 24).
 //
-// Both end with a linearizable read that shows that no move back to the nodes has begun in the meantime. The
-// object then existed before any later move back began, so that move finds and copies it. The functions
-// block.
+// A move of the files back to the nodes could miss an object that is written while the move runs. So before
+// they rely on the store alone, both functions check with a linearizable read that no such move has begun in
+// the meantime. The functions block.
 #pragma once
 
 #include <vector>
@@ -18,9 +18,9 @@ namespace parley::operations {
 [[nodiscard]] base::Result<bool> upload_to_store(FileCluster& cluster, const OpenStore& open,
                                                  const blobs::Blob& blob);
 
-// Implements node::ExternalStore::secure(), and returns the secured hashes. `chunks` must be sorted. The
-// function copies a chunk to the store unless the store has a lasting object for it, and skips the chunks for
-// which that fails.
+// Makes sure that the store has `chunks`, which must be sorted, and returns the hashes of those whose local
+// copies may be deleted. Uploads each chunk that has no object of the right size above the deletion fence
+// (FileStorageRecord::deletion_fence). A chunk whose upload fails is left out of the result.
 [[nodiscard]] std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore& open,
                                                         const node::FileStorageView& view,
                                                         const std::vector<base::ReferencedBlob>& chunks);

@@ -22,11 +22,11 @@ class FileCluster {
 
   [[nodiscard]] virtual bool is_leader() = 0;
   [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
-  // See RestoreGuard::may_act().
+  // Whether the cluster may change the file store. False after a restore, until the operator confirms it.
   [[nodiscard]] virtual bool may_act() = 0;
 
   [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;
-  // A linearizable read of the chunks from `first_bucket` on, as far as one query goes.
+  // Reads the chunks of one or more buckets from the state, starting at `first_bucket`. It is linearizable.
   [[nodiscard]] virtual base::Result<node::ChunkRange> read_range(unsigned first_bucket) = 0;
   // Returns the id of a file that contains the chunk, or none.
   [[nodiscard]] virtual chat::FileId file_with_chunk(const base::BlobHash& hash) = 0;

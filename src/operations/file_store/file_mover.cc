@@ -15,7 +15,7 @@ namespace {
 
 using node::FilePhase;
 
-// The value of the cursor after the last chunk of a bucket.
+// Returns the highest hash in `bucket`. As `copied_through`, it means that the whole bucket has been copied.
 base::BlobHash end_of_bucket(unsigned bucket) {
   base::BlobHash hash;
   hash.bytes.fill(0xff);
@@ -45,13 +45,15 @@ base::Error move_error(std::string message) {
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == FilePhase::emptying) {
-    // Any later move sets the fence to this position or a higher one before it writes an object.
+    // Objects of a later move to the store are safe: that move first raises the deletion fence to at least
+    // this position, and nodes rely only on objects above the fence.
     return object.position <= range.view.position;
   }
   if (object.position > range.view.record.deletion_fence) {
     return false;
   }
-  // The upload that wrote this object had its hash in the log before the fence, and so before the read.
+  // The object is at or below the deletion fence, so its upload was in the log before `range` was read. If
+  // `range` lacks the chunk, no file uses it any more. An object is also unused if a newer one replaces it.
   const auto chunk = node::find_chunk(range, object.hash);
   const auto newest = newest_object(objects, object.hash);
   return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
@@ -101,7 +103,8 @@ FileMover::Step FileMover::step() {
       if (all_ask_for(FilePlace::nodes, reports)) {
         return enter_phase(*view, FilePhase::copying_back);
       }
-      // The first sweep moves the fence, after which a node would have to upload its remaining blobs again.
+      // Wait until all nodes have deleted their copies. In the next phase the leader raises the deletion
+      // fence, after which a node would have to upload its remaining blobs again before it could delete them.
       return all_report(reports, [](const MemberReport& report) { return report.surplus_blobs == 0U; })
                  ? enter_phase(*view, FilePhase::in_store)
                  : Next::later;
@@ -174,14 +177,14 @@ FileMover::Step FileMover::copy_next_chunks(View view) {
   const auto first = std::ranges::upper_bound(chunks, cursor, {}, &base::ReferencedBlob::hash);
   const std::vector<base::ReferencedBlob> batch(
       first, std::ranges::next(first, static_cast<std::ptrdiff_t>(chunks_per_step_), chunks.end()));
-  // Chunks that are not yet marked as stored are copied too, because their uploads may already have put them
-  // in the old place only.
+  // Chunks of unfinished uploads are copied too, because they may already have been written only to the place
+  // that the files are moving away from.
   auto done = cluster_.run_jobs(batch.size(), [&](std::size_t index) {
     const base::ReferencedBlob& chunk = batch[index];
     if (view.record.phase == FilePhase::copying_out) {
       return copy_out(*store, chunk, range->view.position);
     }
-    // A restored cluster has its chunks from the backup, and does not need the inherited folders.
+    // A cluster that was restored from a backup may have the chunk already, and then needs no download.
     const bool is_present = view.record.phase == FilePhase::on_nodes && cluster_.get_from_nodes(chunk.hash);
     return is_present ? base::Result<void>() : copy_back(*store, chunk.hash);
   });
@@ -203,7 +206,7 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
     return std::unexpected(data.error());
   }
   if (!chunk.is_stored) {
-    return {};  // If this upload ever finishes on the nodes only, the nodes copy the chunk themselves.
+    return {};  // The upload is unfinished. If it ends on the nodes only, they copy the chunk later.
   }
   if (local.error().code != base::Code::data_loss) {
     return std::unexpected(local.error());
@@ -220,7 +223,7 @@ base::Result<void> FileMover::copy_back(const ChunkStore& store, const base::Blo
   if (data) {
     return cluster_.put_on_nodes({hash, *data});
   }
-  // finish_copying_back() finds out whether the nodes lack this chunk too.
+  // Skip a chunk that the store has lost. finish_copying_back() checks whether the nodes lack it too.
   return data.error().code == base::Code::data_loss ? base::Result<void>() : std::unexpected(data.error());
 }
 
@@ -253,7 +256,8 @@ FileMover::Step FileMover::finish_copying_back(View view) {
               : copied.error());
     }
   }
-  // The first survey may have continued an older one, whose rounds expected only some of the chunks.
+  // Require a second survey of the nodes' blobs. The first may have included scrubber rounds that began
+  // during the copying, and so checked only the chunks that had been copied by then.
   if (!std::exchange(has_finished_survey_, true)) {
     return Next::at_once;
   }

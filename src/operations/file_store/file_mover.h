@@ -40,7 +40,7 @@ class FileMover final : public Task {
   [[nodiscard]] Step step();
   [[nodiscard]] Step enter_phase(View view, node::FilePhase phase);
   [[nodiscard]] Step begin_move_out(const View& view);
-  // Copies the chunks that follow the cursor, in the direction of the view's phase.
+  // Copies the next batch of chunks after `copied_through`, to the store or back, depending on the phase.
   [[nodiscard]] Step copy_next_chunks(View view);
   [[nodiscard]] base::Result<void> copy_out(const ChunkStore& store, const base::ReferencedBlob& chunk,
                                             base::Position position);
@@ -49,14 +49,14 @@ class FileMover final : public Task {
   [[nodiscard]] Step finish_copying_back(View view);
   [[nodiscard]] Step sweep(View view);
   [[nodiscard]] Step empty_store(const View& view);
-  // Deletes the objects of the next buckets that the phase of the record does not need. Returns false if it
-  // had to postpone that.
+  // Deletes the unused objects in the next few buckets. Returns false, and deletes nothing, if the record is
+  // no longer in `phase` or a member is making a backup.
   [[nodiscard]] base::Result<bool> delete_unused_objects(node::FilePhase phase);
 
   FileCluster& cluster_;
   const OpenStore open_;
   const std::size_t chunks_per_step_;
-  // The next two fields are reset when the record no longer has this version.
+  // When the record's version differs from this one, `next_bucket_` and `has_finished_survey_` are reset.
   base::Position known_version_;
   unsigned next_bucket_ = 0;  // Where the running sweep, or the emptying of the store, continues.
   bool has_finished_survey_ = false;

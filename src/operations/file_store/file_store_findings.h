@@ -9,8 +9,8 @@
 
 namespace parley::operations {
 
-// Returns the share of the chunks that the running move has copied, from 0 to 1. Hashes are evenly
-// distributed, so the cursor gives a good estimate.
+// Returns the share of the chunks that the running move has copied, from 0 to 1. Chunks are copied in hash
+// order and hashes are evenly distributed, so the last copied hash gives a good estimate.
 [[nodiscard]] double copied_ratio(const node::FileStorageRecord& record);
 
 // The first finding says where the files are. It is a warning while a move is running or waiting to begin.

@@ -14,8 +14,8 @@
 
 namespace parley::operations {
 
-// The request is empty, or holds the text that the leader has just written to the store's marker. In the
-// second case the member tests its access to the store before it responds.
+// The topic of the direct request for a MemberReport. The request is empty, or holds text that the leader has
+// just written to the store's marker object. In that case the member first tests that it can read that text.
 inline constexpr std::string_view kFileStoreTopic = "file-store";
 
 struct MemberReport {

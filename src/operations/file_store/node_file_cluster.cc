@@ -40,7 +40,7 @@ base::Result<node::ChunkRange> NodeFileCluster::read_range(unsigned first_bucket
 }
 
 chat::FileId NodeFileCluster::file_with_chunk(const base::BlobHash& hash) {
-  constexpr std::size_t kMaxFiles = 16;  // The first few may be deleted already.
+  constexpr std::size_t kMaxFiles = 16;  // Asks for several, because some may be deleted files.
   const auto files = cluster_.query_state<std::vector<chat::OwnedFile>>(
       node::ReadMode::stale,
       [hash](chat::Reader& reader) { return reader.files_with_blobs({hash}, kMaxFiles); });
@@ -55,7 +55,8 @@ base::Result<void> NodeFileCluster::write(const node::FileStorageView& view) {
 }
 
 MemberReports NodeFileCluster::ask_members(const std::string& request) {
-  // A member needs longer if the request makes it contact the store.
+  // An empty request only asks for the member's status. Any other request makes the member test its access to
+  // the file store before it responds, so the timeout is longer.
   const std::chrono::seconds timeout(request.empty() ? 2 : 10);
   std::map<base::NodeId, std::future<base::Result<std::string>>> responses;
   for (const node::MemberStatus& member : cluster_.status().nodes) {

@@ -50,7 +50,7 @@ base::Result<void> StoreCheck::check_next_bucket(const ChunkStore& store,
     }
     ++report_.blobs;
     const auto object = newest_object(*objects, chunk->hash);
-    // A chunk without an object may still be on the nodes, which then copy it to the store.
+    // A chunk that the store lacks is not missing if a node still has it, because that node will upload it.
     if ((!object || object->size_bytes != chunk->size_bytes) && !cluster_.get_from_nodes(chunk->hash)) {
       ++report_.missing;
       if (report_.not_found.size() < blobs::kMaxNotFound) {

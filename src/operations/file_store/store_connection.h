@@ -22,8 +22,8 @@ class StoreConnection {
                   std::stop_token stop)
       : settings_(std::move(settings)), sender_(sender), stop_(std::move(stop)) {}
 
-  // Returns a function that opens the store for requests that end by `deadline`. That function may block.
-  // Except in the phase `on_nodes`, it fails unless the last probe has found the cluster's marker.
+  // Returns a function, which may block, that opens the store for requests that end by `deadline`. Except in
+  // the phase `on_nodes`, it fails unless the last probe() found the marker object (see ChunkStore).
   [[nodiscard]] OpenStore opener(std::optional<node::Deadline> deadline = std::nullopt);
 
   // Rereads the credentials and reads the marker, to find out whether the store works. Blocks.
@@ -34,7 +34,7 @@ class StoreConnection {
   // Discards the results of probes and uploads, while the cluster does not use the store.
   void reset();
 
-  // Reports that a request has failed, which makes a probe due.
+  // Reports that a request to the store has failed, so that is_probe_due() asks for a new probe().
   void suspect() { is_suspected_ = true; }
   [[nodiscard]] bool is_probe_due() const;
   // Records why the last upload failed, or empty text after a success. A probe does not write, so it would

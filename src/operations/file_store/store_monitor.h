@@ -1,6 +1,6 @@
-// StoreMonitor is the task with which every node follows the file storage record and probes the store. It
-// keeps a copy of the record for the threads that must not block. That copy may be out of date, so it only
-// selects the place to try first, and no deletion depends on it. Thread-safe.
+// StoreMonitor is a background task on every node that rereads the file storage record and checks that the
+// file store works. It caches the record for threads that must not block. The cached record may be out of
+// date, so it only decides whether to try the store or the nodes first, never what to delete. Thread-safe.
 #pragma once
 
 #include <chrono>

@@ -135,7 +135,7 @@ void ChunkReader::on_hashes(const Hashes& hashes, const Wake& wake) {
     start_reads(wake);
     return;
   }
-  // The error follows the chunks that are being read, and ends the range.
+  // Queue the error behind the chunks that are already being read, and start no further reads.
   chunks_.push_back(std::make_shared<Chunk>(Chunk{.result = std::unexpected(hashes.error())}));
   end_offset_bytes_ = next_offset_bytes_;
   wake();
