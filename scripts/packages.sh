@@ -27,6 +27,8 @@ packages_lint=(
   clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
   mypy=mypy python3-protobuf
 )
+# Older releases, which the tests of upgrades build, need these packages too.
+packages_old_releases=(libcli11-dev)
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)

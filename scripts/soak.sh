@@ -191,6 +191,7 @@ release_commit() {
 build_release() {
   local folder=$REPO_ROOT/build/released/$1
   if [[ ! -x $folder/build/release/parleyd ]]; then
+    require_packages old_releases
     heading "building the release $1"
     mkdir -p "$folder"
     git archive "$1" | tar -x -C "$folder"
