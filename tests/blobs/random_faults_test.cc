@@ -28,7 +28,7 @@ class RandomBlobRun {
     if (rng_.chance(40)) {
       upload(node, blob);
     } else if (rng_.chance(3)) {
-      // A burst of new blobs makes the nodes use their journals.
+      // Upload several blobs at once, because a node writes blobs to its journal only when several wait.
       for (int count = 0; count < 5; ++count) {
         upload(node, blobs_.emplace_back(
                          make_blob("burst " + std::to_string(blobs_.size()) + std::string(300, 'y'))));

@@ -207,7 +207,7 @@ ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
                                       .stop = context.call_options(progress).stop};
   auto findings = fetch_file_store_findings(*admin, call);
   while (args.wait && findings && findings->front().health != Health::ok) {
-    // The last finding is a problem that holds up the move, if there is one.
+    // Show the last finding. If a problem blocks the move of the files, that finding describes it.
     progress.set_text(base::escape_line(findings->back().description));
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     findings = fetch_file_store_findings(*admin, call);
