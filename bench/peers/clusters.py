@@ -22,7 +22,7 @@ from local_cluster import free_port, wait_until  # noqa: E402
 
 LOG_TAIL_BYTES = 2_000
 START_TIMEOUT_S = 600
-# A cluster is idle once every sample of this period has shown less than this share of a core. A Parley node starts to
+# A cluster is idle once its CPU use has stayed below IDLE_SHARE_OF_CORE for IDLE_PERIOD_S. A Parley node starts to
 # index new messages for search up to 2 seconds after a load has ended, so the period must be longer than that.
 IDLE_PERIOD_S = 2.5
 IDLE_SHARE_OF_CORE = 0.2

@@ -1,10 +1,10 @@
 // watch_clients holds tens of thousands of watches with little CPU time, and checks every message
 // that they receive. tests/operating/watchers/watch_clients.py controls it with these lines on stdin:
 //
-//   watch TOKEN DESTINATION   adds a watch of an account that receives the messages for a room or a recipient
-//   wait MESSAGES HEARTBEATS  waits until all watches are served, and have together received this many
-//                             messages in all and this many further heartbeats, or for a minute, and then
-//                             prints the totals as one line of JSON
+//   watch TOKEN DESTINATION   adds a watch for TOKEN's account, which expects the messages to DESTINATION
+//   wait MESSAGES HEARTBEATS  waits until all watches are served, and have received a total of MESSAGES
+//                             messages since the start and HEARTBEATS heartbeats since this command. Then,
+//                             or after a minute at most, prints the totals as one line of JSON
 //
 // The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
 // "first_message_ns" refers to the first message since the previous totals.

@@ -41,8 +41,8 @@ using SettingLookup = std::function<std::string(std::string_view key)>;
 // Checks the settings and the files that they name, without contacting the location.
 [[nodiscard]] std::expected<void, SettingError> check_settings(const RepositorySettings& settings);
 
-// Parses an s3:// location and the s3-* settings, and reads the files that they name. An error in the
-// location has the key "backup-to".
+// Parses an s3:// location and the s3-* settings, and reads the files that they name. If the location is
+// invalid, SettingError::key is "backup-to", even if the location came from another setting.
 [[nodiscard]] std::expected<S3Options, SettingError> load_s3_options(const RepositorySettings& settings);
 
 // Returns true for an s3:// address or an existing folder, as opposed to a single backup file.

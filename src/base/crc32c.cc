@@ -37,9 +37,9 @@ constexpr Tables make_tables() {
 constexpr Tables kTables = make_tables();
 
 #if defined(__x86_64__)
-// The CRC instruction takes three cycles, but the processor can start one in every cycle if they are
-// independent. A long input is therefore cut into stripes of this size. The CRCs of three stripes are
-// computed together, and then combined. Three stripes nearly fill a page of 4 KiB.
+// A CRC instruction takes three cycles, but the processor can start an independent one in every cycle. A long
+// input is therefore cut into stripes of this size. The CRCs of three stripes are computed in parallel, and
+// then combined. Three stripes nearly fill a page of 4 KiB.
 constexpr std::size_t kStripeBytes = 1360;
 
 // join_stripes() uses these tables to advance a CRC state over kStripeBytes zero bytes in four lookups.

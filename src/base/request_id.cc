@@ -7,14 +7,14 @@ namespace parley::base {
 namespace {
 
 constexpr std::size_t kTextChars = 36;
-// The offset in the text of each byte's two digits.
+// For each of the id's 16 bytes, the offset of its two hexadecimal digits in the UUID's text.
 constexpr std::array<std::uint8_t, 16> kTextOffsets = {0,  2,  4,  6,  9,  11, 14, 16,
                                                        19, 21, 24, 26, 28, 30, 32, 34};
 
 constexpr bool is_dash_offset(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
 
-// The value of each character as a hexadecimal digit, or -1. The digits of a request id are random, so the
-// processor would mispredict comparisons with the ranges of digits and letters.
+// The value of each character as a hexadecimal digit, or -1. A table is faster than range checks, whose
+// branches the processor would often mispredict, because the digits of a request id are random.
 constexpr auto kHexValues = [] {
   std::array<int, 256> values{};
   values.fill(-1);

@@ -35,7 +35,7 @@ class Replica : public ChatNode {
   // a time, and the source must be destroyed before the replica stops.
   [[nodiscard]] virtual backup::SourceResult open_backup_source(const std::stop_token& stop) = 0;
 
-  // Returns the same object as blobs(), with the methods through which a file store is added.
+  // Returns the same object as blobs(), but as a BlobRouter, so that the caller can attach a file store.
   [[nodiscard]] virtual BlobRouter& blob_router() = 0;
 
   // Shuts down cleanly: hands over leadership, completes all pending requests, seals the log, and commits and

@@ -24,7 +24,7 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
 
   [[nodiscard]] Service::State& service() const { return *state_; }
-  // Returns the Authorization header. Only the first call does so, because an open stream does not keep it.
+  // Moves the Authorization header out, so that an open stream does not keep it. Call this only once.
   [[nodiscard]] std::string take_authorization() { return std::move(authorization_); }
   [[nodiscard]] bool is_operator() const { return is_operator_; }
   [[nodiscard]] std::uint64_t connection_id() const { return connection_id_; }

@@ -15,10 +15,11 @@ parley_library(parley_simulator
     scenarios/seed_runner.cc scenarios/snapshot_crash.cc
   DEPENDS parley_args parley_node parley_sim_disk SQLiteCpp SQLite::SQLite3 fmt::fmt spdlog::spdlog)
 
-# A seed spends most of its time in SQLite and in the allocator, so the simulator links faster builds of both. Debian's
-# static SQLite has the same version and options as the shared one, whose internal calls go through the dynamic linker's
-# table and cannot be inlined. WHOLE_ARCHIVE makes the linker prefer these archives to the shared libraries, wherever
-# they are on the command line. Sanitizer builds use the sanitizer's own allocator.
+# A seed spends most of its time in SQLite and in the allocator, so the simulator links static builds of both. Debian's
+# static SQLite has the same version and options as the shared one. It is faster, because the shared library's internal
+# calls go through the dynamic linker's table and cannot be inlined. WHOLE_ARCHIVE makes the linker prefer these
+# archives to the shared libraries, wherever they are on the command line. Sanitizer builds use the sanitizer's own
+# allocator.
 if(PARLEY_SANITIZER STREQUAL "")
   find_library(static_sqlite_library libsqlite3.a REQUIRED)
   find_library(static_tcmalloc_library libtcmalloc_minimal.a REQUIRED)

@@ -46,9 +46,9 @@ class File {
     auto written = write_at(offset_bytes, bytes);
     return written ? sync_data() : written;
   }
-  // Like syncfs: on success, all files and folders of the file system that holds this file are on stable
-  // storage. It fails if the disk has lost any write since this file was opened. If the file system cannot
-  // promise that, it does nothing and returns false.
+  // Like syncfs(): returns true once all files and folders of this file's file system are on stable storage.
+  // Returns an error if the disk has lost any write since this file was opened. Does nothing and returns
+  // false if the file system cannot give these guarantees.
   [[nodiscard]] virtual DiskResult<bool> sync_file_system() { return false; }
   // Announces that no more writes will follow, so that resources needed only for writing can be released.
   virtual void finish_writing() {}

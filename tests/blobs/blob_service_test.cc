@@ -171,7 +171,7 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
 }
 
 TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
-  node(2).write_delay = 3s;  // This is long enough for the sender to probe.
+  node(2).write_delay = 3s;  // So long that the sender checks whether its requests were lost.
   node(3).crash();
   int stored = 0;
   for (char fill = 0; fill < 20; ++fill) {

@@ -178,7 +178,7 @@ TEST(WriteQueue, ReplaySyncsEachFileOnlyOnce) {
   writer.run_jobs();
   const std::uint64_t syncs_before = data.disk.sync_count();
   EXPECT_TRUE(data.keeps_after_power_failure(blobs));
-  // The other sync is the journal's. For more blobs, one sync of the file system would replace the rest.
+  // One sync for each blob, and one for the journal. With many more blobs, a single syncfs() would be used.
   EXPECT_EQ(data.disk.sync_count() - syncs_before, blobs.size() + 1);
 }
 
@@ -214,7 +214,7 @@ TEST(WriteQueue, NoBlobIsAcknowledgedThroughADeletedJournal) {
 TEST(WriteQueue, WaitingBlobsCountAgainstTheFreeSpaceAndTheQueueLimit) {
   DataDisk data;
   Writer writer(data.disk);
-  data.disk.set_capacity_bytes(3 * base::kChunkBytes);  // The reserve is 55% of such a small disk.
+  data.disk.set_capacity_bytes(3 * base::kChunkBytes);  // 55% of such a small disk must stay free.
   const std::vector<Blob> blobs = numbered_blobs(2, base::kChunkBytes);
   writer.add(blobs);
   EXPECT_THAT(writer.results, ::testing::ElementsAre(PutResult::no_space));

@@ -65,8 +65,8 @@ TEST_P(InsertBufferTest, BufferingChangesNoResultHashOrRow) {
 // capacity, one above that capacity, and one that the test never reaches.
 INSTANTIATE_TEST_SUITE_P(Kept, InsertBufferTest, ::testing::Values(40, 400, 1'000'000));
 
-// Concurrent clients send ids that are slightly out of order. The number of sends makes the result table
-// start its filter of recent ids anew.
+// Concurrent clients send request ids that are slightly out of order. The test sends enough messages that the
+// result table clears its filter of recent ids once.
 TEST(RecentRequestIds, SendsOutOfOrderNeedFewQueriesAndEveryRetryIsRecognized) {
   constexpr std::size_t kSends = 5'000;
   testing::StatementTracer tracer;

@@ -403,7 +403,7 @@ TEST_F(SearchIndexTest, PhraseOfCommonWordsReadsOnlyTheMessagesThatHaveItsPairs)
   }
 }
 
-// The index applies a prefix only if the rest of the query has many candidates, so this tests few and many.
+// The index looks a prefix up only if the rest of the query has many candidates. This tests both cases.
 TEST_F(SearchIndexTest, PrefixNarrowsBothRareAndCommonWords) {
   const MessageId id = post("rare planet talk");
   post("rare talk");
@@ -429,7 +429,7 @@ TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
 }
 
 TEST_F(SearchIndexTest, PhraseSearchThatRunsOutOfTimeContinuesAfterItsFalseCandidates) {
-  index_.emplace(file_);  // With a single shard, only candidates can end a page.
+  index_.emplace(file_);  // One shard, so the deadline is checked only after candidates.
   std::vector<MessageId> ids;
   for (int i = 0; i < 3; ++i) {
     ids.insert(ids.begin(), post("they know " + joined_by_spaces(Words(1'000, "café"))));

@@ -75,7 +75,8 @@ class Watchers(ProgramTest):
         self.assertLess(delivery[0], 5.5)
         self.assertLess(delivery[1], 1.3)
         self.assertGreaterEqual(delivery[1], 1)
-        # These two counts include what an idle node does in two seconds. A write for each heartbeat would add 0.9 calls.
+        # These two counts include the node's background activity during two seconds. If each heartbeat had a socket
+        # write of its own, the second count would be 0.9 higher.
         self.assertLess(heartbeat[0], 8)
         self.assertLess(heartbeat[1], 0.8)
 

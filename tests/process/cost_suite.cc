@@ -197,7 +197,7 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
   }
 }
 
-// A single node receives, logs and applies many messages in each call, so the costs of a batch hardly count.
+// Each call sends 500 messages to a single node, so the fixed costs of a call add little to each message.
 TEST(CostSuite, BulkSendStaysWithinAllocationBudget) {
   constexpr int kMessagesPerCall = 500;
   const CountedNode counted;

@@ -156,7 +156,7 @@ TEST_F(UnreadResponses, StreamResponsesAreBoundedAndNeverBlockWrites) {
   (void)api_.send(alice_, "alice", event);
 }
 
-// Every stream has one message that is being written and a full queue. Only the charges are allocated.
+// Charges each stream for a full queue and for the data being written, without allocating real responses.
 TEST(ResponseBudget, BoundsTheUnreadEventsOfTheMostStreamsThatANodeAllows) {
   const service::ServiceOptions options;
   const auto budget = std::make_shared<service::ResponseBudget>(options.max_response_bytes_in_flight);

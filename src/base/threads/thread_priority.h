@@ -1,4 +1,4 @@
-// Lets a thread with long CPU-bound work yield to consensus and clients on a machine with few cores.
+// Lowers a thread's priority, so that its CPU-bound work does not delay Raft or clients if cores are scarce.
 #pragma once
 
 #include <sys/resource.h>
@@ -6,8 +6,8 @@
 
 namespace parley::base {
 
-// Adds `niceness` to that of the calling thread, and of the threads that it starts later. Of a core that a
-// normal thread wants too, such a thread gets a quarter with niceness 5, and a tenth with niceness 10. It
+// Adds `niceness` to the calling thread's nice value, which the threads that it starts later inherit. When it
+// competes with a normal thread, it gets a quarter of the core at nice 5, and a tenth at nice 10. The thread
 // must not hold locks that other threads wait for. An unprivileged process cannot undo this call.
 inline void lower_thread_priority(int niceness) {
   const auto thread = static_cast<id_t>(::gettid());

@@ -85,8 +85,8 @@ class WireWriter {
   std::string out_;
 };
 
-// Reads the fields of a protobuf message in the order in which the caller asks for them. If the next field is
-// another one, the result is the default value.
+// Reads the fields of a protobuf message, which must be in the order in which the caller asks for them. If
+// the requested field is not the next one, it counts as absent, and reads as zero or empty.
 class WireReader {
  public:
   explicit WireReader(std::string_view message)
@@ -123,7 +123,7 @@ class WireReader {
  private:
   [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(in_.CurrentPosition()); }
   void require(bool condition) { is_valid_ = is_valid_ && condition; }
-  // Protobuf's parser accepts some padded varints and rejects others, so they are all left to that parser.
+  // Rejects a padded varint. Protobuf accepts only some of those, so the general codec must handle them.
   std::uint64_t read_shortest_varint() {
     const std::size_t begin = position();
     std::uint64_t value = 0;

@@ -18,7 +18,7 @@ namespace parley::chat {
 [[nodiscard]] std::string encode_plain_send(const SendMessage& send);
 
 // Returns nullopt unless `bytes` has the form that encode_plain_send() produces. Other bytes may still be a
-// valid command, which the general codec must decide.
+// valid command, so the caller must then try the general codec.
 [[nodiscard]] std::optional<SendMessage> decode_plain_send(std::string_view bytes);
 
 }  // namespace parley::chat

@@ -210,7 +210,7 @@ int RowHashScan::hash_rows(int max_rows) {
   int code = sqlite3_step(rows);
   for (; code == SQLITE_ROW; code = sqlite3_step(rows)) {
     sum_ += hash_of_current_row(current_table_, rows, columns);
-    // With fewer rows the table is finished, and no key is needed to continue.
+    // The next batch resumes after this key. A batch with fewer rows ends the table, so it needs no key.
     if (++row_count == max_rows) {
       last_key_ = key_of_current_row(current_table_, rows);
     }

@@ -30,7 +30,7 @@ class SearchIndex {
   // The limit on a shard's estimated size in the file. It is a compromise: purging a shard of this size takes
   // about 0.8 s, and each shard repeats most of the words. A million messages of 200 bytes fill 60 shards.
   static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
-  // How long a search looks for the hits of one page.
+  // The time limit for finding one page of search results.
   static constexpr std::chrono::milliseconds kPageTime{2'000};
 
   // If `path` is empty, the index is kept in memory.
@@ -55,8 +55,8 @@ class SearchIndex {
   [[nodiscard]] base::Result<bool> purge_step();
 
   // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
-  // After `page_time`, returns the hits so far, which may be none, with a token for the rest of the search.
-  // Every page gets past at least one candidate or shard, so a search always comes to an end.
+  // If `page_time` runs out, returns the hits so far (possibly none) and a page token to continue the search.
+  // Each call checks at least one candidate or shard first, so following the tokens cannot loop forever.
   [[nodiscard]] base::Result<Page<SearchHit>> find(Reader& reader, AccountId caller, const SearchQuery& query,
                                                    const PageRequest& page,
                                                    std::chrono::milliseconds page_time = kPageTime);

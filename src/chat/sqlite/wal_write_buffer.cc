@@ -27,7 +27,7 @@ int WalWriteBuffer::write(sqlite3_file& file, std::size_t at, std::string_view b
   }
   const bool is_frame_header = bytes.size() == kFrameHeaderBytes;
   if (bytes_.empty()) {
-    // Do not start a buffer with a page. If it is the commit's last write, nothing would flush it.
+    // Only a frame header may start the buffer. Nothing would flush the page that follows the last header.
     if (!is_frame_header) {
       return write_to_file(file, at, bytes);
     }

@@ -160,15 +160,15 @@ template <class... Values>
   return hash.value();
 }
 
-// What a table already knows about the change of one row.
+// Describes the change of one row, so that the StateHasher need not read the row's values from SQLite.
 struct RowHint {
   std::uint64_t hash_delta = 0;  // The amount by which the change alters the state hash.
   MessageLocation new_message;   // Set only if the change inserts a message.
 };
 
-// The hints for the next statement, one for each row that it changes. A table supplies hints if it already
-// has the values: reading each row back from SQLite would add 7% to the cost of a send, and 30% to that of
-// marking a message as read. A hinted change must not alter the row's key.
+// One RowHint for each row that the next statement changes. A table class passes hints if it has the rows'
+// values in memory anyway. Without hints, a send would cost 7% more, and marking a message as read 30% more.
+// A statement with hints must not change the key of any row.
 struct RowHashHints {
   ReplicatedTable table = ReplicatedTable::state;
   std::span<const RowHint> rows;

@@ -199,7 +199,7 @@ ResultTable::ResultTable(SQLite::Database& db, RowHashHints& hints)
 
 namespace {
 
-// `recent_id_suffixes_`, a one-hash Bloom filter, is reset after this many ids, at about 6% false positives.
+// `recent_id_suffixes_` is cleared once it holds this many ids. Its false positive rate is then about 6%.
 constexpr std::size_t kMaxRecentIds = 4'096;
 
 std::size_t id_suffix(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }

@@ -89,10 +89,10 @@ class ResultTable {
     }
   };
 
-  // Upper bounds on the request ids in SQLite.
+  // Upper bounds on the request ids already written to SQLite. find() skips its query for any higher id.
   struct WrittenBounds {
     base::RequestId all;
-    base::RequestId not_recent;  // Bounds only the ids that `recent_id_suffixes_` does not cover.
+    base::RequestId not_recent;  // The value of `all` when `recent_id_suffixes_` was last cleared.
   };
 
   [[nodiscard]] WrittenBounds& written_bounds();
@@ -100,7 +100,7 @@ class ResultTable {
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
   InsertBuffer<Row> pending_;
-  // A filter over the ids of the latest few thousand results, which include all buffered ones. The last two
+  // A Bloom filter of the ids of the latest few thousand results, including all in `pending_`. The last two
   // bytes of a request id select one bit. If that bit is clear, the id is not among those results.
   std::bitset<1U << 16U> recent_id_suffixes_;
   std::size_t recent_id_count_ = 0;

@@ -33,9 +33,9 @@ enum class TaskKind : std::uint8_t {
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
-  // Not a real task, but a marker that reserves the next Sweep for deferred changes (from format 6 on).
-  // Deferred changes record an event, and a command can record only one event. So if a Sweep's other work has
-  // recorded an event, that Sweep stores this marker and leaves the deferred changes to the next one.
+  // A marker, not a real task (from format 6 on): the next Sweep must apply only deferred changes. Applying
+  // them records an event, and a command may record only one. So a Sweep whose other work has already
+  // recorded an event skips the deferred changes, and stores this marker so that they are not starved.
   reserve_for_deferred_changes = 13,
 };
 

@@ -54,7 +54,7 @@ class FairQueue {
     return job;
   }
 
-  // Returns true if the client of the job that take() returned last has further jobs.
+  // Returns true if more jobs are queued for the client whose job take() returned last.
   [[nodiscard]] bool has_jobs_of_running_client() const { return !clients_.at(running_).jobs.empty(); }
 
   // Charges the time that the last job took to its client.

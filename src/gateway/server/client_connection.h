@@ -69,8 +69,8 @@ struct ConnectionContext {
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> responses_by_status;
   SharedFrameBuffer frame_buffer;  // The buffer in which all HTTP/2 connections build their frames.
-  // An empty buffer that an HTTP/2 connection borrows while it has output, so that idle connections hold
-  // none.
+  // An empty output buffer. An HTTP/2 connection borrows it while it has data to write, so that idle
+  // connections need no buffer of their own.
   std::string spare_output;
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.

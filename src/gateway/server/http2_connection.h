@@ -48,8 +48,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] ClientId client() const { return client_; }
   // Schedules a write behind the connection's other tasks of this kind, so that their output leaves together.
   void schedule_flush(TaskKind task_kind = TaskKind::requests);
-  // Writes the output that a stream's wake-up has produced. If other streams of the connection have wake-ups
-  // waiting, the write is scheduled behind those instead. A write may close the connection and its streams.
+  // Writes the output that a stream has produced after a wake-up. If more stream tasks of this connection are
+  // queued, schedules one write after them instead. A write may close the connection and its streams.
   void flush_after_wake();
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };

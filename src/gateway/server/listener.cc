@@ -127,8 +127,8 @@ struct Listener::State {
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
   std::uint64_t next_id_to_check = 0;  // The next tick continues the check for timeouts at this id.
-  // The check starts again when it reaches this id, so that a flow of new connections cannot keep it from
-  // returning to the old ones.
+  // A pass over the connections ends at this id, and the next pass begins with the oldest connection.
+  // Otherwise a steady flow of new connections could keep the old ones from ever being checked again.
   std::uint64_t end_id_of_pass = 0;
   std::size_t connection_limit = 0;
   // The number of rejected peers whose sockets are still open so that they can read the reason. The counter

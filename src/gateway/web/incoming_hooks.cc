@@ -14,7 +14,7 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::chrono::milliseconds kLeaderPollInterval{100};
-// The worker threads measure a job's size in bytes of protobuf to parse. Converting one byte of a hook's
+// The worker threads estimate a job's cost in bytes of protobuf to parse. Converting one byte of a hook's
 // payload takes about as long as parsing this many bytes of protobuf.
 constexpr std::size_t kWorkBytesPerPayloadByte = 16;
 

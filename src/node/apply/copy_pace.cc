@@ -11,7 +11,7 @@ constexpr std::int64_t kMaxPagesPerCopyStep = 256;  // 1 MiB, which takes 1 to 3
 constexpr std::uint64_t kMaxNewPagesPerCopyStep = 1024;
 constexpr std::chrono::milliseconds kQuietCopyStepInterval{1};
 constexpr std::chrono::milliseconds kBusyCopyStepInterval{8};
-// A busy node copies one page in this time, which is about 20 MB/s.
+// While clients are writing, the copy advances by one page per this interval, which is about 20 MB/s.
 constexpr std::chrono::microseconds kBusyCopyTimePerPage{200};
 // The apply thread must commit its open transaction before it copies more pages, and frequent commits are
 // slow. So each uncommitted entry postpones the copying by this long, up to the transaction's age limit.

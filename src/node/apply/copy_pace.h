@@ -1,7 +1,7 @@
-// CopyPace decides when the Applier takes the next step of copying the state, and how many pages it copies.
+// CopyPace throttles the copying of the state for a snapshot or a backup, which the Applier does in steps.
 //
-// No entry is applied during a step. A quiet node copies without pauses. A busy node (see WriteActivity)
-// takes short steps at a limited rate, so that few writes wait, and none waits long.
+// No entry can be applied during a step. An idle node copies at full speed. While clients are writing (see
+// WriteActivity), the steps are short and rate-limited, so that they delay few writes, and only briefly.
 //
 // The copy does not run on another thread, because it would need one read snapshot for its whole duration.
 // SQLite could not restart its WAL meanwhile, so the WAL would grow without a bound.
@@ -20,7 +20,7 @@ class CopyPace {
   CopyPace(std::uint64_t state_bytes, SteadyTime now)
       : state_bytes_(state_bytes), last_step_(now), next_step_(now) {}
 
-  // Returns the time of the next step, given the number of entries in the open SQLite transaction.
+  // Returns when the next step is due. A step forces a commit, so each uncommitted entry delays it a little.
   [[nodiscard]] SteadyTime next_step(std::uint64_t uncommitted_entries) const;
   // Records that a step begins, and returns the number of pages that it should copy.
   [[nodiscard]] int begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now);

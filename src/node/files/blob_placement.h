@@ -31,7 +31,7 @@ class BlobPlacement {
   // Takes a list of chunks that the scrubber requested from the state, edits it as described above, and
   // passes it to the scrubber. If the file store must be checked first, that happens in a later task.
   void on_range(base::Result<ChunkRange> range, blobs::BlobService& service);
-  // Makes surplus_blobs() unknown until the next count. Call it before this node stores an uploaded blob.
+  // Makes surplus_blobs() return nullopt until the next count. Call it before storing an uploaded blob.
   void forget_count();
   // Whether the scrubber must run when the state changes. Returns false only if all chunks belong in the file
   // store and this node has no local copies left.
@@ -60,7 +60,7 @@ class BlobPlacement {
   std::atomic<bool> is_backup_open_{false};
   std::atomic<bool> stores_uploads_{true};
   std::atomic<std::uint64_t> surplus_blobs_{kNotCounted};
-  std::optional<std::uint64_t> round_count_;  // Surplus blobs so far in this round. Empty if unreliable.
+  std::optional<std::uint64_t> round_count_;  // The current round's surplus count, or nullopt if invalid.
 };
 
 }  // namespace parley::node

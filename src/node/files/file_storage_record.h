@@ -67,7 +67,7 @@ struct FileStorageRecord {
 [[nodiscard]] FileStorageRecord decode_file_storage(const std::string& value,
                                                     const base::ClusterId& cluster_id);
 
-// The record as one read of the state returned it, with the log positions that identify that read.
+// The file storage record, with the log positions at which it was last written and at which it was read.
 struct FileStorageView {
   FileStorageRecord record;
   base::Position version;   // The position of the record's last write. None if it was never written.

@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds kPacedPieceInterval{6};  // About 22 MB/s fo
 void PieceRequestQueue::add(const Request& request, SteadyTime now) {
   Receiver& receiver = receivers_[request.from.id];
   if (receiver.requests.empty()) {
-    // A receiver must not save up the time in which it requested nothing, and then get a burst of pieces.
+    // Idle time earns no credit under the rate limit, so a receiver gets no burst of pieces after a pause.
     receiver.next_piece_at = std::max(receiver.next_piece_at, now);
   }
   if (receiver.requests.size() < DownloadWindow::kMaxPieces) {

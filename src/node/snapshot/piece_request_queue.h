@@ -1,8 +1,8 @@
 // PieceRequestQueue holds the requests for pieces of one snapshot until the SnapshotSender may answer them.
 //
 // Pieces pass through the network thread, which also runs Raft. While clients are writing, the queue
-// therefore releases each receiver's requests one at a time and at a limited rate. To the receiver this looks
-// like a slow link, so it works with receivers of every release.
+// therefore releases each receiver's requests one at a time and at a limited rate. A receiver sees only a
+// slow link, so receivers that run an older release need no support for this.
 //
 // Passive. Used only by the SnapshotSender.
 #pragma once
@@ -24,9 +24,9 @@ class PieceRequestQueue {
     std::uint64_t offset_bytes = 0;
   };
 
-  // Drops the request if a whole window of this receiver's requests is waiting already.
+  // Queues the request, or drops it if this receiver already has DownloadWindow::kMaxPieces requests queued.
   void add(const Request& request, SteadyTime now);
-  // Removes and returns a request that may be answered now. Unless `is_paced`, every request may be.
+  // Removes and returns a request that is due, if any. If `is_paced` is false, the rate limit does not apply.
   [[nodiscard]] std::optional<Request> take_due(bool is_paced, SteadyTime now);
 
  private:

@@ -60,8 +60,8 @@ class SnapshotInstaller {
   // Returns true while the switch to a new state is not yet durable in the log. No work may be passed to the
   // apply thread during that time.
   [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
-  // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
-  // any later entry. Returns nullopt while is_switching() is true.
+  // Removes and returns the pending StateSwitch, or nullopt if there is none or is_switching() is true. The
+  // caller must pass it to the apply thread before any log entry that follows the snapshot.
   [[nodiscard]] std::optional<StateSwitch> take_pending_switch();
 
  private:

@@ -133,8 +133,8 @@ void SnapshotSender::tick(SteadyTime now) {
   if (ready == nullptr) {
     return;
   }
-  // The log may exceed its size limit by the snapshot's size, to keep the entries that the receiver needs
-  // next. Once half of that is used, send at full speed, or the receiver might need a second snapshot.
+  // To keep the entries after the snapshot, the log may exceed its size limit by the snapshot's size. Once
+  // these entries take half that size, stop throttling, or the receiver might need a second snapshot.
   ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
   if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();

@@ -34,7 +34,7 @@ class SnapshotSender {
   // Handles the result of copying the state. `point` is the copy's position in the log, or nullopt if the
   // copy is unusable.
   void on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point, SteadyTime now);
-  // Answers the requests whose turn has come. Call it in every iteration of the core loop.
+  // Sends as many requested pieces as the rate limit allows. Call it in every iteration of the core loop.
   void send_due_pieces(raft::Index commit_index, SteadyTime now);
   void tick(SteadyTime now);
 
@@ -59,7 +59,7 @@ class SnapshotSender {
     std::uint64_t size_bytes = 0;
     SteadyTime last_requested_at;
     PieceRequestQueue requests{};
-    // The log has grown so much that the pieces are sent at full speed, although clients are writing.
+    // True if the log has grown so much since the snapshot that the rate limit on pieces no longer applies.
     bool is_urgent = false;
   };
 

@@ -24,8 +24,8 @@ constexpr std::string_view kCopyFilePrefix = "copy-";
 // An incoming snapshot is synced in steps of this size. The log is on the same disk, and its syncs wait while
 // a step is being written.
 constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
-// The priority is lowered only a little. The sender keeps the log entries after its snapshot only for as long
-// as a verification at 50 MB/s would take, and a quarter of a core is enough for that speed.
+// Verification runs at only slightly lower priority, because it must reach 50 MB/s, or the sender may compact
+// the log entries that this node needs next. This niceness leaves a quarter of a busy core, which is enough.
 constexpr int kVerificationNiceness = 5;
 
 // Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt

@@ -1,5 +1,5 @@
-// WriteActivity tells whether clients are writing, so that copying and sending the state can slow down for
-// them, and run at full speed otherwise. Passive. Used by one thread.
+// WriteActivity estimates from new log entries whether clients are writing. If so, the node is *busy*, and
+// throttles the copying and sending of its state. Passive. Used by one thread.
 #pragma once
 
 #include <algorithm>
@@ -13,8 +13,8 @@ namespace parley::node {
 
 class WriteActivity {
  public:
-  // Each entry makes the node count as busy for this long. With 100 entries a second it is always busy, while
-  // occasional entries slow a transfer only a little.
+  // Each entry extends the busy period by this much. At 100 entries a second the node is always busy, while
+  // occasional entries slow a snapshot transfer only a little.
   static constexpr std::chrono::milliseconds kBusyTimePerEntry{10};
   // The node is busy for at most this long after its last entry. The time is enough to bridge the gap between
   // two batches of entries in a cluster with long round trips.

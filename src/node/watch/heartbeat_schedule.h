@@ -1,9 +1,9 @@
 // HeartbeatSchedule decides when each watch gets its next heartbeat.
 //
 // The watches of one client connection form a group and get their heartbeats together, so that the transport
-// can send them in one packet. Each group keeps the rhythm that began with its first watch. The heartbeats of
-// a node are therefore spread over the interval as its connections' arrivals were, and an event never waits
-// behind a burst of all of them. Not thread-safe.
+// can send them in one packet. A group's heartbeats are due at whole intervals after its first watch was
+// added. Clients connect at different times, so the groups are due at different times too. This avoids one
+// large burst of heartbeats, which would delay the delivery of events. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -45,7 +45,7 @@ class HeartbeatSchedule {
       if (group->second.empty()) {
         groups_.erase(group);
       } else {
-        // After a stall, skip the missed heartbeats and keep the rhythm, so that the groups stay spread.
+        // Skip any missed heartbeats but keep the group's phase, so that a stall does not align all groups.
         const auto missed = (now - due_at) / interval_;
         due_times_.emplace(due_at + (missed + 1) * interval_, connection_id);
       }
@@ -53,7 +53,7 @@ class HeartbeatSchedule {
   }
 
  private:
-  // Due times are rounded to this many ticks in an interval, which limits how often the owner must wake up.
+  // Due times are rounded down to ticks, so that send_due() has work at most this many times per interval.
   static constexpr int kTicksPerInterval = 100;
 
   using DueTime = std::pair<Time, std::uint64_t>;  // The second value is a key of `groups_`.

@@ -15,8 +15,8 @@ namespace {
 // How often the task checks whether this node leads, and whether new entries have been applied.
 constexpr std::chrono::milliseconds kDeliveryPoll{200};
 constexpr std::chrono::milliseconds kRehearsalPoll{1'000};
-// Each scan makes the apply thread commit its transaction early, which slows down sends. This limit is
-// therefore high enough that a single scan reaches the newest entry even in a busy chat.
+// Each scan makes the apply thread commit its transaction early, which slows down sends. To keep scans rare,
+// this limit is so high that a single scan reaches the newest entry even in a busy chat.
 constexpr std::size_t kMaxMessagesPerLiveScan = 10'000;
 constexpr std::int64_t kScanRetry_ms = 1'000;
 constexpr std::int64_t kStatsInterval_ms = 500;

@@ -1,16 +1,16 @@
 // ResponseBudget limits the memory held by responses that clients have not read yet, in both unary calls and
-// streams. A client that sends requests and never reads must not exhaust the node's memory. It must not block
-// other clients' writes either, so responses to writes are also counted separately, and only that count can
-// cause a write to be refused.
+// streams. Without a limit, a client that sends requests and never reads could exhaust the node's memory.
+// Responses to writes are also counted separately, and a write is refused only if that separate count reaches
+// the limit. Unread responses to reads and streams therefore cannot block other clients' writes.
 //
 // The total never exceeds the sum of these four amounts:
 //
-// - The budget. A response to a read that does not fit is discarded.
-// - A reserve of 256 MiB for streams. While it lasts, each stream may hold 20 KiB in its queue and 20 KiB
-//   that are being written.
-// - 2 KiB for each stream, divided in the same way, so that heartbeats and short events still reach the
-//   clients that read them.
-// - A second budget for writes, plus the responses to writes that were in progress when it ran out.
+// - The budget, `max_bytes`. A response to a read is discarded if it does not fit.
+// - A reserve of 256 MiB for streams. Until the reserve is used up, each stream may hold 20 KiB of queued
+//   responses and another 20 KiB that are being written to its socket.
+// - 2 KiB for each stream (1 KiB queued and 1 KiB being written). A stream may always hold this much, so that
+//   heartbeats and short events still reach the clients that keep reading.
+// - Another `max_bytes` for writes, plus the responses to writes that were in progress when that ran out.
 //
 // A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
 // or discarded. ResponseBudget is thread-safe, and its charges keep it alive.
@@ -117,7 +117,7 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
   static constexpr std::size_t kSmallResponseBytes = 16UL * 1024;
   static constexpr std::size_t kStreamReserveBytes = 256UL * 1024 * 1024;
-  // What one stream may hold while the reserve lasts, which is enough for one message of the maximum size.
+  // The most that one stream may queue by using the reserve. It fits one chat message of the maximum size.
   static constexpr std::size_t kStreamShareOfReserveBytes = 20UL * 1024;
   static constexpr std::size_t kGuaranteedStreamBytes = 1024;
 

@@ -114,8 +114,8 @@ class SimulatedNode {
   [[nodiscard]] chat::StateOptions state_options() const {
     return {.path = folder_ + "/" + state_file_, .vfs = sqlite_disk_->vfs()};
   }
-  // Returns the position that the state file has committed, if the running process can read it cheaply
-  // through a connection that is already open.
+  // Returns the last applied position that is committed in the state file. To be cheap, it uses only a SQLite
+  // connection that is already open, and returns nullopt if there is none.
   [[nodiscard]] std::optional<base::Position> peek_committed_position() const;
 
  private:

@@ -143,7 +143,7 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
                {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
 
-// A shortcut for are_states_equal(), which opens new connections and so parses the schema of every state.
+// A cheap check to run before are_states_equal(), which is slow because it opens every voter's state anew.
 bool RandomFaultRun::is_any_voter_known_to_lag() const {
   std::set<base::Position> positions;
   for (const SimulatedNode* const node : operator_.voters()) {

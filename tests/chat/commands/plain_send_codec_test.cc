@@ -12,8 +12,8 @@
 namespace parley::chat {
 namespace {
 
-// The numbers are zero or have any length, and the lengths of the texts lie around the sizes at which a
-// varint needs another byte.
+// Returns a send whose numbers are zero or have a random bit width. The body's length is often near a value
+// at which its varint length prefix needs one more byte.
 SendMessage random_plain_send(std::mt19937_64& random) {
   const auto number = [&]() -> std::uint64_t {
     const std::uint64_t shift = random() % 64;

@@ -25,7 +25,7 @@ class FileStoreTest(ProgramTest):
         return random.choice(list(self.nodes.running))
 
     def call(self, method: str, node: int = 0, **fields: Any) -> Any:
-        """Calls `node`, or else any running node, until the call succeeds."""
+        """Calls `node`, or any running node if none is given, and retries while the cluster is unavailable."""
         return retry_while_unavailable(lambda: self.nodes.call(method, self.token, node or self.any_node(), **fields))
 
     def create_file(self, size: int) -> str:
@@ -56,7 +56,7 @@ class FileStoreTest(ProgramTest):
         self.nodes.start_node(node)
 
     def ask_for(self, place: str, *nodes: int) -> None:
-        """Restarts the nodes, or else all nodes, one at a time with the setting keep-files."""
+        """Restarts `nodes` (by default all running nodes) one at a time, with keep-files set to `place`."""
         for node in nodes or list(self.nodes.running):
             self.restart(node, *self.store_flags, "--keep-files", place)
 

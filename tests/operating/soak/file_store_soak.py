@@ -23,7 +23,8 @@ from seaweedfs import KEY_ID, SECRET, SeaweedFsTest
 FILES = int(sys.argv[1] if sys.argv[1:] else 10_000)
 CLIENTS = 8
 MOVE_TIMEOUT_S = 3_600
-# The progress after which the next node is killed. The kills alternate between the leader and a random node.
+# A node is killed each time the move has copied this much more of the chunks. The kills alternate between the leader
+# and a random node.
 KILL_AFTER_RATIO = 0.12
 
 
@@ -78,7 +79,10 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
             self.call("MessageService/SendMessage", requestId=request_id(), recipient="ann", body=body)
 
         def copied_ratio() -> float:
-            """Returns infinity unless a move is running. A node that has just started may not know of the move yet."""
+            """Returns the share of the chunks that the move has copied, or infinity if no node reports a running move.
+
+            It asks all nodes, because a node that has just started may not know of the move yet.
+            """
             time.sleep(0.1)  # Polling the metrics more often would slow the nodes down.
             moving = next((node for node in self.nodes.ids if self.nodes.metric(node, "parley_file_move_in_progress")), 0)
             return self.nodes.metric(moving, "parley_file_move_copied_ratio") if moving else float("inf")

@@ -23,7 +23,7 @@ class FileWorkload {
  public:
   explicit FileWorkload(std::uint64_t seed = 1) : cluster(seed) { spdlog::set_level(spdlog::level::off); }
 
-  // Follows rule 20. A node whose settings or release lack the file store uses only the nodes' disks.
+  // Uploads a file as in rule 20. Without `knows_store`, it acts as a node that has no file store.
   base::Position upload(std::size_t content, bool knows_store = true) {
     const blobs::Blob blob = blobs::make_blob("chunk " + std::to_string(content));
     const base::Position id = cluster.append();
@@ -193,7 +193,7 @@ class FileMove : public testing::Test, public FileWorkload {
   }
   void TearDown() override { EXPECT_EQ(cluster.has_lost_file, expects_loss_); }
 
-  // Returns an opener that first lets a whole move back to the nodes overtake its caller.
+  // Returns an opener that runs a complete move back to the nodes before it opens the store.
   OpenStore overtaken_opener() {
     return [this](const node::FileStorageRecord& record) {
       cluster.place = FilePlace::nodes;

@@ -181,7 +181,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       }
       return found;
     };
-    // Most of the 256 buckets are empty, and pausing for each would leave no time for anything else.
+    // List an empty bucket without a pause. Most of the 256 are empty, and their pauses would fill the run.
     if (prefix.ends_with('/') && matching().empty()) {
       return {};
     }

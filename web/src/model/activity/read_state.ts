@@ -111,8 +111,9 @@ export class ReadState {
     // Take the token before the flush, so that the write uses the current session even if another account
     // logs in during the flush.
     const { token } = caller;
-    // A read mark that is sent after this write would undo it. The last heartbeat may be outdated, and the
-    // write is tried in any case, so the marks are sent even if the cluster seems to be read-only.
+    // Send the pending read marks first, because one that arrived after this write would undo it. Send them
+    // even if the cluster seems to be read-only: that information comes from the last heartbeat and may be
+    // outdated, and the write below is tried in any case.
     await Promise.all(this.#senders.map((sender) => sender.flush({ evenIfReadOnly: true })));
     return toEmptyOutcome(
       caller.write(activity.markUnread, (requestId) => ({ messageId, requestId }), { token }),
