@@ -15,8 +15,8 @@ parley_library(parley_node
     membership/address_book.cc membership/bootstrapper.cc membership/duplicate_process_guard.cc
     membership/membership_manager.cc membership/peer_admission.cc membership/rollback_detector.cc
     peer/peer_codec.cc peer/peer_message_size.cc
-    recovery/backup_maker.cc recovery/copied_state.cc recovery/new_cluster.cc recovery/recover_alone.cc
-    recovery/restore_backup.cc
+    recovery/backup_copier.cc recovery/backup_maker.cc recovery/copied_state.cc recovery/new_cluster.cc
+    recovery/recover_alone.cc recovery/restore_backup.cc
     requests/call_forwarding.cc requests/direct_requests.cc requests/forwarded_call_server.cc requests/group_commit.cc
     requests/read_barrier.cc requests/write_forwarding.cc
     snapshot/download_window.cc snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc

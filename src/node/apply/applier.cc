@@ -7,6 +7,7 @@
 
 #include "base/ensure.h"
 #include "node/apply/apply_entry.h"
+#include "node/apply/copy_conflict.h"
 #include "node/requests/read_barrier.h"
 #include "node/requests/write_forwarding.h"
 #include "node/storage/foreign_state_check.h"
@@ -495,12 +496,12 @@ void Applier::discard_state(base::Position compared_at, SteadyTime now) {
 
 void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
   now_ = now;
-  constexpr const char* kBusyWithSnapshot = "the state is being copied for another node";
   if (copy_ && id == kBackupCopyId) {
-    ports_.on_state_copied({.id = id, .position = {}, .size_bytes = 0, .error = kBusyWithSnapshot});
+    ports_.on_state_copied(
+        {.id = id, .position = {}, .size_bytes = 0, .error = std::string(kCopyRejectedForSnapshot)});
     return;
   }
-  fail_copy(kBusyWithSnapshot);
+  fail_copy(std::string(kCopyInterruptedBySnapshot));
   const std::uint64_t size_bytes = state_ ? state_->size_bytes() : 0;
   copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .pace = CopyPace(size_bytes, now)};
   if (!state_ || is_replaying_) {

@@ -51,13 +51,14 @@ backup::Status pack_backup(backup::Source& source, const std::function<backup::S
 }  // namespace
 
 BackupMaker::BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
-                         std::string sqlite_vfs, std::function<bool(const std::string&)> copy_state)
+                         std::string sqlite_vfs, BackupCopier::StartCopy copy_state)
     : node_(node),
       blobs_(blobs),
       files_(files),
       folder_(std::move(folder)),
       sqlite_vfs_(std::move(sqlite_vfs)),
-      copy_state_(std::move(copy_state)) {}
+      copier_(std::move(copy_state),
+              [this](const std::string& file) { std::ignore = files_.remove(folder_ + "/" + file); }) {}
 
 void BackupMaker::start(std::shared_ptr<BackupSink> sink) {
   std::unique_lock lock(mutex_);
@@ -82,18 +83,7 @@ backup::SourceResult BackupMaker::open_source(const std::stop_token& stop) {
   if (!pass_read_barrier(stop)) {
     return std::unexpected("this node cannot confirm that it has the newest data");
   }
-  return open_copy(kScheduledCopyNumber, stop);
-}
-
-void BackupMaker::on_copied(const StateCopied& copied) {
-  const std::scoped_lock lock(mutex_);
-  if (abandoned_file_.empty()) {
-    copied_ = copied;
-  } else {
-    std::ignore = files_.remove(folder_ + "/" + std::exchange(abandoned_file_, {}));
-    is_copying_ = false;
-  }
-  copy_changed_.notify_all();
+  return open_copy(kScheduledCopyNumber, stop, [] { return false; });
 }
 
 void BackupMaker::stop() {
@@ -108,7 +98,7 @@ backup::Status BackupMaker::stream_backup(BackupSink& sink, const std::stop_toke
   // If the read barrier fails, the backup is still made but marked as stale. A cluster that has lost its
   // majority needs a backup most of all.
   const bool is_stale = !pass_read_barrier(stop);
-  const auto source = open_copy(kStreamedCopyNumber, stop);
+  const auto source = open_copy(kStreamedCopyNumber, stop, [&] { return !sink.on_piece({}, {}, is_stale); });
   if (!source) {
     return std::unexpected(source.error());
   }
@@ -140,7 +130,8 @@ bool BackupMaker::pass_read_barrier(const std::stop_token& stop) {
   return await_callback<bool>(stop, start_read).value_or(false);
 }
 
-backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std::stop_token& stop) {
+backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std::stop_token& stop,
+                                            const BackupCopier::IsCancelled& is_cancelled) {
   const std::string file = "copy-" + std::to_string(file_number) + ".db";
   const std::string path = folder_ + "/" + file;
   count_open_copies(1);
@@ -149,7 +140,7 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
         count_open_copies(-1);
         std::ignore = files_.remove(path);  // If this fails, the node's next start deletes the file.
       });
-  const auto size_bytes = make_copy(file, stop);
+  const auto size_bytes = copier_.copy(file, stop, is_cancelled);
   const auto opened = size_bytes ? source->open(files_, *size_bytes,
                                                 static_cast<std::uint64_t>(node_.server_time_unix_ms()), stop)
                                  : std::unexpected(size_bytes.error());
@@ -157,29 +148,6 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
     return std::unexpected(opened.error());
   }
   return source;
-}
-
-std::expected<std::uint64_t, std::string> BackupMaker::make_copy(const std::string& file,
-                                                                 const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  if (!copy_changed_.wait(lock, stop, [this] { return !is_copying_; })) {
-    return std::unexpected(kNodeStoppingReason);
-  }
-  is_copying_ = true;
-  lock.unlock();
-  const bool has_started = copy_state_(file);
-  lock.lock();
-  if (has_started && !copy_changed_.wait(lock, stop, [this] { return copied_.has_value(); })) {
-    abandoned_file_ = file;
-    return std::unexpected(kNodeStoppingReason);
-  }
-  const std::optional<StateCopied> copied = std::exchange(copied_, std::nullopt);
-  is_copying_ = false;
-  copy_changed_.notify_all();
-  if (!copied || !copied->error.empty()) {
-    return std::unexpected(copied ? copied->error : "the node is overloaded");
-  }
-  return copied->size_bytes;
 }
 
 void BackupMaker::count_open_copies(int change) {

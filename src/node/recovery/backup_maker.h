@@ -2,14 +2,13 @@
 // thread copy the state, and verifies every row of the copy. Thread-safe.
 //
 // A streamed backup (`parley cluster backup`) and a scheduled backup can run side by side, each with its own
-// copy, so a slow upload does not block the operator. They take turns only while the state is being copied.
+// copy, so a slow upload does not block the operator. They take turns only while the state is being copied
+// (see BackupCopier).
 #pragma once
 
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -17,6 +16,7 @@
 #include "backup/backup_source.h"
 #include "node/api/chat_node.h"
 #include "node/files/blob_router.h"
+#include "node/recovery/backup_copier.h"
 #include "node/storage/snapshot_job.h"
 #include "wal/file_system.h"
 
@@ -24,17 +24,16 @@ namespace parley::node {
 
 class BackupMaker {
  public:
-  // `copy_state` starts copying the state to `file` in the data folder, with the id kBackupCopyId. If it
-  // returns true, on_copied() is called when the copy ends.
   BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
-              std::string sqlite_vfs, std::function<bool(const std::string& file)> copy_state);
+              std::string sqlite_vfs, BackupCopier::StartCopy copy_state);
 
   // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
-  // backup runs at a time.
+  // backup runs at a time. Until the state is copied, the sink regularly receives an empty piece, so that it
+  // can report that its client has gone away.
   void start(std::shared_ptr<BackupSink> sink);
   // Copies and verifies the state for a scheduled backup. Replica::open_backup_source() has the details.
   [[nodiscard]] backup::SourceResult open_source(const std::stop_token& stop);
-  void on_copied(const StateCopied& copied);
+  void on_copied(const StateCopied& copied) { copier_.on_copied(copied); }
   // Cancels a streamed backup and rejects all later ones.
   void stop();
 
@@ -43,10 +42,8 @@ class BackupMaker {
   [[nodiscard]] bool pass_read_barrier(const std::stop_token& stop);
   // Copies the state to a new file, and returns a backup source that reads from the copy. `file_number`
   // becomes part of the file's name, so that the copies of two backups do not collide.
-  [[nodiscard]] backup::SourceResult open_copy(std::uint64_t file_number, const std::stop_token& stop);
-  // Returns the size of the finished copy in bytes.
-  [[nodiscard]] std::expected<std::uint64_t, std::string> make_copy(const std::string& file,
-                                                                    const std::stop_token& stop);
+  [[nodiscard]] backup::SourceResult open_copy(std::uint64_t file_number, const std::stop_token& stop,
+                                               const BackupCopier::IsCancelled& is_cancelled);
   // Adds `change` to the number of state copies that backups have open. The deletion of blobs is paused while
   // that number is above zero, because a copy may still refer to blobs that the live state no longer needs.
   void count_open_copies(int change);
@@ -56,14 +53,8 @@ class BackupMaker {
   wal::FileSystem& files_;
   const std::string folder_;
   const std::string sqlite_vfs_;
-  const std::function<bool(const std::string&)> copy_state_;
+  BackupCopier copier_;
   std::mutex mutex_;  // Guards all fields below.
-  std::condition_variable_any copy_changed_;
-  bool is_copying_ = false;
-  std::optional<StateCopied> copied_;
-  // If a backup is cancelled while the state is still being copied for it, this is the name of the copy's
-  // file, which is deleted when the copying ends. Empty otherwise.
-  std::string abandoned_file_;
   int open_copies_ = 0;
   bool is_streaming_ = false;
   bool is_stopped_ = false;

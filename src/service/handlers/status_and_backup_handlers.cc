@@ -1,5 +1,6 @@
 // The handlers of GetStatus, WatchStatus and Backup. Any logged-in account and the operator may read the
 // status. Only the operator may take a backup.
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -21,11 +22,29 @@ void fill_status(const Service::State& service, v1::GetStatusResponse& out) {
   out.set_version(service.options.version);
 }
 
+// Clears a flag when the stream that holds it is closed, which happens when the client goes away.
+class OpenStreamMarker final : public node::Subscription {
+ public:
+  explicit OpenStreamMarker(std::shared_ptr<std::atomic<bool>> is_open) : is_open_(std::move(is_open)) {}
+  ~OpenStreamMarker() override { *is_open_ = false; }
+  OpenStreamMarker(const OpenStreamMarker&) = delete;
+  OpenStreamMarker& operator=(const OpenStreamMarker&) = delete;
+
+ private:
+  std::shared_ptr<std::atomic<bool>> is_open_;
+};
+
 class BackupStream final : public node::BackupSink {
  public:
-  explicit BackupStream(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
+  explicit BackupStream(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {
+    stream_->hold_subscription(std::make_unique<OpenStreamMarker>(is_open_));
+  }
   [[nodiscard]] bool is_backlogged() override { return stream_->waiting_messages() >= kMaxQueuedPieces; }
   [[nodiscard]] bool on_piece(std::string bytes, base::Position position, bool is_stale) override {
+    // With an empty piece, the node only checks whether the client is still waiting for the backup.
+    if (bytes.empty()) {
+      return *is_open_;
+    }
     v1::BackupResponse response;
     response.set_position(position.value());
     response.set_data(std::move(bytes));
@@ -39,6 +58,7 @@ class BackupStream final : public node::BackupSink {
  private:
   static constexpr std::size_t kMaxQueuedPieces = 4;
   std::shared_ptr<Stream> stream_;
+  const std::shared_ptr<std::atomic<bool>> is_open_ = std::make_shared<std::atomic<bool>>(true);
 };
 
 // Ends a status stream when its session ends. It subscribes like a watch, but discards all events.

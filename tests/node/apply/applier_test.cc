@@ -7,10 +7,12 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <functional>
 #include <numeric>
 #include <optional>
 
 #include "node/log/timestamped_entry.h"
+#include "node/recovery/backup_copier.h"
 #include "node/requests/write_forwarding.h"
 #include "raft/codec.h"
 #include "tests/node/support/failing_vfs.h"
@@ -23,6 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::SizeIs;
@@ -60,7 +63,13 @@ class FakeApplierPorts final : public ApplierPorts {
   }
   void submit_read(PendingRead read) override { reads.push_back(std::move(read)); }
   void report_apply_health(const ApplyHealth& health) override { failure_reason = health.reason; }
-  void on_state_copied(const StateCopied& copy) override { copied = copy; }
+  void on_state_copied(const StateCopied& copy) override {
+    if (copy.id == kBackupCopyId) {
+      backup_copier->on_copied(copy);
+    } else {
+      copied = copy;
+    }
+  }
   void on_state_hashed(const chat::RecomputedHash& state) override { hashes.push_back(state); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override {
     ++log_reads;
@@ -74,7 +83,8 @@ class FakeApplierPorts final : public ApplierPorts {
   [[nodiscard]] base::ClusterId cluster_id() const override { return cluster; }
 
   const ApplyProgress& progress;
-  std::optional<StateCopied> copied;
+  std::optional<StateCopied> copied;  // The last copy for a snapshot.
+  BackupCopier* backup_copier = nullptr;
   base::ClusterId cluster;
   std::vector<raft::Entry> log;
   std::ptrdiff_t entries_per_read = 1'000;  // The most entries that one read_log() call returns.
@@ -458,6 +468,124 @@ TEST_F(ApplierTest, CopyOfStateSlowsDownOnlyWhileEntriesArrive) {
   applier_->run_pending_work(now);
   ASSERT_TRUE(ports_.copied) << "a quiet node copies a small state in one step";
   EXPECT_EQ(ports_.copied->position, base::Position(100));
+}
+
+// Connects a BackupCopier to the Applier. Everything runs on the test's thread: after each of the backup's
+// requests for a copy, `after_request_` does what the apply thread would do next.
+class BackupCopyTest : public ApplierTest {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(start(true, 0));
+    apply(1, 100);
+  }
+
+  [[nodiscard]] std::expected<std::uint64_t, std::string> back_up() {
+    const auto start_copy = [this](const std::string& file) {
+      if (++copy_requests_ == queue_is_full_at_) {
+        return false;
+      }
+      applier_->copy_state(kBackupCopyId, file, now_);
+      after_request_();
+      return true;
+    };
+    const auto remove_file = [this](const std::string& file) { fs::remove(folder_.path() + "/" + file); };
+    if (!copier_) {
+      ports_.backup_copier = &copier_.emplace(start_copy, remove_file, copy_limits_);
+    }
+    return copier_->copy("backup.db", stop_.get_token(), [this] { return is_cancelled_; });
+  }
+  // Makes a copy for a backup, and returns its error, or "" on success.
+  [[nodiscard]] std::string backup_error() {
+    const auto size_bytes = back_up();
+    return size_bytes ? "" : size_bytes.error();
+  }
+  void begin_snapshot() {
+    ++snapshots_;
+    applier_->copy_state(snapshots_, "copy-" + std::to_string(snapshots_) + ".db", now_);
+  }
+  void finish_running_copy() { applier_->run_pending_work(now_ += 10s); }
+  [[nodiscard]] bool has_snapshot() const { return ports_.copied && ports_.copied->error.empty(); }
+  [[nodiscard]] bool has_backup_file() const { return fs::exists(folder_.path() + "/backup.db"); }
+  void expect_backup_succeeds() {
+    const auto size_bytes = back_up();
+    ASSERT_TRUE(size_bytes) << size_bytes.error();
+    const auto copy = chat::StateMachine::open({.path = folder_.path() + "/backup.db"});
+    ASSERT_TRUE(copy) << copy.error().what;
+    EXPECT_EQ((*copy)->applied(), base::Position(100));
+  }
+
+  SteadyTime now_ = std::chrono::steady_clock::now();
+  BackupCopyLimits copy_limits_{.poll_interval = 1ms, .max_wait = 1min};
+  std::function<void()> after_request_ = [] {};
+  int copy_requests_ = 0;
+  int queue_is_full_at_ = 0;  // The number of the request that finds the apply queue full.
+  std::uint64_t snapshots_ = 0;
+  bool is_cancelled_ = false;
+  std::stop_source stop_;
+  std::optional<BackupCopier> copier_;
+};
+
+TEST_F(BackupCopyTest, WaitsForTheCopyOfASnapshotEvenIfTheApplyQueueIsBrieflyFull) {
+  begin_snapshot();
+  queue_is_full_at_ = 2;
+  after_request_ = [this] {
+    if (copy_requests_ >= 10) {
+      finish_running_copy();
+    }
+  };
+  expect_backup_succeeds();
+  EXPECT_TRUE(has_snapshot());
+}
+
+TEST_F(BackupCopyTest, StartsAgainAfterASnapshotHasInterruptedIt) {
+  after_request_ = [this] {
+    if (copy_requests_ == 1) {
+      begin_snapshot();
+    }
+    finish_running_copy();
+    EXPECT_TRUE(has_snapshot()) << "the snapshot must not wait for the backup";
+  };
+  expect_backup_succeeds();
+}
+
+TEST_F(BackupCopyTest, FailsAfterTooManyInterruptions) {
+  after_request_ = [this] {
+    begin_snapshot();
+    finish_running_copy();
+  };
+  EXPECT_THAT(backup_error(), HasSubstr("try again later"));
+  EXPECT_EQ(copy_requests_, copy_limits_.max_interruptions);
+  EXPECT_FALSE(has_backup_file());
+}
+
+TEST_F(BackupCopyTest, FailsAfterWaitingTooLong) {
+  copy_limits_.max_wait = 10ms;
+  begin_snapshot();
+  EXPECT_THAT(backup_error(), HasSubstr("try again later"));
+}
+
+TEST_F(BackupCopyTest, StopsWaitingForASnapshotWhenCancelledOrStopped) {
+  begin_snapshot();
+  is_cancelled_ = true;
+  EXPECT_EQ(backup_error(), "it was cancelled");
+  is_cancelled_ = false;
+  after_request_ = [this] { stop_.request_stop(); };
+  EXPECT_EQ(backup_error(), "the node is stopping");
+}
+
+TEST_F(BackupCopyTest, CancelledCopyIsRemovedAndOtherErrorsAreNotRetried) {
+  is_cancelled_ = true;
+  EXPECT_EQ(backup_error(), "it was cancelled");
+  finish_running_copy();
+  EXPECT_FALSE(has_backup_file());
+
+  is_cancelled_ = false;
+  after_request_ = [this] { finish_running_copy(); };
+  disk_.set_full(true);
+  EXPECT_FALSE(back_up());
+  EXPECT_EQ(copy_requests_, 2);
+  disk_.set_full(false);
+  expect_backup_succeeds();
 }
 
 TEST(CopyPaceTest, BusyNodeCopiesAtAFixedRatePlusTheGrowthOfTheState) {
