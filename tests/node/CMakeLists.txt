@@ -20,6 +20,7 @@ parley_test(node_unit_test
     storage/data_folder_checks_test.cc storage/disk_quota_test.cc storage/log_write_queue_test.cc
   DEPENDS node_test_cluster parley_sim_disk)
 parley_test(node_applier_test SOURCES apply/applier_test.cc apply/reader_pool_test.cc DEPENDS node_test_cluster SQLiteCpp)
+parley_test(node_blob_placement_test SOURCES storage/blob_placement_test.cc DEPENDS parley_node parley_sim_disk)
 parley_test(node_snapshot_test SOURCES snapshot/snapshot_install_test.cc DEPENDS node_test_cluster)
 parley_test(node_state_comparison_test SOURCES apply/state_comparison_test.cc DEPENDS node_test_cluster SQLiteCpp)
 parley_test(node_membership_test SOURCES membership/membership_change_test.cc DEPENDS node_test_cluster)
