@@ -291,6 +291,7 @@ std::string FileStorage::answer_member(const std::string& request) {
     report.place = configured_->place;
     report.store_problem = configured_->connection.problem();
     report.move_problem = configured_->mover.problem();
+    report.blockers = configured_->mover.blockers();
   }
   if (!request.empty()) {
     const auto view =

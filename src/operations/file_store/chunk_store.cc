@@ -26,6 +26,8 @@ std::string object_name(const std::string& folder, const ChunkObject& object) {
   return chunk_prefix(folder, object.hash) + std::to_string(object.position.value());
 }
 
+std::string claims_prefix(const std::string& folder) { return fmt::format("{}/{}/", folder, kClaimsFolder); }
+
 // Returns nullopt for an object that Parley did not write. Such an object is never read or deleted.
 std::optional<ChunkObject> parse_object(const std::string& folder,
                                         const backup_repository::ListedObject& listed) {
@@ -141,6 +143,32 @@ base::Result<std::string> ChunkStore::get_marker() const {
       text.error().message + (text.error().is_data_loss()
                                   ? ", so this is not the cluster's store; check file-store and s3-endpoint"
                                   : "")));
+}
+
+base::Result<std::vector<Claim>> ChunkStore::list_claims() const {
+  const std::string prefix = claims_prefix(folder_);
+  std::vector<Claim> claims;
+  const auto collect = [&](const backup_repository::ListedObject& listed) {
+    const auto claim = parse_claim(std::string_view(listed.name).substr(listed.name.rfind('/') + 1));
+    if (claim && prefix + claim_name(*claim) == listed.name) {
+      claims.push_back(*claim);
+    }
+    return backup_repository::Result<void>();
+  };
+  if (const auto listed = to_store_result(objects_->list(prefix, collect, stop_)); !listed) {
+    return std::unexpected(listed.error());
+  }
+  std::ranges::sort(claims);
+  return claims;
+}
+
+base::Result<void> ChunkStore::put_claim(const Claim& claim) const {
+  return to_store_result(objects_->put(claims_prefix(folder_) + claim_name(claim),
+                                       "A Parley cluster uses this folder.\n", stop_));
+}
+
+base::Result<void> ChunkStore::remove_claim(const Claim& claim) const {
+  return to_store_result(objects_->remove(claims_prefix(folder_) + claim_name(claim), stop_));
 }
 
 }  // namespace parley::operations

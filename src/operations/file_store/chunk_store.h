@@ -23,6 +23,7 @@
 #include "backup_repository/store/object_store.h"
 #include "blobs/message.h"
 #include "node/files/file_storage_record.h"
+#include "operations/file_store/claim.h"
 
 namespace parley::operations {
 
@@ -58,6 +59,11 @@ class ChunkStore {
   // configured with a different store than the cluster uses. get_marker() fails in that case.
   [[nodiscard]] base::Result<void> put_marker(const std::string& text) const;
   [[nodiscard]] base::Result<std::string> get_marker() const;
+
+  // The claims in the cluster's own folder (see ForkGuard). list_claims() sorts them by number.
+  [[nodiscard]] base::Result<std::vector<Claim>> list_claims() const;
+  [[nodiscard]] base::Result<void> put_claim(const Claim& claim) const;
+  [[nodiscard]] base::Result<void> remove_claim(const Claim& claim) const;
 
  private:
   [[nodiscard]] base::Result<std::vector<ChunkObject>> list_objects(const std::string& folder,

@@ -10,6 +10,7 @@
 
 #include "node/api/chat_node.h"
 #include "node/files/file_storage_record.h"
+#include "operations/file_store/claim.h"
 #include "operations/file_store/member_report.h"
 
 namespace parley::operations {
@@ -22,6 +23,8 @@ class FileCluster {
 
   [[nodiscard]] virtual bool is_leader() = 0;
   [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
+  // The result must also differ between two copies of a running process, so it cannot come from a seed.
+  [[nodiscard]] virtual std::uint64_t random_number() = 0;
   // Whether the cluster may change the file store. False after a restore, until the operator confirms it.
   [[nodiscard]] virtual bool may_act() = 0;
 
@@ -32,6 +35,10 @@ class FileCluster {
   [[nodiscard]] virtual chat::FileId file_with_chunk(const base::BlobHash& hash) = 0;
   // Stores `view.record` if the stored record still has `view.version`.
   [[nodiscard]] virtual base::Result<void> write(const node::FileStorageView& view) = 0;
+  // Reads the record of the cluster's claims. It is linearizable.
+  [[nodiscard]] virtual base::Result<ClaimsRecord> read_claims() = 0;
+  // Stores `record.claims` if the stored record still has `record.version`, and returns the new version.
+  [[nodiscard]] virtual base::Result<base::Position> write_claims(const ClaimsRecord& record) = 0;
   // Sends `request` to all members, including this node (see kFileStoreTopic).
   [[nodiscard]] virtual MemberReports ask_members(const std::string& request) = 0;
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdlib>
 #include <iterator>
+#include <tuple>
 
 #include "operations/cluster/cluster_access.h"
 
@@ -62,7 +63,12 @@ bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& object
 }  // namespace
 
 std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
-  const Step next = cluster_.is_leader() && cluster_.may_act() ? step() : Next::later;
+  const bool is_in_charge = cluster_.is_leader() && cluster_.may_act();
+  silent_member_ = {};
+  if (!is_in_charge) {
+    guard_.restart_wait();
+  }
+  const Step next = is_in_charge ? step() : Next::later;
   const bool has_failed = !next && next.error().reason != kRecordChanged && !stop.stop_requested();
   const std::string message = has_failed ? next.error().message : "";
   const std::scoped_lock lock(mutex_);
@@ -70,12 +76,18 @@ std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
     spdlog::warn("the work on the file store is held up, and will be retried: {}", message);
   }
   problem_ = message;
+  blockers_ = {.has_found_fork = is_in_charge && guard_.has_found_fork(), .silent_member = silent_member_};
   return std::chrono::seconds(!next ? 3 : *next == Next::later ? 1 : 0);
 }
 
 std::string FileMover::problem() const {
   const std::scoped_lock lock(mutex_);
   return problem_;
+}
+
+DeletionBlockers FileMover::blockers() const {
+  const std::scoped_lock lock(mutex_);
+  return blockers_;
 }
 
 FileMover::Step FileMover::step() {
@@ -86,6 +98,14 @@ FileMover::Step FileMover::step() {
   if (std::exchange(known_version_, view->version) != view->version) {
     next_bucket_ = 0;
     has_finished_survey_ = false;
+    guard_.restart_wait();
+  }
+  if (view->record.phase == FilePhase::on_nodes) {
+    guard_.forget_fork();
+  } else if (const auto store = open_(view->record)) {
+    // A failure must not hold up a move, for example away from a full store. The guard retries later, and a
+    // deletion makes its own claim and checks.
+    std::ignore = guard_.maintain(*store, view->position);
   }
   const MemberReports reports = cluster_.ask_members({});
   switch (view->record.phase) {
@@ -269,7 +289,7 @@ FileMover::Step FileMover::finish_copying_back(View view) {
 FileMover::Step FileMover::sweep(View view) {
   const std::int64_t now_unix_s = cluster_.now_unix_s();
   if (next_bucket_ < base::kBucketCount) {
-    const auto deleted = delete_unused_objects(FilePhase::in_store);
+    const auto deleted = delete_unused_objects(view);
     return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
   }
   if (std::abs(now_unix_s - view.record.swept_unix_s) < kSweepInterval.count()) {
@@ -285,21 +305,39 @@ FileMover::Step FileMover::empty_store(const View& view) {
   if (next_bucket_ == base::kBucketCount) {
     return enter_phase(view, FilePhase::on_nodes);
   }
-  const auto deleted = delete_unused_objects(FilePhase::emptying);
+  const auto deleted = delete_unused_objects(view);
   return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
 }
 
-base::Result<bool> FileMover::delete_unused_objects(FilePhase phase) {
+bool FileMover::may_be_making_backup() {
+  bool is_making_backup = false;
+  for (const auto& [id, report] : cluster_.ask_members({})) {
+    if (report) {
+      is_making_backup = is_making_backup || report->is_making_backup;
+    } else if (report.error().code != base::Code::unimplemented) {  // An older release never reads the store.
+      silent_member_ = id;
+    }
+  }
+  was_postponed_by_backup_ = is_making_backup || !silent_member_.is_none();
+  return was_postponed_by_backup_;
+}
+
+base::Result<bool> FileMover::delete_unused_objects(const View& view) {
+  const auto store = open_(view.record);
+  const auto has_waited = store ? guard_.has_waited(*store) : std::unexpected(store.error());
+  if (!has_waited || !*has_waited) {
+    return has_waited;
+  }
+  // This check only saves reading the state every second for as long as a member is down.
+  if (was_postponed_by_backup_ && may_be_making_backup()) {
+    return false;
+  }
   const auto range = cluster_.read_range(next_bucket_);
-  const auto store = range ? open_(range->view.record) : std::unexpected(range.error());
-  if (!store) {
-    return std::unexpected(store.error());
+  if (!range) {
+    return std::unexpected(range.error());
   }
   // A backup that began before the read may still need the chunks of files that have since been deleted.
-  const auto is_making_backup = [](const auto& member) {
-    return member.second && member.second->is_making_backup;
-  };
-  if (range->view.record.phase != phase || std::ranges::any_of(cluster_.ask_members({}), is_making_backup)) {
+  if (range->view.version != view.version || may_be_making_backup()) {
     return false;
   }
   for (; next_bucket_ < range->referenced.next_bucket; ++next_bucket_) {
@@ -310,6 +348,12 @@ base::Result<bool> FileMover::delete_unused_objects(FilePhase phase) {
     std::vector<ChunkObject> unused;
     std::ranges::copy_if(*objects, std::back_inserter(unused),
                          [&](const ChunkObject& object) { return is_unused(object, *objects, *range); });
+    if (unused.empty()) {
+      continue;
+    }
+    if (const auto is_sole_user = guard_.is_sole_user(*store); !is_sole_user || !*is_sole_user) {
+      return is_sole_user;
+    }
     const auto removed =
         cluster_.run_jobs(unused.size(), [&](std::size_t index) { return store->remove(unused[index]); });
     if (!removed) {

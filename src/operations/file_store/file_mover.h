@@ -3,7 +3,8 @@
 // members ask for it.
 //
 // Each run does one step, and stores its progress in the file storage record by compare-and-set. A step may
-// be repeated, and may still be running on a former leader, without harm. problem() is thread-safe.
+// be repeated, and may still be running on a former leader, without harm. problem() and blockers() are
+// thread-safe.
 #pragma once
 
 #include <chrono>
@@ -16,6 +17,7 @@
 #include "operations/cluster/task.h"
 #include "operations/file_store/chunk_store.h"
 #include "operations/file_store/file_cluster.h"
+#include "operations/file_store/fork_guard.h"
 
 namespace parley::operations {
 
@@ -26,11 +28,12 @@ class FileMover final : public Task {
 
   // A step copies at most `chunks_per_step` chunks, which bounds the work that a crash can undo.
   FileMover(FileCluster& cluster, OpenStore open, std::size_t chunks_per_step = 128)
-      : cluster_(cluster), open_(std::move(open)), chunks_per_step_(chunks_per_step) {}
+      : cluster_(cluster), open_(std::move(open)), chunks_per_step_(chunks_per_step), guard_(cluster) {}
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
   // Returns why the last step failed, or empty text.
   [[nodiscard]] std::string problem() const;
+  [[nodiscard]] DeletionBlockers blockers() const;
 
  private:
   enum class Next : std::uint8_t { at_once, later };
@@ -49,19 +52,26 @@ class FileMover final : public Task {
   [[nodiscard]] Step finish_copying_back(View view);
   [[nodiscard]] Step sweep(View view);
   [[nodiscard]] Step empty_store(const View& view);
-  // Deletes the unused objects in the next few buckets. Returns false, and deletes nothing, if the record is
-  // no longer in `phase` or a member is making a backup.
-  [[nodiscard]] base::Result<bool> delete_unused_objects(node::FilePhase phase);
+  // Deletes the unused objects in the next few buckets. Returns false if the deletion must wait, or if the
+  // record has changed since `view` was read.
+  [[nodiscard]] base::Result<bool> delete_unused_objects(const View& view);
+  // Asks all members, and returns false only if none of them can be making a backup from the store.
+  [[nodiscard]] bool may_be_making_backup();
 
   FileCluster& cluster_;
   const OpenStore open_;
   const std::size_t chunks_per_step_;
-  // When the record's version differs from this one, `next_bucket_` and `has_finished_survey_` are reset.
+  ForkGuard guard_;
+  // When the record's version differs from this one, `next_bucket_`, `has_finished_survey_` and the guard's
+  // wait are reset.
   base::Position known_version_;
   unsigned next_bucket_ = 0;  // Where the running sweep, or the emptying of the store, continues.
   bool has_finished_survey_ = false;
-  mutable std::mutex mutex_;
-  std::string problem_;  // Guarded by mutex_.
+  bool was_postponed_by_backup_ = false;  // The last result of may_be_making_backup().
+  base::NodeId silent_member_;            // The member that held up the deletion in this step, or none.
+  mutable std::mutex mutex_;              // Guards the fields below.
+  std::string problem_;
+  DeletionBlockers blockers_;
 };
 
 }  // namespace parley::operations

@@ -101,6 +101,28 @@ Finding describe_phase(const node::FileStorageRecord& record, const MemberReport
                    : "keep that folder, and run all nodes with the same file-store and keep-files settings");
 }
 
+Finding describe_fork(const node::FileStorageRecord& record) {
+  return store_finding(
+      Health::wrong,
+      "a copy of this cluster, or this cluster before a rollback, has used the same folder in the file "
+      "store, "
+      "so this cluster deletes no objects there; uploads and downloads still work",
+      fmt::format(
+          "stop the copy for good, and save the files that only it has; then delete all objects in "
+          "{}/{}/ in the file store, after which this cluster deletes the objects of all files that it "
+          "does not know",
+          record.folder, kClaimsFolder));
+}
+
+Finding describe_silent_member(base::NodeId id) {
+  return store_finding(
+      Health::warning,
+      fmt::format("the deletion of unused objects waits for node {}, which does not respond to "
+                  "the leader and may be making a backup",
+                  id.value()),
+      "start or reconnect that node, or remove it from the cluster");
+}
+
 }  // namespace
 
 double copied_ratio(const node::FileStorageRecord& record) {
@@ -131,6 +153,12 @@ std::vector<Finding> diagnose_file_store(const node::FileStorageRecord& record, 
       findings.push_back(store_finding(Health::wrong,
                                        "the work on the file store is held up: " + report->move_problem,
                                        "remove the cause; the leader retries every few seconds"));
+    }
+    if (report && !report->blockers.silent_member.is_none()) {
+      findings.push_back(describe_silent_member(report->blockers.silent_member));
+    }
+    if (report && report->blockers.has_found_fork) {
+      findings.push_back(describe_fork(record));
     }
   }
   return findings;

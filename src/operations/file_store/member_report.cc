@@ -23,6 +23,8 @@ std::string encode_member_report(const MemberReport& report) {
   std::string text =
       fmt::format("is_making_backup {:d}\nstore_problem {}\nmove_problem {}\n", report.is_making_backup,
                   as_one_line(report.store_problem), as_one_line(report.move_problem));
+  text += fmt::format("has_found_fork {:d}\nsilent_member {}\n", report.blockers.has_found_fork,
+                      report.blockers.silent_member.value());
   if (report.place) {
     text += report.place == FilePlace::store ? "place store\n" : "place nodes\n";
   }
@@ -45,6 +47,10 @@ MemberReport decode_member_report(const std::string& text) {
       std::getline(line, report.store_problem);
     } else if (name == "move_problem") {
       std::getline(line, report.move_problem);
+    } else if (name == "has_found_fork") {
+      line >> report.blockers.has_found_fork;
+    } else if (std::uint32_t id = 0; name == "silent_member" && line >> id) {
+      report.blockers.silent_member = base::NodeId(id);
     } else if (std::string place; name == "place" && line >> place) {
       report.place = place == "store" ? FilePlace::store : FilePlace::nodes;
     } else if (std::uint64_t count = 0; name == "surplus_blobs" && line >> count) {

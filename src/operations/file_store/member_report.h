@@ -18,12 +18,20 @@ namespace parley::operations {
 // just written to the store's marker object. In that case the member first tests that it can read that text.
 inline constexpr std::string_view kFileStoreTopic = "file-store";
 
+// The reasons, apart from a running backup, for which the leader deletes no objects in the store.
+struct DeletionBlockers {
+  bool has_found_fork = false;  // See ForkGuard.
+  base::NodeId silent_member;   // A member that holds up a due deletion because it does not respond, or none.
+  bool operator==(const DeletionBlockers&) const = default;
+};
+
 struct MemberReport {
   std::optional<FilePlace> place;              // Empty if the node has no file store in its settings.
   std::optional<std::uint64_t> surplus_blobs;  // See node::BlobPlacement::surplus_blobs().
   bool is_making_backup = false;
   std::string store_problem;  // Why the node cannot use the store. Empty if it can.
   std::string move_problem;   // Why the last step of the node's FileMover failed. Only the leader has one.
+  DeletionBlockers blockers;  // Only the leader has any.
   bool operator==(const MemberReport&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <future>
 #include <map>
+#include <random>
 #include <tuple>
 #include <vector>
 
@@ -26,6 +27,11 @@ base::Result<T> await_blob_call(const std::stop_token& stop, const auto& start) 
 }
 
 }  // namespace
+
+std::uint64_t NodeFileCluster::random_number() {
+  std::random_device device;
+  return std::uniform_int_distribution<std::uint64_t>()(device);
+}
 
 bool NodeFileCluster::may_act() { return RestoreGuard(cluster_).may_act(); }
 
@@ -52,6 +58,20 @@ base::Result<void> NodeFileCluster::write(const node::FileStorageView& view) {
                                        .value = node::encode_file_storage(view.record),
                                        .version = view.version});
   return written ? base::Result<void>() : std::unexpected(written.error());
+}
+
+base::Result<ClaimsRecord> NodeFileCluster::read_claims() {
+  const auto record = cluster_.read(kClaimsRecordName, node::ReadMode::linearizable);
+  if (!record) {
+    return std::unexpected(record.error());
+  }
+  return ClaimsRecord{.claims = decode_claims(record->value), .version = record->version};
+}
+
+base::Result<base::Position> NodeFileCluster::write_claims(const ClaimsRecord& record) {
+  return cluster_.write({.name = std::string(kClaimsRecordName),
+                         .value = encode_claims(record.claims),
+                         .version = record.version});
 }
 
 MemberReports NodeFileCluster::ask_members(const std::string& request) {

@@ -17,11 +17,14 @@ class NodeFileCluster final : public FileCluster {
 
   [[nodiscard]] bool is_leader() override { return cluster_.status().is_leader; }
   [[nodiscard]] std::int64_t now_unix_s() override { return cluster_.now_unix_s(); }
+  [[nodiscard]] std::uint64_t random_number() override;
   [[nodiscard]] bool may_act() override;
   [[nodiscard]] base::Result<node::FileStorageView> read_view(node::ReadMode mode) override;
   [[nodiscard]] base::Result<node::ChunkRange> read_range(unsigned first_bucket) override;
   [[nodiscard]] chat::FileId file_with_chunk(const base::BlobHash& hash) override;
   [[nodiscard]] base::Result<void> write(const node::FileStorageView& view) override;
+  [[nodiscard]] base::Result<ClaimsRecord> read_claims() override;
+  [[nodiscard]] base::Result<base::Position> write_claims(const ClaimsRecord& record) override;
   [[nodiscard]] MemberReports ask_members(const std::string& request) override;
   [[nodiscard]] base::Result<void> put_on_nodes(const blobs::Blob& blob) override;
   [[nodiscard]] base::Result<base::Payload> get_from_nodes(const base::BlobHash& hash) override;

@@ -3,10 +3,11 @@ import hashlib
 import os
 import shutil
 import unittest
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from file_store.file_store_fixture import FileStoreTest
 from file_store.mock_s3 import MockS3
-from fixtures import BUILD, Refused, request_id, wait_until
+from fixtures import BUILD, TIMEOUT_S, Refused, request_id, wait_until
 
 
 class FileStoreSuite(FileStoreTest):
@@ -124,6 +125,45 @@ class FileStoreSuite(FileStoreTest):
         for key in original:
             del self.s3.objects[key]
         self.ask_for("store")  # The restart empties the cache.
+        self.assert_files_open()
+
+    def test_rolled_back_node_reports_the_fork_until_the_claims_are_deleted(self) -> None:
+        def claims() -> set[str]:
+            with self.s3.lock:
+                return {key for key in self.s3.objects if "/parley-claims/" in key}
+
+        self.start_with_files(1)
+        self.nodes.stop()
+        shutil.copytree(self.folder / "n1", self.folder / "snapshot")
+        self.nodes.start()
+        self.move_to_store()
+        self.nodes.stop()
+        foreign = claims()
+        shutil.rmtree(self.folder / "n1")
+        (self.folder / "snapshot").rename(self.folder / "n1")
+        self.nodes.start()
+        self.wait_for_status(f"delete all objects in {min(foreign).split('/')[1]}/parley-claims/")
+        self.assertIn("a copy of this cluster", self.cluster_command("doctor", code=None))
+        self.upload(2_000)
+        self.assert_files_open()
+        self.nodes.stop()
+        for key in claims():
+            del self.s3.objects[key]
+        self.nodes.start()  # Without the restart, the next check would take up to 20 seconds.
+        wait_until(claims, "the node writes its claim again")
+        self.assertNotIn("a copy of this cluster", self.cluster_command("file-store", "--wait"))
+
+    def test_upload_is_rejected_as_overloaded_while_the_queue_for_the_store_is_full(self) -> None:
+        capacity = 8 + 128  # The running and the queued uploads.
+        self.start_with_files(1)
+        self.move_to_store()
+        file = self.create_file(3)
+        with ThreadPoolExecutor(capacity + 1) as pool:
+            with self.s3.lock:  # The store responds to nothing.
+                writes = [pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA") for _ in range(capacity + 1)]
+                self.assertIn("This node is too busy", str(next(as_completed(writes, TIMEOUT_S)).exception()))
+            self.assertEqual(sum("too busy" in str(write.exception()) for write in writes), 1)
+        self.upload(2_000)
         self.assert_files_open()
 
     def test_wrong_settings_are_explained(self) -> None:

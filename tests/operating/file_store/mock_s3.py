@@ -26,7 +26,7 @@ class MockS3(http.server.ThreadingHTTPServer):
 
     def chunks(self) -> dict[str, bytes]:
         with self.lock:
-            return {key: value for key, value in self.objects.items() if not key.endswith("/parley-files")}
+            return {key: value for key, value in self.objects.items() if "/parley-" not in key}
 
 
 class S3Request(http.server.BaseHTTPRequestHandler):

@@ -51,8 +51,8 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
 
         self.move("nodes", "files are kept on the nodes")
         wait_until(lambda: all(self.blobs_on_disk(node) == self.chunk_count() for node in self.nodes.ids), "every node has every blob")
-        # Besides the marker, only the objects of uploads that were running when the move ended may remain.
-        self.assertLessEqual(self.s3("GET", "?list-type=2&prefix=files").count(b"<Key>"), 3)
+        # Besides the marker and a claim, only the objects of uploads that were running when the move ended may remain.
+        self.assertLessEqual(self.s3("GET", "?list-type=2&prefix=files").count(b"<Key>"), 4)
         for node in self.nodes.ids:
             self.restart(node)
         self.compare_all("on the nodes, without settings for the store")

@@ -22,6 +22,7 @@ using node::FilePhase;
 class FileWorkload {
  public:
   explicit FileWorkload(std::uint64_t seed = 1) : cluster(seed) { spdlog::set_level(spdlog::level::off); }
+  FileWorkload(std::uint64_t seed, const FileWorkload& original) : cluster(seed, original.cluster) {}
 
   // Uploads a file as in rule 20. Without `knows_store`, it acts as a node that has no file store.
   base::Position upload(std::size_t content, bool knows_store = true) {
@@ -79,18 +80,18 @@ class FileWorkload {
   // problem.
   std::string settle() {
     FileMover mover(cluster, cluster.opener(), 2);
-    for (int step = 0; step < 40; ++step) {
+    for (int step = 0; step < 50; ++step) {
       std::ignore = mover.run_once({});
       scrub();
     }
     return mover.problem();
   }
 
-  // Returns the contents of the objects, apart from the markers.
+  // Returns the contents of the objects, apart from the markers and the claims.
   [[nodiscard]] std::multiset<std::string> chunks_in_store() const {
     std::multiset<std::string> chunks;
     for (const auto& [name, bytes] : cluster.objects) {
-      if (!name.ends_with("parley-files")) {
+      if (!name.contains("/parley-")) {
         chunks.insert(bytes);
       }
     }
@@ -128,6 +129,7 @@ void run_with_faults(FileWorkload& workload) {
       mover.emplace(cluster, cluster.opener(), 2);
     }
     std::ignore = mover->run_once({});
+    EXPECT_FALSE(mover->blockers().has_found_fork);
     if (schedule.one_in(25)) {
       cluster.place = cluster.place == FilePlace::store ? FilePlace::nodes : FilePlace::store;
     }
@@ -261,6 +263,29 @@ TEST_F(FileMove, BackupPostponesTheDeletionOfObjects) {
   EXPECT_EQ(chunks_in_store().size(), 5U);
 }
 
+TEST_F(FileMove, MemberThatDoesNotRespondPostponesTheDeletionAndIsReported) {
+  settle();
+  cluster.other_members[base::NodeId(2)] =
+      std::unexpected(base::refused(base::Code::unavailable, "DOWN", "down"));
+  delete_file(ids_[0]);
+  settle();
+  EXPECT_EQ(chunks_in_store().size(), 6U);
+  FileMover mover(cluster, cluster.opener());
+  const auto silent_member_after_steps = [&mover] {
+    for (int step = 0; step < 3; ++step) {
+      std::ignore = mover.run_once({});
+    }
+    return mover.blockers().silent_member.value();
+  };
+  EXPECT_EQ(silent_member_after_steps(), 2U);
+  // A release without a file store cannot read a backup's chunks from the store.
+  cluster.other_members[base::NodeId(2)] =
+      std::unexpected(base::refused(base::Code::unimplemented, "OLDER_RELEASE", "older"));
+  EXPECT_EQ(silent_member_after_steps(), 0U);
+  settle();
+  EXPECT_EQ(chunks_in_store().size(), 5U);
+}
+
 TEST_F(FileMove, RecoveredClusterOnlyReadsTheObjectsOfTheOriginal) {
   settle();
   const auto original = cluster.objects;
@@ -354,6 +379,168 @@ TEST_F(FileMove, CheckFindsMissingAndTruncatedObjects) {
   EXPECT_EQ(report->blobs, 6U);
   EXPECT_EQ(report->missing, 2U);
   EXPECT_EQ(report->not_found.size(), 2U);
+}
+
+// One history of a cluster whose files are in the store, with a leader and a clock that the test advances.
+class History : public FileWorkload {
+ public:
+  explicit History(std::uint64_t seed = 1) : FileWorkload(seed) {
+    first_file = upload(0);
+    settle();
+    cluster.clock_s = cluster.now_unix_s();
+    run_for(kShortly);
+  }
+  // Makes a plain copy of `original`.
+  History(std::uint64_t seed, const History& original)
+      : FileWorkload(seed, original), first_file(original.first_file) {}
+
+  // Long enough for the leader to check the claims, and to finish a sweep that is due.
+  static constexpr int kShortly = 120;
+
+  void run_for(int seconds) {
+    constexpr int kStepSeconds = 5;
+    for (int passed = 0; passed < seconds; passed += kStepSeconds) {
+      skip(kStepSeconds);
+      std::ignore = mover.run_once({});
+    }
+  }
+  void skip(std::int64_t seconds) { cluster.clock_s = cluster.now_unix_s() + seconds; }
+  void run_sweep() {
+    skip(FileMover::kSweepInterval.count());
+    run_for(kShortly);
+  }
+  [[nodiscard]] bool reports_fork() const { return mover.blockers().has_found_fork; }
+  [[nodiscard]] SimulatedFiles::Objects claims() const {
+    SimulatedFiles::Objects found = cluster.objects;
+    std::erase_if(found, [](const auto& object) { return !object.first.contains(kClaimsFolder); });
+    return found;
+  }
+  void delete_claims() {
+    std::erase_if(cluster.objects, [](const auto& object) { return object.first.contains(kClaimsFolder); });
+  }
+  // Makes more claims than the record keeps.
+  void stay_busy() {
+    for (std::size_t claim = 0; claim < ForkGuard::kRecordedClaims + 5; ++claim) {
+      cluster.append();
+      run_for(ForkGuard::kClaimInterval.count());
+    }
+  }
+
+  base::Position first_file;
+  FileMover mover{cluster, cluster.opener()};
+};
+
+TEST(ForkedCluster, KeepsTheFilesOfTheOtherHistoryUntilTheOperatorDeletesTheClaims) {
+  History original;
+  History rolled_back(2, original);
+  original.upload(1);
+  original.run_for(ForkGuard::kClaimInterval.count());
+  rolled_back.stay_busy();
+  rolled_back.run_sweep();
+  EXPECT_THAT(rolled_back.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 1"));
+  EXPECT_TRUE(rolled_back.reports_fork());
+  EXPECT_TRUE(rolled_back.cluster.files[rolled_back.upload(2)].is_stored);
+
+  rolled_back.delete_claims();
+  rolled_back.run_for(History::kShortly);
+  EXPECT_FALSE(rolled_back.reports_fork());
+  EXPECT_THAT(rolled_back.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 2"));
+}
+
+TEST(ForkedCluster, OriginalNoticesAVeryOldCopy) {
+  History original;
+  History copy(2, original);
+  original.stay_busy();
+  copy.upload(1);
+  copy.run_for(5);
+  original.run_sweep();
+  EXPECT_TRUE(original.reports_fork());
+  EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 1"));
+}
+
+TEST(ForkedCluster, IdleOriginalStopsTheMoveBackOfACopyEvenAfterTheClaimsAreDeleted) {
+  History original;
+  History copy(2, original);
+  copy.cluster.place = FilePlace::nodes;
+  for (int round = 0; round < 2; ++round) {
+    for (int step = 0; step < 30; ++step) {
+      copy.run_for(5);
+      original.run_for(5);
+    }
+    EXPECT_EQ(copy.cluster.record().phase, FilePhase::emptying);
+    EXPECT_TRUE(copy.reports_fork());
+    EXPECT_TRUE(original.reports_fork());
+    EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+    copy.delete_claims();
+  }
+}
+
+TEST(ForkedCluster, ClaimThatAppearsJustBeforeTheDeletionStopsIt) {
+  History original;
+  History copy(2, original);
+  copy.delete_file(copy.first_file);
+  copy.run_for(ForkGuard::kResponseTime.count());  // The next step would delete the object.
+  original.run_for(ForkGuard::kClaimInterval.count());
+  copy.run_for(History::kShortly);
+  EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+}
+
+TEST(ForkedCluster, NeitherHistoryLosesAFileWhileBothRunWithFaults) {
+  for (std::uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    History original(seed);
+    History copy(seed + 1'000, original);
+    Interleaver& schedule = original.cluster.schedule;
+    original.cluster.has_faults = copy.cluster.has_faults = true;
+    for (int step = 0; step < 100; ++step) {
+      History& history = schedule.one_in(2) ? original : copy;
+      if (schedule.one_in(10)) {
+        history.upload(schedule.pick(4));
+      } else if (schedule.one_in(10) && !history.cluster.files.empty()) {
+        history.delete_file(history.cluster.files.begin()->first);
+      } else if (schedule.one_in(20)) {
+        history.skip(FileMover::kSweepInterval.count());
+      }
+      original.run_for(5);
+      copy.run_for(5);
+    }
+    EXPECT_FALSE(original.cluster.has_lost_file || copy.cluster.has_lost_file);
+  }
+}
+
+TEST(Claims, DelayedWriteOfAnOwnClaimIsNoFork) {
+  History history;
+  SimulatedFiles::Objects delayed = history.claims();
+  history.stay_busy();
+  delayed.merge(history.claims());
+  history.run_sweep();
+  history.cluster.objects.merge(delayed);
+  history.delete_file(history.first_file);
+  history.run_sweep();
+  EXPECT_FALSE(history.reports_fork());
+  EXPECT_EQ(history.claims().size(), 1U);
+  EXPECT_THAT(history.chunks_in_store(), testing::IsEmpty());
+}
+
+TEST(Claims, IdleClusterWritesNothingToTheLog) {
+  History history;
+  const base::Position position = history.cluster.position();
+  history.delete_claims();
+  history.run_for(600);
+  EXPECT_EQ(history.cluster.position().value(), position.value());
+  EXPECT_EQ(history.claims().size(), 1U);
+}
+
+TEST(Claims, FullStoreDoesNotKeepTheFilesFromReachingTheNodes) {
+  History history;
+  history.cluster.is_store_full = true;
+  history.cluster.place = FilePlace::nodes;
+  history.run_for(History::kShortly);
+  EXPECT_EQ(history.cluster.record().phase, FilePhase::emptying);
+  EXPECT_EQ(history.mover.problem(), "the store is full");
+  const base::Position position = history.cluster.position();
+  history.run_for(History::kShortly);
+  EXPECT_EQ(history.cluster.position().value(), position.value());
 }
 
 }  // namespace

@@ -106,5 +106,16 @@ TEST(FileStoreFindings, ShowProgressAndTheMembersThatHoldUpAMove) {
   EXPECT_EQ(findings[2].description, "node 2 has no file-store setting");
 }
 
+TEST(FileStoreFindings, ExplainWhyTheLeaderDeletesNothing) {
+  const MemberReport leader{.place = FilePlace::store,
+                            .blockers = {.has_found_fork = true, .silent_member = base::NodeId(3)}};
+  const MemberReports reports{{base::NodeId(1), decode_member_report(encode_member_report(leader))}};
+  const auto findings =
+      diagnose_file_store({.phase = node::FilePhase::in_store, .folder = "id"}, reports, false);
+  ASSERT_EQ(findings.size(), 3U);
+  EXPECT_THAT(findings[1].description, HasSubstr("waits for node 3"));
+  EXPECT_THAT(findings[2].remedy, HasSubstr("delete all objects in id/parley-claims/"));
+}
+
 }  // namespace
 }  // namespace parley::operations

@@ -31,7 +31,20 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
     bool is_stored = false;
   };
 
+  using Objects = std::map<std::string, std::string>;
+
   explicit SimulatedFiles(std::uint64_t seed) : schedule(seed) {}
+  // Makes a plain copy of the nodes of `original`, which uses the same store.
+  SimulatedFiles(std::uint64_t seed, const SimulatedFiles& original)
+      : schedule(seed),
+        clock_s(original.clock_s),
+        files(original.files),
+        disk(original.disk),
+        shared_objects(original.shared_objects),
+        position_(original.position_),
+        record_(original.record_),
+        record_version_(original.record_version_),
+        claims_(original.claims_) {}
 
   [[nodiscard]] node::FileStorageRecord record() const { return record_; }
   // Does what `parleyd --recover-alone` does: gives the state a new cluster id, and marks it as a rehearsal.
@@ -45,6 +58,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       return ChunkStore(std::shared_ptr<ObjectStore>(std::shared_ptr<void>(), this), current, {});
     };
   }
+  [[nodiscard]] base::Position position() const { return position_; }
   // Appends an entry to the log, and returns its position.
   base::Position append() { return position_ = position_.next(); }
 
@@ -69,7 +83,10 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   }
 
   bool is_leader() override { return true; }
-  std::int64_t now_unix_s() override { return static_cast<std::int64_t>(schedule.time()) * 100; }
+  std::int64_t now_unix_s() override {
+    return clock_s.value_or(static_cast<std::int64_t>(schedule.time()) * 100);
+  }
+  std::uint64_t random_number() override { return schedule.pick(SIZE_MAX); }
   bool may_act() override { return !is_rehearsal; }
   base::Result<node::FileStorageView> read_view(node::ReadMode /*mode*/) override {
     return call<node::FileStorageView>([this] { return view(); });
@@ -104,6 +121,18 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       EXPECT_TRUE(record_ == changed.record);
       record_version_ = append();
       return {};
+    });
+  }
+  base::Result<ClaimsRecord> read_claims() override {
+    return call<ClaimsRecord>([this] { return claims_; });
+  }
+  base::Result<base::Position> write_claims(const ClaimsRecord& changed) override {
+    return call<base::Position>([&]() -> base::Result<base::Position> {
+      if (changed.version != claims_.version) {
+        return std::unexpected(base::refused(base::Code::aborted, std::string(kRecordChanged), "changed"));
+      }
+      claims_ = {decode_claims(encode_claims(changed.claims)), append()};
+      return claims_.version;
     });
   }
   MemberReports ask_members(const std::string& /*request*/) override {
@@ -155,6 +184,9 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   [[nodiscard]] std::string location() const override { return "s3://simulated"; }
   backup_repository::Result<void> put(const std::string& name, std::string_view bytes,
                                       const std::stop_token& /*stop*/) override {
+    if (is_store_full) {
+      return backup_repository::fail("the store is full");
+    }
     return change_object(name, std::string(bytes));
   }
   backup_repository::Result<void> remove(const std::string& name, const std::stop_token& /*stop*/) override {
@@ -198,7 +230,9 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   static constexpr std::uint32_t kChunkBytes = 7;  // The size of every chunk.
 
   Interleaver schedule;
+  std::optional<std::int64_t> clock_s;  // If empty, each pause takes 100 seconds.
   bool has_faults = false;
+  bool is_store_full = false;
   bool is_rehearsal = false;
   bool is_making_backup = false;
   FilePlace place = FilePlace::store;  // The setting of node 1.
@@ -206,7 +240,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   std::map<base::Position, File> files;
   std::map<base::BlobHash, base::Payload> disk;
   std::set<base::BlobHash> recently_put;  // The scrubber clears this before it reads the state (rule 21).
-  std::map<std::string, std::string> objects;
+  std::shared_ptr<Objects> shared_objects = std::make_shared<Objects>();
+  Objects& objects = *shared_objects;
   bool has_lost_file = false;
   std::map<node::FilePhase, std::uint64_t> writes_by_phase;
   std::uint64_t late_deletes = 0;
@@ -258,7 +293,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   void deliver_late_request() {
     std::swap(late_requests_[schedule.pick(late_requests_.size())], late_requests_.back());
     const auto& [name, bytes] = late_requests_.back();
-    late_deletes += bytes ? 0U : 1U;
+    late_deletes += bytes || name.contains(kClaimsFolder) ? 0U : 1U;
     apply(name, bytes);
     late_requests_.pop_back();
   }
@@ -267,6 +302,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   base::ClusterId cluster_id_{.bytes = {1}};
   node::FileStorageRecord record_ = node::decode_file_storage("", cluster_id_);
   base::Position record_version_;
+  ClaimsRecord claims_;
   std::vector<std::pair<std::string, std::optional<std::string>>> late_requests_;
 };
 

@@ -1,0 +1,133 @@
+#include "operations/file_store/fork_guard.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <tuple>
+#include <utility>
+
+namespace parley::operations {
+namespace {
+
+bool is_foreign(const Claim& claim, const std::vector<Claim>& recorded) {
+  const std::uint64_t newest = recorded.empty() ? 0 : recorded.back().number;
+  const bool is_outdated = claim.number < newest && newest - claim.number >= ForkGuard::kRecordedClaims;
+  return !is_outdated && std::ranges::find(recorded, claim) == recorded.end();
+}
+
+}  // namespace
+
+base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position position) {
+  const bool is_claim_due = position > claimed_position_ && has_passed(kClaimInterval, claimed_unix_s_);
+  if (!is_claim_due && !has_passed(kClaimInterval, checked_unix_s_)) {
+    return {};
+  }
+  checked_unix_s_ = cluster_.now_unix_s();
+  if (is_claim_due) {
+    claimed_unix_s_ = checked_unix_s_;
+  }
+  const auto survey = survey_claims(store);
+  if (!survey) {
+    return std::unexpected(survey.error());
+  }
+  // A foreign claim with a higher number needs a response even from an idle cluster, because the other
+  // history may know all claims of this one, or regard them as outdated.
+  if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
+    return make_claim(store, *survey);
+  }
+  return {};
+}
+
+base::Result<bool> ForkGuard::has_waited(const ChunkStore& store) {
+  if (waiting_since_unix_s_) {
+    return has_passed(kResponseTime, waiting_since_unix_s_);
+  }
+  if (has_found_fork_) {
+    return false;  // maintain() notices when the operator has removed the foreign claims.
+  }
+  const auto survey = survey_claims(store);
+  if (const auto made = survey ? make_claim(store, *survey) : std::unexpected(survey.error()); !made) {
+    return std::unexpected(made.error());
+  }
+  if (!has_found_fork_) {
+    waiting_since_unix_s_ = cluster_.now_unix_s();
+  }
+  return false;
+}
+
+base::Result<bool> ForkGuard::is_sole_user(const ChunkStore& store) {
+  const auto survey = survey_claims(store);
+  return survey ? base::Result<bool>(!has_found_fork_) : std::unexpected(survey.error());
+}
+
+base::Result<ForkGuard::Survey> ForkGuard::survey_claims(const ChunkStore& store) {
+  // The listing comes first. In the other order, a claim that a new leader made in between would look
+  // foreign.
+  auto listed = store.list_claims();
+  auto record = listed ? cluster_.read_claims() : std::unexpected(listed.error());
+  if (!record) {
+    return std::unexpected(record.error());
+  }
+  Survey survey{.listed = *std::move(listed), .record = *std::move(record)};
+  const std::vector<Claim>& recorded = survey.record.claims;
+  claimed_position_ = survey.record.version;
+  survey.own_number = recorded.empty() ? 0 : recorded.back().number;
+  survey.highest_number =
+      std::max(survey.own_number, survey.listed.empty() ? 0 : survey.listed.back().number);
+
+  const bool is_forked =
+      std::ranges::any_of(survey.listed, [&](const Claim& claim) { return is_foreign(claim, recorded); });
+  if (is_forked && !has_found_fork_) {
+    spdlog::warn(
+        "a copy of this cluster has used the same folder in the file store, so this cluster deletes no "
+        "objects there; run parley cluster file-store for advice");
+  } else if (!is_forked && has_found_fork_) {
+    spdlog::info("the file store no longer has a claim of a copy of this cluster, so deletions can resume");
+  }
+  has_found_fork_ = is_forked;
+  if (is_forked) {
+    restart_wait();
+  }
+
+  // A leader may have crashed between its two writes, or the operator may have deleted the claims. Failing
+  // here also keeps new claims out of the log while the store rejects writes.
+  if (!recorded.empty() && !std::ranges::binary_search(survey.listed, recorded.back())) {
+    if (const auto put = store.put_claim(recorded.back()); !put) {
+      return std::unexpected(put.error());
+    }
+  }
+  return survey;
+}
+
+base::Result<void> ForkGuard::make_claim(const ChunkStore& store, const Survey& survey) {
+  // After a fork, all histories adopt the highest number and stay there, so no claim becomes outdated.
+  const Claim claim{.number = survey.highest_number + (has_found_fork_ ? 0 : 1),
+                    .nonce = cluster_.random_number()};
+  ClaimsRecord changed = survey.record;
+  changed.claims.push_back(claim);
+  if (changed.claims.size() > kRecordedClaims) {
+    changed.claims.erase(changed.claims.begin());
+  }
+  const auto version = cluster_.write_claims(changed);
+  if (!version) {
+    return std::unexpected(version.error());
+  }
+  claimed_position_ = *version;
+  if (const auto put = store.put_claim(claim); !put) {
+    return put;
+  }
+  for (const Claim& earlier : survey.listed) {
+    if (!is_foreign(earlier, survey.record.claims)) {
+      std::ignore = store.remove_claim(earlier);  // If this fails, the next claim tries again.
+    }
+  }
+  return {};
+}
+
+bool ForkGuard::has_passed(std::chrono::seconds duration, std::optional<std::int64_t> since_unix_s) {
+  // A clock that was set back must not suspend the claims.
+  return !since_unix_s || std::abs(cluster_.now_unix_s() - *since_unix_s) >= duration.count();
+}
+
+}  // namespace parley::operations

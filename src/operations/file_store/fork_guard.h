@@ -1,0 +1,77 @@
+// ForkGuard keeps the leader from deleting objects that another history of the same cluster may need
+// (docs/protocol.md, rule 24). A copy of a data folder, or a rollback of all nodes, forks the history. Both
+// histories have the same cluster id, and so use the same folder in the file store.
+//
+// While its log grows, a cluster regularly makes a new claim (see claim.h). A claim enters the cluster record
+// before the store, so a claim in the store that the record lacks is *foreign*: another history made it. A
+// cluster never deletes such a claim, and deletes no chunks until the operator has removed the claim.
+//
+// Used on the thread of the FileMover. The methods block.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operations/file_store/chunk_store.h"
+#include "operations/file_store/file_cluster.h"
+
+namespace parley::operations {
+
+class ForkGuard {
+ public:
+  // The time between two checks for foreign claims, and between two claims of a busy cluster.
+  static constexpr std::chrono::seconds kClaimInterval{20};
+  // The time between a claim and the deletions that follow it. It lets an idle history notice the claim, and
+  // respond with one of its own.
+  static constexpr std::chrono::seconds kResponseTime{45};
+  // The number of claims that the record keeps. A delayed PUT request can bring back a claim that the record
+  // has dropped, so a claim whose number is this far below the cluster's newest is not foreign.
+  static constexpr std::size_t kRecordedClaims = 32;
+
+  explicit ForkGuard(FileCluster& cluster) : cluster_(cluster) {}
+
+  // Looks for foreign claims and makes a new claim, as far as either is due. The leader calls this about once
+  // a second while the cluster uses the store. `position` is that of a recent linearizable read.
+  [[nodiscard]] base::Result<void> maintain(const ChunkStore& store, base::Position position);
+
+  // Makes has_waited() begin again with a new claim.
+  void restart_wait() { waiting_since_unix_s_.reset(); }
+  // Makes a claim on the first call, and returns whether kResponseTime has passed since then without a
+  // foreign claim.
+  [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
+  // Returns whether the store has no foreign claim now. A deletion needs has_waited(), and then this check
+  // after the listing of the objects to delete.
+  [[nodiscard]] base::Result<bool> is_sole_user(const ChunkStore& store);
+
+  // Whether the last check found a foreign claim.
+  [[nodiscard]] bool has_found_fork() const { return has_found_fork_; }
+  // Discards the result of the last check, while the cluster does not use the store.
+  void forget_fork() { has_found_fork_ = false; }
+
+ private:
+  // The claims in the store, and the record as it was after they were listed.
+  struct Survey {
+    std::vector<Claim> listed;
+    ClaimsRecord record;
+    std::uint64_t own_number = 0;      // The number of the record's newest claim.
+    std::uint64_t highest_number = 0;  // The highest number in the record and the store.
+  };
+
+  // Also updates `has_found_fork_`, and writes the record's newest claim to the store if it is missing.
+  [[nodiscard]] base::Result<Survey> survey_claims(const ChunkStore& store);
+  [[nodiscard]] base::Result<void> make_claim(const ChunkStore& store, const Survey& survey);
+  [[nodiscard]] bool has_passed(std::chrono::seconds duration, std::optional<std::int64_t> since_unix_s);
+
+  FileCluster& cluster_;
+  bool has_found_fork_ = false;
+  base::Position claimed_position_;             // The last version of the record that this node has seen.
+  std::optional<std::int64_t> checked_unix_s_;  // When maintain() last tried to list the claims.
+  std::optional<std::int64_t> claimed_unix_s_;  // When maintain() last tried to make a claim.
+  std::optional<std::int64_t> waiting_since_unix_s_;
+};
+
+}  // namespace parley::operations
