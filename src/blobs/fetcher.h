@@ -16,7 +16,7 @@ class Fetcher {
  public:
   struct Fetched {
     base::Payload data;
-    // Whether the blob is now on this node's disk. Always false for a read, which does not wait for that.
+    // Whether the blob is now on this node's disk. A client's read does not wait for that, and gets false.
     bool is_stored = false;
   };
   using Done = std::move_only_function<void(base::Result<Fetched>)>;

@@ -53,8 +53,8 @@ wal::DiskResult<void> sync_blob_file(const BlobFiles& blob_files, const base::Bl
     return success_if_missing(file.error());  // The scrubber may have deleted the blob.
   }
   const auto synced = (*file)->sync_data();
-  // While the file was closed, the kernel may have failed to write it, and may have forgotten both the data
-  // and the error. Only a read reveals that.
+  // A successful sync is not enough. If the kernel failed to write the file while it was closed, the kernel
+  // may have discarded both the data and the error. So read the file back and check its hash.
   if (const auto data = blob_files.read(hash); synced && data && data->empty()) {
     return std::unexpected(wal::DiskError{.operation = "verify", .path = path, .errno_value = EIO});
   }
@@ -100,7 +100,8 @@ wal::DiskResult<void> Journal::write_records(std::span<const Blob> blobs) {
   if (!done) {
     return done;
   }
-  // If the operator has emptied the folder, the writes have succeeded, but went to a deleted file.
+  // Check that the journal file still exists. If the operator has emptied the folder, the writes above have
+  // succeeded, but went to a deleted file.
   const auto named = blob_files_.file_system().open(path_);
   return named ? done : std::unexpected(named.error());
 }
@@ -121,8 +122,9 @@ wal::DiskResult<void> Journal::checkpoint() {
 }
 
 // Writes a blob from the journal to the blob's own file. It does so even if the file looks intact, because
-// after a failed sync the kernel can return data that it will never write to the disk. The journal may not be
-// durable either, so a crash here must not destroy a good file. Overwriting it in place is safe for that.
+// after a failed sync the kernel can return data that it will never write to the disk. The journal itself may
+// not be durable, so a crash here must not destroy a good file. An existing file is therefore overwritten in
+// place: a good file gets the same bytes again, so an interrupted write cannot damage it.
 wal::DiskResult<void> Journal::restore(const Blob& blob) const {
   const auto file = blob_files_.file_system().open(blob_files_.path_of(blob.hash));
   if (file && (*file)->size_bytes().value_or(UINT64_MAX) <= blob.data.size_bytes()) {
@@ -143,8 +145,8 @@ wal::DiskResult<void> Journal::replay() {
     return success_if_missing(file.error());
   }
   file_ = *std::move(file);
-  // The process may have ended between an append's write and its sync. A failure is ignored, because the
-  // acknowledged records were synced before.
+  // Sync the journal, because the process may have ended between an append's write and its sync. A failure is
+  // ignored, because all acknowledged records are already synced.
   std::ignore = file_->sync_data();
   const auto size_bytes = file_->size_bytes();
   const auto content = size_bytes ? file_->read_at(0, std::min(*size_bytes, 2 * kMaxJournalBytes))

@@ -30,9 +30,9 @@ class Store {
   // may never have been synced.
   [[nodiscard]] wal::DiskResult<void> put(const Blob& blob);
 
-  // A caller that writes a blob through files() on another thread must call these two methods before and
-  // after the write. begin_write() returns whether the blob is new, which means that it has no file yet.
   [[nodiscard]] const BlobFiles& files() const { return blob_files_; }
+  // A caller that writes a blob through files() on another thread must call begin_write() before the write,
+  // and end_write() after it. begin_write() returns true if the blob has no file yet.
   [[nodiscard]] bool begin_write(const base::BlobHash& hash);
   void end_write(const base::BlobHash& hash, const wal::DiskResult<void>& written);
   // These two methods track which buckets' folders are known to be on stable storage.

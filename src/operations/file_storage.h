@@ -1,6 +1,7 @@
 // FileStorage connects a node with the file store (docs/operate/file-store.md). It owns the parts in
 // file_store/ and their threads, and directs each of the node's blob calls to the store, to the nodes' disks,
-// or to both. A node without a file store in its settings only follows the record and answers its peers.
+// or to both. On a node without a file store in its settings, it only rereads the file storage record and
+// answers the other members' requests for a MemberReport.
 //
 // Thread-safe, except that one thread must call start() and stop(). The replica must stop before this object
 // is destroyed.

@@ -1,8 +1,9 @@
 // WalWriteBuffer combines the writes of one commit to SQLite's WAL. SQLite writes each frame with two system
 // calls, one for its header and one for its page, and those calls cost more than copying the bytes.
 //
-// The header of a commit's last frame flushes the buffer. When SQLite makes the commit visible to readers,
-// all frames are therefore in the file, and SQLite has seen any error. Private to src/chat. Not thread-safe.
+// The header of a commit's last frame flushes the buffer, and that frame's page is written directly. So all
+// frames are in the file, and SQLite has seen any error, before readers can see the commit. Private to
+// src/chat. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>

@@ -23,8 +23,9 @@ Response download_error_response(const base::Error& error) {
   return response;
 }
 
-// Like to_http_chunk(), but pads the size line to 64 bytes. On AMD processors, a large copy is several times
-// slower if its source and target are aligned differently. The connection removes the line again.
+// Like to_http_chunk(), but pads the size line to 64 bytes, so that the copy of `data` keeps its alignment.
+// On AMD processors, a large copy is several times slower if its source and target are aligned differently.
+// The padding is never sent, because a download has a Content-Length and so is sent without the size lines.
 std::string to_aligned_http_chunk(std::string_view data) {
   std::string chunk = fmt::format("{:062x}\r\n", data.size());
   chunk.reserve(chunk.size() + data.size() + 2);

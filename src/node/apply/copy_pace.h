@@ -26,7 +26,7 @@ class CopyPace {
   [[nodiscard]] int begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now);
 
  private:
-  std::uint64_t state_bytes_;  // The size of the state, less any growth that no step has made up for yet.
+  std::uint64_t state_bytes_;  // The state's initial size, plus the growth that extra pages have covered.
   SteadyTime last_step_;
   SteadyTime next_step_;
 };

@@ -46,8 +46,8 @@ base::Error move_error(std::string message) {
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == FilePhase::emptying) {
-    // Objects of a later move to the store are safe: that move first raises the deletion fence to at least
-    // this position, and nodes rely only on objects above the fence.
+    // This cannot delete an object that a later move to the store relies on. That move first raises the
+    // deletion fence to at least this position, and nodes rely only on objects above the fence.
     return object.position <= range.view.position;
   }
   if (object.position > range.view.record.deletion_fence) {
@@ -226,7 +226,9 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
     return std::unexpected(data.error());
   }
   if (!chunk.is_stored) {
-    return {};  // The upload is unfinished. If it ends on the nodes only, they copy the chunk later.
+    // The upload is unfinished. If it later stores the chunk only on the nodes, they upload the chunk to the
+    // store before they delete their copies.
+    return {};
   }
   if (local.error().code != base::Code::data_loss) {
     return std::unexpected(local.error());
@@ -251,7 +253,7 @@ FileMover::Step FileMover::continue_copying_back(const View& view) {
   return has_copied_all(view.record) ? finish_copying_back(view) : copy_next_chunks(view);
 }
 
-// The cluster gives up the store only when every member has every chunk.
+// Ends the phase `copying_back`, but only once every member has every chunk on its disk.
 FileMover::Step FileMover::finish_copying_back(View view) {
   const auto reports = cluster_.survey_nodes();
   const auto store = reports ? open_(view.record) : std::unexpected(reports.error());
@@ -264,7 +266,7 @@ FileMover::Step FileMover::finish_copying_back(View view) {
                     : std::unexpected(move_error(fmt::format("node {} does not respond", id.value())));
     }
     if (report->missing > 0) {
-      // The operator may have put lost objects back in the meantime.
+      // Try again to copy the missing chunks, because the operator may have restored their objects.
       const std::vector<base::BlobHash>& not_found = report->not_found;
       const auto copied = cluster_.run_jobs(
           not_found.size(), [&](std::size_t index) { return copy_back(*store, not_found[index]); });

@@ -11,10 +11,10 @@ namespace parley::operations {
 enum class FilePlace : std::uint8_t { nodes, store };
 
 struct FileStoreSettings {
-  backup_repository::RepositorySettings
-      s3;                              // The setting `file-store` as the location, and the s3-* settings.
-  FilePlace place = FilePlace::store;  // keep-files
-  std::uint64_t cache_bytes = 1'000'000'000;  // file-cache
+  // The s3-* settings, with the setting `file-store` as the location.
+  backup_repository::RepositorySettings s3;
+  FilePlace place = FilePlace::store;         // The setting `keep-files`.
+  std::uint64_t cache_bytes = 1'000'000'000;  // The setting `file-cache`.
 };
 
 }  // namespace parley::operations

@@ -22,8 +22,9 @@ class StoreConnection {
                   std::stop_token stop)
       : settings_(std::move(settings)), sender_(sender), stop_(std::move(stop)) {}
 
-  // Returns a function, which may block, that opens the store for requests that end by `deadline`. Except in
-  // the phase `on_nodes`, it fails unless the last probe() found the marker object (see ChunkStore).
+  // Returns a function that opens the store, and that may block. All requests to the opened store end by
+  // `deadline`. The function fails if the last probe() did not find the marker object (see ChunkStore),
+  // except in the phase `on_nodes`, which needs no marker.
   [[nodiscard]] OpenStore opener(std::optional<node::Deadline> deadline = std::nullopt);
 
   // Rereads the credentials and reads the marker, to find out whether the store works. Blocks.
@@ -31,14 +32,14 @@ class StoreConnection {
   // Tests that this node can read, write and list, and that the marker has the given text. Blocks.
   [[nodiscard]] base::Result<void> test_access(const node::FileStorageRecord& record,
                                                const std::string& marker);
-  // Discards the results of probes and uploads, while the cluster does not use the store.
+  // Discards the results of probes and uploads. Call it when the cluster does not use the store.
   void reset();
 
   // Reports that a request to the store has failed, so that is_probe_due() asks for a new probe().
   void suspect() { is_suspected_ = true; }
   [[nodiscard]] bool is_probe_due() const;
-  // Records why the last upload failed, or empty text after a success. A probe does not write, so it would
-  // not notice a full bucket.
+  // Records why the last upload failed, or empty text after a success. This is needed because probe() only
+  // reads, and so would not notice that the S3 bucket is full.
   void set_upload_problem(std::string problem);
   // Returns why the last probe or the last upload failed, or empty text.
   [[nodiscard]] std::string problem() const;

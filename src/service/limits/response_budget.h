@@ -95,13 +95,13 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
     return charged;
   }
 
-  // Charges a message for a stream that already holds `held_bytes`, or returns nullopt if it does not fit.
-  // `shared_bytes` is a further part of the message that has been charged elsewhere.
+  // Charges a response for a stream whose queue already has `held_bytes`. Returns nullopt if it does not fit.
+  // `shared_bytes` is a part that other streams share. It is not charged, but counts towards the limit.
   //
   // Beyond its share of the reserve, a stream may hold only a sixteenth of the free budget. As the budget
   // fills, the streams that hold the most are therefore cut off first, and memory remains for the others. For
   // the same reason, the last quarter of the reserve is only for streams with an empty queue. While that
-  // quarter is in use, the next heartbeat cuts off a stream with a backlog, which frees its memory.
+  // quarter is in use, a stream that holds more than kGuaranteedStreamBytes is cut off at its next heartbeat.
   [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
                                                                 std::size_t held_bytes,
                                                                 std::size_t shared_bytes = 0) {
