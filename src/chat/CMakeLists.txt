@@ -20,7 +20,7 @@ parley_library(parley_chat
     query/reader_files.cc query/reader_messages.cc query/reader_rooms.cc query/unread_counter.cc
     query/delivery_rules.cc query/delivery_scan.cc query/reader_delivery.cc query/reader_integrations.cc
     search/search_index.cc search/search_query.cc search/search_shards.cc search/search_terms.cc
-    search/search_words.cc search/word_forms.cc
+    search/search_words.cc search/term_filter.cc search/word_forms.cc
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
     tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc tables/file_table.cc

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -20,6 +21,7 @@
 #include "chat/model/text_normalization.h"
 #include "chat/search/search_index.h"
 #include "chat/search/search_words.h"
+#include "chat/search/term_filter.h"
 #include "chat/search/word_forms.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/statement_tracer.h"
@@ -132,6 +134,28 @@ class SearchIndexTest : public ::testing::Test {
   [[nodiscard]] std::ptrdiff_t message_lookups() const {
     return std::ranges::count_if(
         tracer_.statements, [](const std::string& sql) { return sql.contains("FROM message WHERE id = ?"); });
+  }
+
+  // Checks the hits of a search, and returns the number of shards on which the search ran an FTS5 query.
+  std::size_t shards_queried(const std::string& input, const std::vector<MessageId>& expected) {
+    update_index();
+    tracer_.start();
+    EXPECT_EQ(find(input), expected) << input;
+    tracer_.stop();
+    std::set<std::string> queries(tracer_.statements.begin(), tracer_.statements.end());
+    std::erase_if(queries, [](const std::string& sql) { return !sql.contains(" MATCH "); });
+    return queries.size();
+  }
+  // Closes the index, deletes its term filters, and reopens it. A release without filters writes such a file.
+  void reopen_without_filters() {
+    index_.reset();
+    {
+      SQLite::Database db(file_, SQLite::OPEN_READWRITE);
+      for (SQLite::Statement shards(db, "SELECT number FROM shard"); shards.executeStep();) {
+        db.exec("DELETE FROM shard_" + shards.getColumn(0).getString() + "_changes WHERE id < 0");
+      }
+    }
+    index_.emplace(file_, kSmallShardBytes);
   }
 
   testing::StatementTracer tracer_;
@@ -386,6 +410,139 @@ TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestar
       }
     }
   }
+}
+
+// Each shard has only a few of the words, so most searches skip most shards. The words sort before and after
+// the terms for word pairs, which the filters leave out.
+TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRestarts) {
+  constexpr std::size_t kTinyShardBytes = 60;
+  index_.emplace(file_, kTinyShardBytes);
+  Words vocabulary = {"plan", "plans", "planned", "release", "releasing", "of", "c++", "会", "нет"};
+  for (int i = 0; i < 15; ++i) {
+    vocabulary.push_back(std::to_string(i) + "word");
+  }
+  std::mt19937_64 random(1);
+  const auto random_word = [&] { return vocabulary[random() % vocabulary.size()]; };
+  std::map<MessageId, Words, std::greater<>> model;
+  const auto expect_hits = [&](const std::string& query, const auto& is_hit) {
+    std::vector<MessageId> expected;
+    for (const auto& [id, text] : model) {
+      if (is_hit(text)) {
+        expected.push_back(id);
+      }
+    }
+    EXPECT_EQ(find(query), expected) << query;
+  };
+  for (int step = 0; step < 160 && !HasFailure(); ++step) {
+    SCOPED_TRACE(step);
+    const Words words = {random_word(), random_word()};
+    const auto victim =
+        std::next(model.begin(), model.empty() ? 0 : static_cast<std::ptrdiff_t>(random() % model.size()));
+    if (const auto action = random() % 20; action < 9 || model.empty()) {
+      model.emplace(post(joined_by_spaces(words)), words);
+    } else if (action < 12) {
+      victim->second = words;
+      change(victim->first, MessageChange::edit, joined_by_spaces(words));
+      if (action == 9) {  // Reopen a file whose filter lacks the new words, and so must not be used.
+        // First give every full shard a filter. One pass may be under way, so this can take two.
+        while (index_->needs_purge()) {
+          ASSERT_TRUE(index_->purge_step().has_value());
+        }
+        update_index();
+        index_.emplace(file_, kTinyShardBytes);
+      }
+    } else if (action < 15) {
+      change(victim->first, MessageChange::retract);
+      model.erase(victim);
+    } else if (action < 17) {
+      EXPECT_TRUE(index_->purge_step().has_value());
+    } else {
+      if (action == 17) {
+        reopen_without_filters();
+      }
+      index_.emplace(file_, kTinyShardBytes);
+    }
+    const std::string word = random() % 2 == 0 ? words[0] : random_word();
+    const std::set<std::string> forms = word_forms(word);
+    expect_hits(word + " from:ann",
+                [&](const Words& text) { return forms.contains(text[0]) || forms.contains(text[1]); });
+    expect_hits('"' + joined_by_spaces(words) + "\" in:room",
+                [&](const Words& text) { return text == words; });
+    expect_hits("pla* \"" + word + '"', [&](const Words& text) {
+      return contains_phrase(text, {"pla"}, true) && contains_phrase(text, {word}, false);
+    });
+  }
+}
+
+// The last shard has no filter, so every search queries it. The hash is fixed, and these words happen to
+// cause no false positives.
+TEST_F(SearchIndexTest, SearchQueriesOnlyTheShardsThatHaveItsWordsAndTags) {
+  const MessageId edited = post("draft");
+  post_many(600);
+  const MessageId rare = post("unicorns talk");
+  const MessageId direct = harness_.send(bob_, ann_, "small talk");
+  post_many(600);
+  const auto expect_skipping = [&] {
+    EXPECT_EQ(shards_queried("absent", {}), 1U);
+    EXPECT_EQ(shards_queried("small absent tal*", {}), 1U);
+    EXPECT_EQ(shards_queried("\"small ox\"", {}), 1U);
+    EXPECT_EQ(shards_queried("unicorn", {rare}), 2U);
+    EXPECT_EQ(shards_queried("talk from:bob", {direct}), 2U);
+    EXPECT_EQ(shards_queried("talk in:@bob", {direct}), 2U);
+  };
+  ASSERT_GT(shards_queried("abs*", {}), 5U) << "a prefix alone rules out no shard";
+  expect_skipping();
+  change(edited, MessageChange::edit, "final");
+  EXPECT_EQ(shards_queried("final", {edited}), 2U);
+  purge();
+  expect_skipping();
+  EXPECT_EQ(shards_queried("\"draft\"", {}), 1U);
+  index_.emplace(file_, kSmallShardBytes);
+  EXPECT_EQ(index_->advance(harness_.read()), SearchIndex::Progress::complete) << "the filters are stored";
+  expect_skipping();
+
+  reopen_without_filters();
+  EXPECT_EQ(index_->advance(harness_.read()), SearchIndex::Progress::cleaning_up) << "one filter in a step";
+  EXPECT_EQ(index_->find(harness_.read(), ann_.id, parse_search("final", 0).value(), {})->items.size(), 1U);
+  expect_skipping();
+}
+
+TEST_F(SearchIndexTest, PurgeErasesTheFilterThatHoldsADeletedWord) {
+  const MessageId id = post("secret");
+  post_many(400);
+  update_index();
+  index_.reset();
+  const std::string filter =
+      SQLite::Database(file_).execAndGet("SELECT terms FROM shard_1_changes WHERE id < 0").getString();
+  index_.emplace(file_, kSmallShardBytes);
+  ASSERT_TRUE(index_file_bytes().contains(filter));
+  change(id, MessageChange::retract);
+  update_index();
+  purge();
+  EXPECT_FALSE(index_file_bytes().contains(filter));
+}
+
+TEST(TermFilter, HasAllOfItsTermsAndFewOthers) {
+  constexpr int kTerms = 40'000;
+  std::vector<TermHash> terms;
+  terms.reserve(kTerms);
+  for (int i = 0; i < kTerms; ++i) {
+    terms.push_back(hash_term("word" + std::to_string(i)));
+  }
+  const TermFilter filter(std::string(TermFilter(terms).bytes()));
+  int false_positives = 0;
+  for (int i = 0; i < kTerms; ++i) {
+    ASSERT_TRUE(filter.may_contain_any(std::array{hash_term("word" + std::to_string(i))}));
+    false_positives += filter.may_contain_any(std::array{hash_term("other" + std::to_string(i))}) ? 1 : 0;
+  }
+  EXPECT_LT(false_positives, kTerms / 500);
+  EXPECT_LT(filter.bytes().size(), 2U * kTerms);
+}
+
+// Existing index files hold filters, so this result may change only together with the version of the index.
+TEST(TermFilter, KeepsItsStoredFormat) {
+  const std::array terms = {hash_term("plan"), hash_term("_c7"), hash_term("нет")};
+  EXPECT_EQ(TermFilter(terms).bytes(), "\x0c\xa2\x73\x5d\xce\xcd");
 }
 
 // Without the terms for pairs of words, each of these searches would have to read all 1,000 messages.

@@ -63,6 +63,8 @@ struct AccountToClear {
   MessageId below;
 };
 
+using Tags = std::vector<std::string>;
+
 // Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
 // `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
 // A tag starts with '_', which real words never contain.
@@ -94,11 +96,11 @@ std::vector<AccountId> find_by_display_name(Store& store, std::string_view name)
   return equal.empty() ? containing : equal;
 }
 
-// Returns the FTS5 expression that limits a search to the senders that `from` names. An account name takes
-// precedence over a display name, because anyone can choose any display name.
-base::Result<std::string> sender_filter(Store& store, AccountId caller, const std::string& from) {
+// Returns the tags of the senders that `from` names. An account name takes precedence over a display name,
+// because anyone can choose any display name.
+base::Result<Tags> sender_tags(Store& store, AccountId caller, const std::string& from) {
   if (const auto sender = find_account_by_name(store, from); sender || fold_name(from) == "me") {
-    return make_tag('s', sender ? sender->id : caller);
+    return Tags{make_tag('s', sender ? sender->id : caller)};
   }
   const std::vector<AccountId> senders = find_by_display_name(store, from);
   if (senders.empty()) {
@@ -108,9 +110,9 @@ base::Result<std::string> sender_filter(Store& store, AccountId caller, const st
   if (senders.size() > kMaxSenders) {
     return std::unexpected(invalid_search("from:" + from + " matches too many people. Use an account name."));
   }
-  std::string tags;
+  Tags tags;
   for (const AccountId sender : senders) {
-    append_operand(tags, "OR", make_tag('s', sender));
+    tags.push_back(make_tag('s', sender));
   }
   return tags;
 }
@@ -130,27 +132,28 @@ RoomId find_room_ignoring_quotes(Store& store, AccountId caller, std::string_vie
   return {};
 }
 
-// Returns the FTS5 expression that limits a search to the conversation named by `in` or, if `in` is empty, to
-// all conversations of the caller.
-base::Result<std::string> conversation_filter(Store& store, AccountId caller, const std::string& in) {
+// Returns the tag of the conversation named by `in` or, if `in` is empty, the tags that cover all
+// conversations of the caller.
+base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::string& in) {
   if (in.empty()) {
-    std::string tags = make_tag('p', caller);
+    Tags tags{make_tag('p', caller)};
     for (const RoomMembership& membership : store.rooms.memberships_of(caller, {}, kNoRowLimit)) {
-      tags += " OR " + make_tag('c', membership.room);
+      tags.push_back(make_tag('c', membership.room));
     }
     return tags;
   }
   if (const auto name = check_room_name(in)) {
     if (const RoomId room = store.rooms.find_by_key_for(name->key, caller);
         store.rooms.find_membership(room, caller)) {
-      return make_tag('c', room);
+      return Tags{make_tag('c', room)};
     }
   }
   if (const auto peer = find_account_by_name(store, in)) {
-    return make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));
+    return Tags{
+        make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()))};
   }
   if (const RoomId room = find_room_ignoring_quotes(store, caller, in); !room.is_none()) {
-    return make_tag('c', room);
+    return Tags{make_tag('c', room)};
   }
   return std::unexpected(
       invalid_search("in:" + in + " matches neither one of your rooms nor an account name."));
@@ -172,18 +175,18 @@ base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const Sear
     match.add_phrase(phrase);
   }
   if (!query.from.empty()) {
-    const auto senders = sender_filter(store, caller, query.from);
+    const auto senders = sender_tags(store, caller, query.from);
     if (!senders) {
       return std::unexpected(senders.error());
     }
-    match.add_filter(*senders);
+    match.require_any(*senders);
   }
-  auto filter = conversation_filter(store, caller, query.in);
-  if (!filter) {
-    return std::unexpected(filter.error());
+  const auto conversations = conversation_tags(store, caller, query.in);
+  if (!conversations) {
+    return std::unexpected(conversations.error());
   }
   FtsQueries queries{.exact = match};
-  queries.exact.add_filter(*filter);
+  queries.exact.require_any(*conversations);
   if (query.in.empty() && !match.expression().empty()) {
     queries.unscoped = std::move(match);
   }
@@ -295,7 +298,9 @@ class SearchIndex::IndexFile {
     const auto is_behind = [&] {
       return progress_.events < end || (scope == Scope::everything && progress_.messages < end);
     };
-    if (!is_behind() && !next_account_to_clear()) {
+    // Missing term filters only slow down searches, so they wait while the node is busy or stopping.
+    const auto lacks_filters = [&] { return scope == Scope::everything && shards_.lacks_filters(); };
+    if (!is_behind() && !next_account_to_clear() && !lacks_filters()) {
       return Progress::complete;
     }
     SQLite::Transaction transaction(*db_);
@@ -309,6 +314,9 @@ class SearchIndex::IndexFile {
     if (may_clear) {
       clear_deleted_account(store);
     }
+    if (!is_behind() && lacks_filters()) {
+      shards_.add_missing_filter();
+    }
     sql_.execute("INSERT OR REPLACE INTO progress (whose, messages, events) VALUES (?, ?, ?)",
                  progress_.identity, progress_.messages, progress_.events);
     shards_.save();
@@ -316,7 +324,8 @@ class SearchIndex::IndexFile {
     if (is_behind()) {
       return Progress::behind;
     }
-    return may_clear && next_account_to_clear() ? Progress::cleaning_up : Progress::complete;
+    return (may_clear && next_account_to_clear()) || lacks_filters() ? Progress::cleaning_up
+                                                                     : Progress::complete;
   }
 
   // Removes the names of deleted files from the index, by reindexing each of `messages` that was indexed
@@ -417,11 +426,12 @@ class SearchIndex::IndexFile {
       return;
     }
     std::vector<MessageId> ids;
-    shards_.for_each_match({.fast_part = make_tag('p', next->account)}, {}, next->below,
-                           [&ids](MessageId id) {
-                             ids.push_back(id);
-                             return ids.size() < kRowsPerClear;
-                           });
+    FtsQuery query;
+    query.require_any({make_tag('p', next->account)});
+    shards_.for_each_match(query, {}, next->below, [&ids](MessageId id) {
+      ids.push_back(id);
+      return ids.size() < kRowsPerClear;
+    });
     std::ranges::for_each(ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     if (ids.size() < kRowsPerClear) {
       sql_.execute("DELETE FROM deleted_account WHERE account = ?", next->account);

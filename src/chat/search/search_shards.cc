@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "chat/search/term_filter.h"
+
 namespace parley::chat {
 namespace {
 
@@ -26,6 +28,10 @@ constexpr const char* kShardDefinition =
 // The columns of the table that lists a shard's changed messages. `terms` holds the new terms of a replaced
 // message, and is empty for an erased one. Each shard has its own such table, because dropping a table is the
 // only sure way to overwrite every copy of the deleted words in the file.
+//
+// The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A filter
+// can confirm a guess of a deleted word, so a purge must erase it too. Releases without filters ignore that
+// row, but their purges drop this table, so the filter is erased even after a downgrade.
 constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
 
 // A shard cannot look up the terms of a message. It can only test whether the message has a given term. So
@@ -85,6 +91,8 @@ struct SearchShards::Shard {
   void insert(const SearchEntry& entry) {
     StatementRun(insert_row, entry.id, entry.terms).execute();
     row.size_bytes += entry.terms.size() / kTermBytesPerStoredByte;
+    has_filter = false;
+    filter.reset();
     is_saved = false;
   }
   // Returns false if the same change is already recorded.
@@ -134,6 +142,56 @@ struct SearchShards::Shard {
   }
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
   void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
+
+  // The id of the filter's row in the table of changes. Every insert increases the shard's size, in releases
+  // without filters too, so a filter that lacks some of the shard's terms is never found under this id.
+  [[nodiscard]] std::int64_t filter_id() const { return -static_cast<std::int64_t>(row.size_bytes); }
+
+  // Sets `has_filter` without reading the filter itself.
+  void look_for_filter() {
+    PreparedStatement select_id(db, "SELECT id FROM " + changes + " WHERE id = ?");
+    has_filter = StatementRun(select_id, filter_id()).step();
+  }
+  void store_filter() {
+    const TermFilter built(word_and_tag_hashes());
+    db.exec("DELETE FROM " + changes + " WHERE id < 0");
+    PreparedStatement insert_filter(db, "INSERT INTO " + changes + " VALUES (?, ?)");
+    StatementRun(insert_filter, filter_id(), SqlBlob{built.bytes()}).execute();
+    has_filter = true;
+  }
+  void load_filter() {
+    PreparedStatement select_filter(db, "SELECT terms FROM " + changes + " WHERE id = ?");
+    StatementRun run(select_filter, filter_id());
+    filter.emplace(run.step() ? run.text(0) : std::string());
+  }
+  // Returns false only if the shard has no match for `query`.
+  bool may_match(const FtsQuery& query) {
+    if (!has_filter) {
+      return true;
+    }
+    if (!filter) {
+      load_filter();
+    }
+    return std::ranges::all_of(query.required_terms, [this](const std::vector<TermHash>& alternatives) {
+      return filter->may_contain_any(alternatives);
+    });
+  }
+  // Leaves out the terms for word pairs. A full shard has most of them, so they would rarely rule it out, and
+  // reading them would double the time.
+  std::vector<TermHash> word_and_tag_hashes() {
+    db.exec("CREATE VIRTUAL TABLE shard_terms USING fts5vocab (" + table + ", row)");
+    PreparedStatement select_terms(db,
+                                   "SELECT term FROM shard_terms WHERE term < ? UNION ALL "
+                                   "SELECT term FROM shard_terms WHERE term >= ?");
+    const std::string pairs_begin(kPairTermsBegin);
+    const std::string pairs_end(kPairTermsEnd);
+    std::vector<TermHash> hashes;
+    for (StatementRun run(select_terms, pairs_begin, pairs_end); run.step();) {
+      hashes.push_back(hash_term(run.text(0)));
+    }
+    db.exec("DROP TABLE shard_terms");
+    return hashes;
+  }
 
   // Calls `take` with the current entry of each message that is not erased, in id order. Replaced entries are
   // loaded one at a time, because edits can make their total size arbitrarily large.
@@ -199,6 +257,8 @@ struct SearchShards::Shard {
   SQLite::Database& db;
   Row row;
   bool is_saved = true;
+  bool has_filter = false;           // The file holds a filter that covers all of the shard's words and tags.
+  std::optional<TermFilter> filter;  // That filter, once a search has loaded it.
   std::string table;
   std::string changes;  // The name of the table of changes.
   PreparedStatement insert_row;
@@ -214,6 +274,12 @@ SearchShards::SearchShards(SQLite::Database& db, std::size_t shard_bytes)
     shards_.emplace(row.first, std::make_unique<Shard>(db_, row));
     last_number_ = row.number;
   }
+  for (const auto& [first, shard] : shards_) {
+    shard->look_for_filter();
+    if (!shard->has_filter && !is_last(*shard)) {
+      awaiting_filter_.push_back(first);
+    }
+  }
 }
 
 SearchShards::~SearchShards() = default;
@@ -222,6 +288,8 @@ SearchShards::Shard* SearchShards::shard_of(MessageId id) {
   const auto next = shards_.upper_bound(id);
   return next == shards_.begin() ? nullptr : std::prev(next)->second.get();
 }
+
+bool SearchShards::is_last(const Shard& shard) const { return &shard == shards_.rbegin()->second.get(); }
 
 SearchShards::Shard& SearchShards::create_shard(MessageId first) {
   auto shard = std::make_unique<Shard>(db_, Shard::Row{.number = ++last_number_, .first = first});
@@ -234,6 +302,7 @@ SearchShards::Shard& SearchShards::append_to(Shard* shard, const SearchEntry& en
     shard = &create_shard(entry.id);
   } else if (shard->row.size_bytes >= shard_bytes_) {
     shard->merge_segments();
+    shard->store_filter();
     shard = &create_shard(entry.id);
   }
   shard->insert(entry);
@@ -270,9 +339,14 @@ void SearchShards::for_each_match(const FtsQuery& query, MessageId above, Messag
                                   const std::function<bool(MessageId)>& take,
                                   const std::function<bool(MessageId)>& between_shards) {
   for (auto it = std::make_reverse_iterator(shards_.lower_bound(below)); it != shards_.rend(); ++it) {
-    const bool is_last = it->first <= above || std::next(it) == shards_.rend();
-    if (!it->second->for_each_match(query, above, below, take) || is_last ||
-        (between_shards && !between_shards(it->first))) {
+    Shard& shard = *it->second;
+    if (shard.may_match(query) && !shard.for_each_match(query, above, below, take)) {
+      return;
+    }
+    // A skipped shard can end a page too. Otherwise a page token would reveal which shards hold a word, even
+    // if the word occurs only in messages that the user cannot see.
+    const bool is_oldest = it->first <= above || std::next(it) == shards_.rend();
+    if (is_oldest || (between_shards && !between_shards(it->first))) {
       return;
     }
   }
@@ -300,10 +374,22 @@ MessageId SearchShards::purge(MessageId first) {
   });
   if (copy != nullptr) {
     copy->merge_segments();
+    if (!is_last(*copy)) {
+      copy->store_filter();
+    }
   }
   old->drop_tables();
   sql_.execute("DELETE FROM shard WHERE number = ?", old->row.number);
   return last;
+}
+
+void SearchShards::add_missing_filter() {
+  const auto found = shards_.find(awaiting_filter_.back());
+  awaiting_filter_.pop_back();
+  // A purge may have replaced the shard in the meantime. A dirty shard gets its filter from its next purge.
+  if (found != shards_.end() && !found->second->has_filter && !found->second->row.is_dirty) {
+    found->second->store_filter();
+  }
 }
 
 void SearchShards::save() {

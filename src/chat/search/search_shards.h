@@ -8,6 +8,11 @@
 // reads the terms of all other messages back from the shard, writes them and the replacements to a new shard,
 // and drops both old tables. Sharding makes the cost of that independent of the size of the index.
 //
+// When a shard is full or has been purged, it gets a TermFilter of its words and tags, so that a search can
+// skip the shard without an FTS5 query. Adding any terms to the shard invalidates the filter. A search always
+// queries the shards without a valid filter: the last shard, and those with a replacement that awaits a
+// purge. Filters are stored in the file, and a filter stays in memory once a search has needed it.
+//
 // The caller owns the transaction, and must discard this object after a rollback.
 #pragma once
 
@@ -18,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chat/search/search_terms.h"
 #include "chat/sqlite/statements.h"
@@ -60,6 +66,10 @@ class SearchShards {
   // Purges the shard that starts at `first`, by rewriting it. Returns the highest message id in that shard,
   // or `first` if that is higher.
   MessageId purge(MessageId first);
+  // Whether add_missing_filter() has work left. Shards lack filters if a release without filters wrote them.
+  [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
+  // Builds the filter of at most one shard, the newest first. Requires lacks_filters().
+  void add_missing_filter();
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();
 
@@ -67,6 +77,7 @@ class SearchShards {
   struct Shard;
 
   [[nodiscard]] Shard* shard_of(MessageId id);
+  [[nodiscard]] bool is_last(const Shard& shard) const;
   [[nodiscard]] Shard& create_shard(MessageId first);
   // Adds `entry` to `shard`, or to a new shard if `shard` is null or full. Returns the shard that it used.
   Shard& append_to(Shard* shard, const SearchEntry& entry);
@@ -76,6 +87,9 @@ class SearchShards {
   const std::size_t shard_bytes_;
   Statements sql_{db_, kAnyFormat, kAnyFormat};
   std::map<MessageId, std::unique_ptr<Shard>> shards_;  // Keyed by the first message id of each shard.
+  // The first message ids, in ascending order, of the shards that had no valid filter when the file was
+  // opened.
+  std::vector<MessageId> awaiting_filter_;
   std::uint64_t last_number_ = 0;
 };
 

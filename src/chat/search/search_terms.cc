@@ -55,6 +55,14 @@ std::string pair_expression(std::string_view first, std::string_view second) {
 
 std::string fts_string(std::string_view word) { return '"' + std::string(word) + '"'; }
 
+// Appends `operand` to `expression`, with `fts_operator` (AND or OR) between them unless the former is empty.
+void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand) {
+  if (!expression.empty()) {
+    expression.append(" ").append(fts_operator).append(" ");
+  }
+  expression.append(operand);
+}
+
 // Whether `phrase` is a single word that also matches its plural and verb forms.
 bool has_other_forms(const SearchQuery::Phrase& phrase) {
   return !phrase.is_prefix && !phrase.is_exact && !phrase.words.contains(' ');
@@ -74,11 +82,8 @@ std::string index_terms(std::string_view words) {
 
 void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
   if (has_other_forms(phrase)) {
-    std::string forms;
-    for (const std::string& form : word_forms(phrase.words)) {
-      append_operand(forms, "OR", fts_string(form));
-    }
-    add_filter(forms);
+    const std::set<std::string> forms = word_forms(phrase.words);
+    require_any(std::vector<std::string>(forms.begin(), forms.end()));
     return;
   }
   const auto words = split_words(phrase.words);
@@ -94,26 +99,28 @@ void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
       }
     } else if (words.size() > 1 && words[at].size() <= kShortWordBytes) {
       append_operand(slow_part, "AND", fts_string(words[at]));
+      required_terms.push_back({hash_term(words[at])});
     } else {
-      add_filter(fts_string(words[at]));
+      require_any({std::string(words[at])});
     }
     if (!pair.empty()) {
-      add_filter(pair);
+      append_operand(fast_part, "AND", '(' + pair + ')');
     }
   }
 }
 
-void FtsQuery::add_filter(const std::string& filter) { append_operand(fast_part, "AND", '(' + filter + ')'); }
+void FtsQuery::require_any(const std::vector<std::string>& terms) {
+  std::string alternatives;
+  std::vector<TermHash>& hashes = required_terms.emplace_back();
+  for (const std::string& term : terms) {
+    append_operand(alternatives, "OR", fts_string(term));
+    hashes.push_back(hash_term(term));
+  }
+  append_operand(fast_part, "AND", '(' + alternatives + ')');
+}
 
 std::string FtsQuery::expression() const {
   return fast_part + (fast_part.empty() || slow_part.empty() ? "" : " AND ") + slow_part;
-}
-
-void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand) {
-  if (!expression.empty()) {
-    expression.append(" ").append(fts_operator).append(" ");
-  }
-  expression.append(operand);
 }
 
 TextMatcher::TextMatcher(const std::vector<SearchQuery::Phrase>& phrases) {

@@ -13,19 +13,24 @@
 #include <vector>
 
 #include "chat/search/search_query.h"
+#include "chat/search/term_filter.h"
 
 namespace parley::chat {
 
 // Returns the terms to index for a text, separated by spaces. `words` must come from search_words().
 [[nodiscard]] std::string index_terms(std::string_view words);
 
+// In byte order, the hashes of word pairs are exactly the terms in [kPairTermsBegin, kPairTermsEnd).
+inline constexpr std::string_view kPairTermsBegin = "_0";
+inline constexpr std::string_view kPairTermsEnd = "_:";
+
 // An FTS5 query for the messages that may match a search. A message must match both `fast_part` and
 // `slow_part`, which are FTS5 expressions. Either may be empty.
 struct FtsQuery {
   // Narrows the query to messages that may contain `phrase`: those with its words and word-pair hashes.
   void add_phrase(const SearchQuery::Phrase& phrase);
-  // Requires a match for `filter`, which is an FTS5 expression without prefixes.
-  void add_filter(const std::string& filter);
+  // Requires at least one of `terms`, which are words or tags. `terms` must not be empty.
+  void require_any(const std::vector<std::string>& terms);
   // Returns `fast_part` and `slow_part`, joined with AND.
   [[nodiscard]] std::string expression() const;
 
@@ -34,10 +39,10 @@ struct FtsQuery {
   // which occur in many messages. If `fast_part` alone matches few messages, the search skips this part and
   // relies on TextMatcher to check their text.
   std::string slow_part;
+  // A matching message has at least one term of each of these groups. The groups cover the query's whole
+  // words and tags, but not its prefixes and word-pair hashes, which a TermFilter does not hold.
+  std::vector<std::vector<TermHash>> required_terms;
 };
-
-// Appends `operand` to `expression`, with `fts_operator` (AND or OR) between them unless the latter is empty.
-void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand);
 
 // Decides whether a text contains all phrases of a query.
 class TextMatcher {

@@ -7,8 +7,8 @@ five pairs after one for warming up, and the result is the median of the pairs' 
 indexing it for search. The memory is the node's resident memory after the operation. MESSAGES must be large enough to
 fill a node's caches, or else the memory differs.
 
-A search that finds less than a page of hits must look into every shard of the search index, so its time grows with the
-number of messages. That row exceeds the limit, and so the command fails.
+The search without a hit checks that a search skips the shards of the search index that do not have its word. That search
+loads the term filters of all shards, so its memory includes them.
 """
 import argparse
 import base64
