@@ -39,8 +39,8 @@ class SearchIndex {
   SearchIndex(const SearchIndex&) = delete;
   SearchIndex& operator=(const SearchIndex&) = delete;
 
-  // `behind` means that messages or events remain to be indexed. `cleaning_up` means that only the messages
-  // of deleted accounts remain to be removed.
+  // `behind` means that messages or events remain to be indexed. `cleaning_up` means that the only work left
+  // is to remove the messages of deleted accounts, or to add missing term filters.
   enum class Progress : std::uint8_t { behind, cleaning_up, complete };
   // With `changes_only`, the index applies edits and deletions but adds no new messages.
   enum class Scope : std::uint8_t { everything, changes_only };
