@@ -50,6 +50,20 @@ backup::Status pack_backup(backup::Source& source, const std::function<backup::S
 
 }  // namespace
 
+// Pauses the deletion of blobs for as long as it exists. A backup must pause deletion before its read
+// barrier. Otherwise the leader could delete a file's objects in the store after the barrier has got its read
+// index, and a node that has not yet applied that deletion would copy a state that still refers to them.
+class BackupMaker::DeletionPause {
+ public:
+  explicit DeletionPause(BackupMaker& maker) : maker_(maker) { maker_.count_deletion_pauses(1); }
+  ~DeletionPause() { maker_.count_deletion_pauses(-1); }
+  DeletionPause(const DeletionPause&) = delete;
+  DeletionPause& operator=(const DeletionPause&) = delete;
+
+ private:
+  BackupMaker& maker_;
+};
+
 BackupMaker::BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
                          std::string sqlite_vfs, BackupCopier::StartCopy copy_state)
     : node_(node),
@@ -80,6 +94,7 @@ void BackupMaker::start(std::shared_ptr<BackupSink> sink) {
 }
 
 backup::SourceResult BackupMaker::open_source(const std::stop_token& stop) {
+  const DeletionPause pause(*this);
   if (!pass_read_barrier(stop)) {
     return std::unexpected("this node cannot confirm that it has the newest data");
   }
@@ -95,6 +110,7 @@ void BackupMaker::stop() {
 }
 
 backup::Status BackupMaker::stream_backup(BackupSink& sink, const std::stop_token& stop) {
+  const DeletionPause pause(*this);
   // If the read barrier fails, the backup is still made but marked as stale. A cluster that has lost its
   // majority needs a backup most of all.
   const bool is_stale = !pass_read_barrier(stop);
@@ -134,10 +150,10 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
                                             const BackupCopier::IsCancelled& is_cancelled) {
   const std::string file = "copy-" + std::to_string(file_number) + ".db";
   const std::string path = folder_ + "/" + file;
-  count_open_copies(1);
+  count_deletion_pauses(1);
   auto source = std::make_unique<CopiedState>(
       blobs_, chat::StateOptions{.path = path, .vfs = sqlite_vfs_}, [this, path] {
-        count_open_copies(-1);
+        count_deletion_pauses(-1);
         std::ignore = files_.remove(path);  // If this fails, the node's next start deletes the file.
       });
   const auto size_bytes = copier_.copy(file, stop, is_cancelled);
@@ -150,11 +166,11 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
   return source;
 }
 
-void BackupMaker::count_open_copies(int change) {
+void BackupMaker::count_deletion_pauses(int change) {
   const std::scoped_lock lock(mutex_);
-  const bool was_paused = open_copies_ > 0;
-  open_copies_ += change;
-  if (was_paused != (open_copies_ > 0)) {
+  const bool was_paused = deletion_pauses_ > 0;
+  deletion_pauses_ += change;
+  if (was_paused != (deletion_pauses_ > 0)) {
     blobs_.pause_deletion(!was_paused);
   }
 }

@@ -38,15 +38,17 @@ class BackupMaker {
   void stop();
 
  private:
+  class DeletionPause;
+
   [[nodiscard]] backup::Status stream_backup(BackupSink& sink, const std::stop_token& stop);
   [[nodiscard]] bool pass_read_barrier(const std::stop_token& stop);
   // Copies the state to a new file, and returns a backup source that reads from the copy. `file_number`
   // becomes part of the file's name, so that the copies of two backups do not collide.
   [[nodiscard]] backup::SourceResult open_copy(std::uint64_t file_number, const std::stop_token& stop,
                                                const BackupCopier::IsCancelled& is_cancelled);
-  // Adds `change` to the number of state copies that backups have open. The deletion of blobs is paused while
-  // that number is above zero, because a copy may still refer to blobs that the live state no longer needs.
-  void count_open_copies(int change);
+  // Adds `change` to the number of reasons to pause the deletion of blobs. Each open copy of the state is
+  // such a reason, because it may refer to blobs that the live state no longer needs.
+  void count_deletion_pauses(int change);
 
   ChatNode& node_;
   BlobRouter& blobs_;
@@ -55,7 +57,7 @@ class BackupMaker {
   const std::string sqlite_vfs_;
   BackupCopier copier_;
   std::mutex mutex_;  // Guards all fields below.
-  int open_copies_ = 0;
+  int deletion_pauses_ = 0;
   bool is_streaming_ = false;
   bool is_stopped_ = false;
   std::jthread thread_;

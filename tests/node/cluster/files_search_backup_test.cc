@@ -7,6 +7,7 @@
 
 #include "backup/backup_format.h"
 #include "blobs/store.h"
+#include "node/files/blob_router.h"
 #include "tests/node/support/test_cluster.h"
 #include "tests/support/wait_until.h"
 
@@ -51,6 +52,23 @@ class CheckedBackup final : public BackupSink {
  private:
   std::move_only_function<void(base::Result<backup::Contents>)> done_;
   backup::Unpacker unpacker_{[](auto&&...) { return backup::Status(); }};
+};
+
+// Discards a backup, and reports whether it was complete and not marked as stale.
+class FreshnessSink final : public BackupSink {
+ public:
+  std::future<bool> is_fresh() { return is_fresh_.get_future(); }
+
+  bool is_backlogged() override { return false; }
+  bool on_piece(std::string, base::Position, bool is_stale) override {
+    is_stale_ = is_stale;
+    return true;
+  }
+  void on_end(const base::Result<void>& end) override { is_fresh_.set_value(end && !is_stale_); }
+
+ private:
+  std::promise<bool> is_fresh_;
+  bool is_stale_ = false;
 };
 
 class FilesTest : public ::testing::Test {
@@ -148,6 +166,21 @@ TEST_F(FilesTest, UploadsSearchesAndBackupsRunConcurrently) {
     }
   }
   EXPECT_TRUE(wait_until([&] { return do_all_nodes_have_blobs(3UL * kEach); }));
+}
+
+TEST_F(FilesTest, BackupPausesDeletionBeforeItsReadBarrierHasPassed) {
+  const BlobRouter& blobs = cluster_.node(1).blob_router();
+  cluster_.stop(2);
+  cluster_.stop(3);
+  const auto sink = std::make_shared<FreshnessSink>();
+  auto is_fresh = sink->is_fresh();
+  cluster_.node(1).back_up(sink);
+  ASSERT_TRUE(wait_until([&] { return blobs.is_deletion_paused(); }));
+  // The barrier can pass only from now on. A backup that is not stale has therefore passed it after the
+  // pause.
+  cluster_.start(2);
+  EXPECT_TRUE(is_fresh.get());
+  EXPECT_FALSE(blobs.is_deletion_paused());
 }
 
 TEST_F(FilesTest, RepeatedlyWipedNodeFetchesAllBlobs) {
