@@ -78,7 +78,7 @@ void Searcher::run(const std::stop_token& stop) {
     if (has_work) {
       const auto progress = index_step(is_busy && !must_catch_up ? Scope::changes_only : Scope::everything);
       has_work = progress && *progress != Progress::complete && ports_.has_space();
-      must_catch_up = must_catch_up && has_work;
+      must_catch_up = must_catch_up && has_work && *progress == Progress::behind;
       if (!progress && !is_state_broken(progress.error())) {
         spdlog::warn("{}", progress.error().message);
         next_poll = Clock::now() + kIndexRetryDelay;

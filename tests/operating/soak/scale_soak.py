@@ -2,13 +2,14 @@
 
     scale_soak.py [MESSAGES] [--json FILE]
 
-Two single nodes hold MESSAGES and ten times as many prose messages of 200 bytes. Each operation runs on both in turn, as
-five pairs after one for warming up, and the result is the median of the pairs' ratios. The CPU time of a send includes
+The test starts two clusters of one node each. One holds MESSAGES messages of 200 bytes of prose, and the other ten times
+as many. Each operation is measured on the small node and then on the large node, six times. The first pair of
+measurements is a warm-up, and the result is the median ratio of the other five pairs. The CPU time of a send includes
 indexing it for search. The memory is the node's resident memory after the operation. MESSAGES must be large enough to
-fill a node's caches, or else the memory differs.
+fill a node's caches, or else the larger node uses more memory for that reason alone.
 
-The search without a hit checks that a search skips the shards of the search index that do not have its word. That search
-loads the term filters of all shards, so its memory includes them.
+One operation searches for a word that no message contains. It checks that a search skips the shards of the search index
+that lack the word. This search loads the term filters of all shards, so the measured memory includes those filters.
 """
 import argparse
 import base64

@@ -117,7 +117,7 @@ def main() -> int:
         to_retract = [write(node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body="0first")["position"] for _ in builds]
         searches = {f"{query} in {len(user.read_positions)} rooms": (query, user)
                     for query in queries(chat.prose.words) for user in (chat.member, chat.owner)}
-        # One room stays quiet, so that a search in it must visit every shard.
+        # One room stays quiet, so that a search in it finds less than a page of hits and must consider every shard.
         send_all(node, chat.owner, [{"roomId": chat.rooms[QUIET_ROOM], "body": "there"}])
         for user in chat.users:
             del user.read_positions[chat.rooms[QUIET_ROOM]]
