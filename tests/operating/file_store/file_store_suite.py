@@ -154,7 +154,8 @@ class FileStoreSuite(FileStoreTest):
         self.assertNotIn("a copy of this cluster", self.cluster_command("file-store", "--wait"))
 
     def test_upload_is_rejected_as_overloaded_while_the_queue_for_the_store_is_full(self) -> None:
-        capacity = 8 + 128  # The running and the queued uploads.
+        workers = 8
+        capacity = workers + 128  # The running and the queued uploads.
         self.start_with_files(1)
         self.move_to_store()
         file = self.create_file(3)
@@ -162,7 +163,8 @@ class FileStoreSuite(FileStoreTest):
             with self.s3.lock:  # The store responds to nothing.
                 writes = [pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA") for _ in range(capacity + 1)]
                 self.assertIn("This node is too busy", str(next(as_completed(writes, TIMEOUT_S)).exception()))
-            self.assertEqual(sum("too busy" in str(write.exception()) for write in writes), 1)
+            # The queue can fill before each of the workers has taken an upload from it.
+            self.assertLessEqual(sum("too busy" in str(write.exception()) for write in writes), 1 + workers)
         self.upload(2_000)
         self.assert_files_open()
 
