@@ -20,7 +20,7 @@ quick_stages=(
   'core process suites  |  2 | test_core_suites'
   'web app unit tests   |  2 | npm_run test                      | web'
   'browser journey      |  2 | test_core_browser_spec            | web'
-  'unit and simulation  |  5 | test_labels release unit sim'
+  'unit and simulation  |  5 | test_quick_unit_tests'
 )
 # Do not rename the stage "core process suites" without updating .ci/run, which starts clang-tidy in the background when
 # that stage's log appears. The stage "prebuild asan" runs in the background at the lowest priority (the track "idle"),
@@ -53,6 +53,10 @@ run_ctest_without_long_cases() { GTEST_FILTER='-Long*' run_ctest "$@"; }
 
 # test_labels PRESET LABEL…: runs the tests that have one of the labels.
 test_labels() { run_ctest_without_long_cases "$1" -L "$(any_of "${@:2}")"; }
+
+# The unit tests wait for about a third of their time, so one job more than there are cores keeps the cores busy. With
+# --all, the background stages use that idle time instead.
+test_quick_unit_tests() { run_ctest_without_long_cases release -L "$(any_of unit sim)" -j $((CPU_COUNT + 1)); }
 
 test_core_suites() { run_ctest_without_long_cases release -R "$(any_of "${core_suites[@]}")"; }
 test_other_suites() { run_ctest_without_long_cases release -L '^process$' -E "$(any_of "${core_suites[@]}")"; }
