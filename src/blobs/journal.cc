@@ -163,7 +163,8 @@ wal::DiskResult<void> Journal::replay() {
     hashes_.push_back(blob->hash);
     if (auto written = restore(*blob); !written) {
       done = std::move(written);
-      // Delete a damaged file. The scrubber would mistake it for a good copy, but refetches a missing file.
+      // Delete a damaged file. The scrubber refetches a missing file in its next round, but verifies the
+      // contents of an existing file only rarely.
       if (const auto data = blob_files_.read(blob->hash); data && data->empty()) {
         std::ignore = blob_files_.file_system().remove(blob_files_.path_of(blob->hash));
       }
