@@ -99,6 +99,18 @@ class Membership(ProgramTest):
         self.assertIn("voters: 1 of 2 nodes, and none of them can fail now",
                       self.parley("cluster", "status", "--data", machines.data_folder(1)))
 
+    def test_removing_the_leader_through_another_node_reports_success(self) -> None:
+        # The old leader's connection closes at about the time of its response, so the test tries several times.
+        cluster = self.cluster(5)
+        cluster.start()
+        data = ["--data", cluster.data_folder(1)]
+        for leader in (5, 4, 3, 2):
+            wait_until(lambda leader=leader: f"node {leader} is now the leader" in self.parley(
+                "cluster", "transfer", leader, *data, code=None), f"node {leader} leads")
+            self.assertIn(f"removed node {leader}; {leader - 1} voter",
+                          self.parley("--timeout", 60, "cluster", "remove", "--force", "--keep-ca", leader, *data))
+            self.assertEqual(cluster.running.pop(leader).wait(TIMEOUT_S), 0)
+
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:
             # Ignore warnings about a stalled disk, which a busy test machine can cause.

@@ -57,9 +57,14 @@ class ForwardingFollower : public LocalNode {
   }
   void call_leader(node::CallToLeader call, node::ApiCallback done) override {
     calls.push_back(call);
+    if (calls.size() <= lost_responses) {
+      done(std::unexpected(base::outcome_unknown(base::Code::unavailable, "LEADER_LOST", "No response.")));
+      return;
+    }
     leader_.api_handler()->on_call(std::move(call.call), call.deadline, std::move(done));
   }
   std::vector<node::CallToLeader> calls;
+  std::size_t lost_responses = 0;  // This many calls, from the first, end without a response.
 
  private:
   LocalNode& leader_;
@@ -218,6 +223,65 @@ TEST_F(AdminOperations, FollowerForwardsThemToTheLeader) {
   // An operation that did not arrive on the admin socket is not forwarded.
   EXPECT_FALSE(call_cluster_method<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"), false));
   EXPECT_EQ(node.calls.size(), 2U);
+}
+
+// Node 1 of three forwards a removal, and the leader's response is lost.
+class RemovalWithLostResponse : public AdminOperations {
+ protected:
+  RemovalWithLostResponse() {
+    follower_.lost_responses = 1;
+    follower_.adjust_status([](node::NodeStatus& status) {
+      status.self = base::NodeId(1);
+      status.nodes.clear();
+      for (std::uint32_t id = 1; id <= 3; ++id) {
+        status.nodes.push_back({.id = base::NodeId(id), .is_voter = true, .healthy = true});
+      }
+    });
+  }
+
+  base::Result<v1::RemoveNodeResponse> remove(std::uint32_t id) {
+    auto request = request_for<v1::RemoveNodeRequest>(id);
+    request.set_force(true);
+    return call_cluster_method<v1::RemoveNodeResponse>(service_, request);
+  }
+
+  TestFolder folder_;
+  ForwardingFollower follower_{folder_.path(), api_.node};
+  service::Service service_{follower_, fast_service_options()};
+};
+
+TEST_F(RemovalWithLostResponse, SucceedsIfTheNextLeaderNoLongerKnowsTheNode) {
+  outcome_ = node::AdminRefused{node::AdminRefusal::not_member};
+  const auto removed = remove(2);
+  ASSERT_TRUE(removed) << removed.error().message;
+  EXPECT_EQ(removed->voters(), 2U);
+}
+
+TEST_F(RemovalWithLostResponse, IsCarriedOutByTheNextLeaderIfItHadNoEffect) {
+  const auto removed = remove(2);
+  ASSERT_TRUE(removed) << removed.error().message;
+  EXPECT_EQ(removed->position(), 77U);
+}
+
+TEST_F(RemovalWithLostResponse, StaysUnknownIfTheSecondAttemptIsRefusedForAnotherReason) {
+  outcome_ = node::AdminRefused{node::AdminRefusal::cannot_commit};
+  const auto removed = remove(2);
+  ASSERT_FALSE(removed);
+  EXPECT_EQ(removed.error().outcome, base::Outcome::unknown);
+  EXPECT_EQ(follower_.calls.size(), 2U);
+}
+
+TEST_F(RemovalWithLostResponse, IsRepeatedOnlyOnce) {
+  follower_.lost_responses = 2;
+  const auto removed = remove(2);
+  ASSERT_FALSE(removed);
+  EXPECT_EQ(removed.error().outcome, base::Outcome::unknown);
+  EXPECT_EQ(follower_.calls.size(), 2U);
+}
+
+TEST_F(RemovalWithLostResponse, DoesNotSucceedForANodeThatWasNoMember) {
+  outcome_ = node::AdminRefused{node::AdminRefusal::not_member};
+  EXPECT_FALSE(remove(9));
 }
 
 TEST_F(AdminOperations, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {

@@ -51,8 +51,19 @@ struct DepartingNode {
   node::NodeDeparture departure = node::NodeDeparture::removal;
 };
 
+// Returns true if the operation removes a current member other than this node.
+bool removes_other_member(const node::AdminOperation& operation, const node::NodeStatus& status) {
+  const auto* removal = std::get_if<node::RemoveNode>(&operation);
+  return removal != nullptr && removal->id != status.self &&
+         std::ranges::count(status.nodes, removal->id, &node::MemberStatus::id) > 0;
+}
+
 // Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
 // replaced, the leader checks that the other nodes have copies of all files (rule 23).
+//
+// A leader that removes itself loses its connections, often before it has responded. So if the response to a
+// forwarded removal is lost, the removal is repeated once. The next leader then either carries it out, or
+// reports that the node is not a member, which shows that the first attempt succeeded.
 template <class Request, class Response>
 class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
  public:
@@ -63,7 +74,8 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
       : call_(std::move(call)),
         operation_(std::move(operation)),
         fill_(std::move(fill)),
-        departing_(departing) {}
+        departing_(departing),
+        may_repeat_(removes_other_member(operation_, call_->node().status())) {}
 
   void begin() {
     if (!departing_) {
@@ -97,7 +109,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     if (file_check) {
       submit();
     } else {
-      call_->fail(file_check.error());
+      fail(file_check.error());
     }
   }
 
@@ -116,7 +128,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
       if (refused->reason == node::AdminRefusal::not_leader) {
         forward_to_leader();
       } else {
-        call_->fail(to_error(operation_, *refused));
+        fail(to_error(operation_, *refused));
       }
     } else if (std::holds_alternative<node::AdminOutcomeUnknown>(outcome)) {
       call_->fail(outcome_not_seen_error());
@@ -155,16 +167,46 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
       // The call router returns this error if this node has itself become the leader in the meantime. Start
       // again, so that the operation runs here.
       begin();
+    } else if (leader_response.error().outcome == base::Outcome::unknown && may_repeat_ && !is_repeating_) {
+      is_repeating_ = true;
+      has_retried_as_leader_ = false;
+      begin();
     } else {
-      call_->fail(translate_forwarding_error(leader_response.error()));
+      fail(translate_forwarding_error(leader_response.error()));
     }
+  }
+
+  void fail(base::Error error) {
+    if (!is_repeating_) {
+      call_->fail(std::move(error));
+    } else if (error.reason == "NOT_A_MEMBER") {
+      report_completed_removal();
+    } else {
+      // The failure of the second attempt says nothing about the first attempt.
+      call_->fail(outcome_not_seen_error());
+    }
+  }
+
+  // The position of the removal's entry was lost with the response. A linearizable read yields a position at
+  // or after that entry.
+  void report_completed_removal() {
+    call_->node().read(node::ReadMode::linearizable, call_->deadline(),
+                       [self = this->shared_from_this()](const base::Result<chat::Reader*>& reader,
+                                                         const node::AsOf& as_of) {
+                         const node::AdminOutcome outcome =
+                             reader ? node::AdminOutcome(node::MembersChanged{as_of.position})
+                                    : node::AdminOutcomeUnknown{};
+                         self->call_->post([self, outcome] { self->on_outcome(outcome); });
+                       });
   }
 
   const CallPtr<Request, Response> call_;
   const node::AdminOperation operation_;
   const FillResponse fill_;
-  const std::optional<DepartingNode>
-      departing_;  // Set if the operation needs the check that no files are lost.
+  // Set if the operation needs the check that no files are lost.
+  const std::optional<DepartingNode> departing_;
+  const bool may_repeat_;  // Whether the operation is repeated if the leader's response is lost.
+  bool is_repeating_ = false;
   bool has_retried_as_leader_ = false;
 };
 
