@@ -45,11 +45,11 @@ TEST(Simulation, KeepsPromisesUnderRandomFaults) {
     EXPECT_GT(total.elections, 2 * total.seeds);
     EXPECT_GT(total.states_compared, 10 * total.seeds);
     std::vector<std::string_view> kinds = Nemesis::kinds(nodes);
-    kinds.insert(kinds.end(),
-                 {"log_compacted", "snapshot_taken", "members_joint", "died_writing_log",
-                  "died_compacting_log", "died_committing_state", "died_taking_snapshot",
-                  "died_installing_snapshot", "chunk_acknowledged", "chunk_copied_before_ready",
-                  "wiped_with_files", "activity_command_repeated", "activity_compared", "record_written"});
+    kinds.insert(kinds.end(), {"log_compacted", "snapshot_taken", "members_joint", "died_writing_log",
+                               "died_compacting_log", "died_committing_state", "died_taking_snapshot",
+                               "died_installing_snapshot", "chunk_acknowledged", "chunk_copied_before_ready",
+                               "wiped_with_files", "uploads_withheld_from_learner",
+                               "activity_command_repeated", "activity_compared", "record_written"});
     kinds = kinds_not_seen(kinds, total.faults);
     while (kRequiresEveryFault && !kinds.empty() && seeds.last < 4 * kSeeds && !HasFailure()) {
       seeds.first = std::exchange(seeds.last, seeds.last + kSeeds / 12) + 1;

@@ -1,6 +1,9 @@
 #include "sim/scenarios/planned_maintenance.h"
 
+#include <functional>
 #include <vector>
+
+#include "node/api/readiness.h"
 
 namespace parley::sim {
 namespace {
@@ -9,9 +12,11 @@ constexpr int kMaintenanceSteps = 4;
 constexpr Duration kAllReadyWithin{40'000'000};
 constexpr Duration kReadinessPollEvery{10'000};
 constexpr Duration kLongestStop{2'000'000};  // Long enough for the stopped voters to be demoted.
+constexpr Duration kLongestJoinStage{3'000'000};
 
-bool wait_until_all_ready(SimulatedCluster& cluster, const SimulatedOperator& cluster_operator,
-                          const FileChecker& files) {
+// Runs the cluster until `condition` holds, which is too expensive to check after every event. Returns false
+// after the timeout.
+bool poll_until(SimulatedCluster& cluster, const std::function<bool()>& condition, Duration timeout) {
   Time next_poll{0};
   return cluster.run_until(
       [&] {
@@ -19,9 +24,41 @@ bool wait_until_all_ready(SimulatedCluster& cluster, const SimulatedOperator& cl
           return false;
         }
         next_poll = cluster.scheduler.now() + kReadinessPollEvery;
-        return cluster_operator.is_membership_settled() && files.are_all_members_ready();
+        return condition();
       },
+      timeout);
+}
+
+bool wait_until_all_ready(SimulatedCluster& cluster, const SimulatedOperator& cluster_operator,
+                          const FileChecker& files) {
+  return poll_until(
+      cluster, [&] { return cluster_operator.is_membership_settled() && files.are_all_members_ready(); },
       kAllReadyWithin);
+}
+
+// Makes a joining node miss uploads while it is a learner. Uploads are also sent to learners, so random
+// faults seldom have this effect. Once the learner has copied the existing files, only the leader can send to
+// it until it is promoted. It then lacks the chunks that were uploaded through the other nodes, and must
+// fetch them before it reports ready.
+void withhold_uploads_until_promotion(SimulatedCluster& cluster, const SimulatedNode& joiner) {
+  const auto is_voter = [&joiner] {
+    return joiner.is_running() && node::is_confirmed_voter(joiner.status());
+  };
+  const auto has_copied_files = [&joiner] {
+    return joiner.is_running() && joiner.full_status().blob_state == node::BlobState::current;
+  };
+  if (!poll_until(cluster, has_copied_files, kLongestJoinStage) || is_voter()) {
+    return;
+  }
+  cluster.trace.record_for(joiner.id(), "receives messages only from the leader until it is promoted");
+  cluster.history.count_event("uploads_withheld_from_learner");
+  for (const SimulatedNode* const sender : cluster.all_nodes()) {
+    if (sender != &joiner && sender != cluster.leader()) {
+      cluster.network.limit_send_queue(sender->id(), joiner.id(), 0);
+    }
+  }
+  poll_until(cluster, is_voter, kLongestJoinStage);
+  cluster.network.heal_all();
 }
 
 void stop_minority_for_a_while(SimulatedCluster& cluster, const SimulatedOperator& cluster_operator,
@@ -51,18 +88,23 @@ void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& clust
       return;
     }
     files.check_copies();
+    const SimulatedNode* joiner = nullptr;
     const std::uint64_t choice = rng.below(6);
     if (choice < 3) {
       if (SimulatedNode* const node = rng.pick(cluster_operator.members());
           cluster_operator.replace_disk(*node)) {
         node->start();
+        joiner = node;
       }
     } else if (choice == 3) {
       stop_minority_for_a_while(cluster, cluster_operator, rng);
     } else if (choice == 4) {
-      cluster_operator.add_node();
+      joiner = cluster_operator.add_node() ? cluster.nodes.back().get() : nullptr;
     } else {
       cluster_operator.remove_node();
+    }
+    if (joiner != nullptr && rng.coin()) {
+      withhold_uploads_until_promotion(cluster, *joiner);
     }
   }
 }

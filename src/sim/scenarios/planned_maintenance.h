@@ -9,8 +9,8 @@
 
 namespace parley::sim {
 
-// Runs the scenario on `cluster`. Returns once the operator has begun the last maintenance step, or as soon
-// as a checker finds a violation.
+// Runs the scenario on `cluster`. Returns as soon as a checker finds a violation, or after the last
+// maintenance step, whose membership change may still be in progress.
 void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
                              FileChecker& files, Rng rng);
 
