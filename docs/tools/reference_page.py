@@ -21,7 +21,7 @@ def table(header: list[str], rows: list[list[str]]) -> str:
 
 def help_to_markdown(text: str) -> str:
     """Turns a line of --help into a sentence. Flags and words with Markdown's special characters become code."""
-    text = re.sub(r"(?:parleyd )?--[a-z][a-z-]*|[^\s(]*[*<\[][^\s,;:)]*", r"`\g<0>`", text)
+    text = re.sub(r"(?:parleyd )?--[a-z][a-z0-9-]*|[^\s(]*[*<\[][^\s,;:)]*", r"`\g<0>`", text)
     return text if text.endswith(".") else f"{text}."
 
 
