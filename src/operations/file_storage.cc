@@ -304,9 +304,23 @@ std::string FileStorage::answer_member(const std::string& request) {
 }
 
 std::vector<health::Finding> FileStorage::findings() {
+  const auto diagnose = [this](const node::FileStorageRecord& record, const MemberReports& reports) {
+    return diagnose_file_store(record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
+  };
   const auto view = cluster_.read_view(node::ReadMode::stale);
   if (!configured_ && (!view || view->record.phase == node::FilePhase::on_nodes)) {
-    if (!view || view->record.inherited_folders.empty() || access_.status().missing_blobs == 0) {
+    if (!view) {
+      return {};
+    }
+    if (view->record.inherited_folders.empty()) {
+      // Other nodes may have the setting already, and the move then waits for this node.
+      const MemberReports reports = cluster_.ask_members({});
+      const bool is_move_requested = std::ranges::any_of(reports, [](const auto& member) {
+        return member.second && member.second->place == FilePlace::store;
+      });
+      return is_move_requested ? diagnose(view->record, reports) : std::vector<health::Finding>();
+    }
+    if (access_.status().missing_blobs == 0) {
       return {};
     }
     return {{health::kFileStoreSubject, health::Health::wrong,
@@ -317,8 +331,7 @@ std::vector<health::Finding> FileStorage::findings() {
     return {{health::kFileStoreSubject, health::Health::warning,
              "this node cannot tell where files are kept: " + view.error().message, "ask another node"}};
   }
-  return diagnose_file_store(view->record, cluster_.ask_members({}),
-                             RestoreGuard(access_).is_rehearsal().value_or(false));
+  return diagnose(view->record, cluster_.ask_members({}));
 }
 
 service::OperationsMetrics::FileStore FileStorage::metrics() const {

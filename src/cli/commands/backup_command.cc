@@ -56,10 +56,12 @@ void warn_of_stale_backup(const CliContext& context) {
 ExitCode report_backup(const CliContext& context, const std::string& file, const backup::Contents& contents,
                        const std::string& extra_json, void (*print)(std::string_view) = print_line) {
   if (contents.missing_blobs > 0) {
-    return context.fail(base::refused(base::Code::data_loss, "FILES_LACKING",
-                                      fmt::format("{} can be restored and contains all messages, but some "
-                                                  "files are missing because no reachable node had them: {}",
-                                                  file, backup::describe(contents))));
+    return context.fail(base::refused(
+        base::Code::data_loss, "FILES_LACKING",
+        fmt::format("{} can be restored and contains all messages, but some "
+                    "files are missing because no reachable node had them: {}; if the cluster keeps files in "
+                    "a file store, check it with `parley cluster file-store` and repeat the backup",
+                    file, backup::describe(contents))));
   }
   print(context.json()
             ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",

@@ -7,6 +7,7 @@
 #include <array>
 #include <future>
 #include <memory>
+#include <set>
 #include <thread>
 
 #include "base/limits.h"
@@ -197,7 +198,23 @@ struct FileStoreArgs {
   bool wait = false;
 };
 
+// Prints each problem when it first appears. The status line cannot show problems, because it is cut to one
+// row and is drawn only on a terminal.
+void announce_new_problems(Progress& progress, const std::vector<Finding>& findings,
+                           std::set<std::string>& announced) {
+  for (const Finding& finding : findings) {
+    // A description may contain a duration that differs from one attempt to the next.
+    std::string without_digits = finding.description;
+    std::erase_if(without_digits, [](char c) { return c >= '0' && c <= '9'; });
+    if (finding.health == Health::wrong && announced.insert(std::move(without_digits)).second) {
+      progress.print_notice(base::escape_line("waiting: " + finding.description));
+      progress.print_notice(base::escape_line("  -> " + finding.remedy));
+    }
+  }
+}
+
 ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
+  const auto give_up_at = std::chrono::steady_clock::now() + context.timeout();
   auto admin = connect_to_local_node(context, args.data);
   if (!admin) {
     return admin.error();
@@ -206,9 +223,17 @@ ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
   const client::AdminCallOptions call{.timeout = context.timeout(),
                                       .stop = context.call_options(progress).stop};
   auto findings = fetch_file_store_findings(*admin, call);
-  while (args.wait && findings && findings->front().health != Health::ok) {
-    // Show the last finding. If a problem blocks the move of the files, that finding describes it.
-    progress.set_text(base::escape_line(findings->back().description));
+  for (std::set<std::string> announced; args.wait && findings && findings->front().health != Health::ok;) {
+    if (context.is_timeout_given() && std::chrono::steady_clock::now() >= give_up_at) {
+      findings =
+          std::unexpected(base::refused(base::Code::unavailable, "MOVE_UNFINISHED",
+                                        "the move has not ended yet: " + findings->front().description));
+      break;
+    }
+    progress.set_text(base::escape_line(findings->front().description));
+    if (!context.json()) {
+      announce_new_problems(progress, *findings, announced);
+    }
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     findings = fetch_file_store_findings(*admin, call);
   }

@@ -58,7 +58,8 @@ Finding describe_resting_place(FilePlace place, const MemberReports& reports, bo
     return describe_move(move + " is about to begin");
   }
   return store_finding(Health::warning, move + " waits for " + name_nodes(others),
-                       "run this release on all nodes, with the same file-store and keep-files settings");
+                       "give all nodes the same file-store and keep-files settings, start any node that is "
+                       "down, and upgrade any node that runs an older release");
 }
 
 Finding describe_freeing(const MemberReports& reports) {
@@ -150,9 +151,9 @@ std::vector<Finding> diagnose_file_store(const node::FileStorageRecord& record, 
                                        "repair the store or the node's settings; messages are not affected"));
     }
     if (report && !report->move_problem.empty()) {
-      findings.push_back(store_finding(Health::wrong,
-                                       "the work on the file store is held up: " + report->move_problem,
-                                       "remove the cause; the leader retries every few seconds"));
+      findings.push_back(store_finding(
+          Health::wrong, "the leader cannot continue to move or delete files: " + report->move_problem,
+          "correct the problem that this finding names; the leader retries every few seconds"));
     }
     if (report && !report->blockers.silent_member.is_none()) {
       findings.push_back(describe_silent_member(report->blockers.silent_member));
