@@ -64,7 +64,7 @@ class ForwardingFollower : public LocalNode {
     leader_.api_handler()->on_call(std::move(call.call), call.deadline, std::move(done));
   }
   std::vector<node::CallToLeader> calls;
-  std::size_t lost_responses = 0;  // This many calls, from the first, end without a response.
+  std::size_t lost_responses = 0;  // The first `lost_responses` calls get no response.
 
  private:
   LocalNode& leader_;
@@ -282,6 +282,7 @@ TEST_F(RemovalWithLostResponse, IsRepeatedOnlyOnce) {
 TEST_F(RemovalWithLostResponse, DoesNotSucceedForANodeThatWasNoMember) {
   outcome_ = node::AdminRefused{node::AdminRefusal::not_member};
   EXPECT_FALSE(remove(9));
+  EXPECT_EQ(follower_.calls.size(), 1U);
 }
 
 TEST_F(AdminOperations, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {

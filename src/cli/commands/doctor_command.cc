@@ -7,6 +7,7 @@
 #include <array>
 #include <future>
 #include <memory>
+#include <regex>
 #include <set>
 #include <thread>
 
@@ -198,17 +199,18 @@ struct FileStoreArgs {
   bool wait = false;
 };
 
-// Prints each problem when it first appears. The status line cannot show problems, because it is cut to one
-// row and is drawn only on a terminal.
-void announce_new_problems(Progress& progress, const std::vector<Finding>& findings,
+// Prints each finding when it first appears, because the status line is cut to one row and is drawn only on a
+// terminal. The first finding describes the move. The others are problems, and are printed with their remedy.
+void announce_new_findings(Progress& progress, const std::vector<Finding>& findings,
                            std::set<std::string>& announced) {
+  // A finding does not count as new if only its progress or a duration has changed.
+  const std::regex changing_figure(R"([0-9]+(%| ms| chunks))");
   for (const Finding& finding : findings) {
-    // A description may contain a duration that differs from one attempt to the next.
-    std::string without_digits = finding.description;
-    std::erase_if(without_digits, [](char c) { return c >= '0' && c <= '9'; });
-    if (finding.health == Health::wrong && announced.insert(std::move(without_digits)).second) {
+    if (announced.insert(std::regex_replace(finding.description, changing_figure, "")).second) {
       progress.print_notice(base::escape_line("waiting: " + finding.description));
-      progress.print_notice(base::escape_line("  -> " + finding.remedy));
+      if (&finding != &findings.front()) {
+        progress.print_notice(base::escape_line("  -> " + finding.remedy));
+      }
     }
   }
 }
@@ -232,7 +234,7 @@ ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
     }
     progress.set_text(base::escape_line(findings->front().description));
     if (!context.json()) {
-      announce_new_problems(progress, *findings, announced);
+      announce_new_findings(progress, *findings, announced);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     findings = fetch_file_store_findings(*admin, call);

@@ -73,7 +73,7 @@ std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
   const std::string message = has_failed ? next.error().message : "";
   const std::scoped_lock lock(mutex_);
   if (has_failed && problem_.empty()) {
-    spdlog::warn("the work on the file store is held up, and will be retried: {}", message);
+    spdlog::warn("the leader cannot continue to move or delete files, and will retry: {}", message);
   }
   problem_ = message;
   blockers_ = {.has_found_fork = is_in_charge && guard_.has_found_fork(), .silent_member = silent_member_};

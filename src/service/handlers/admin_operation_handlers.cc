@@ -260,7 +260,7 @@ v1::Likeness to_api(node::StateMatch likeness) {
   return v1::LIKENESS_UNSPECIFIED;
 }
 
-// Reports how many voters remain and how many more of them may fail, in the leader's view. `status` may be
+// Reports how many voters remain and how many more of them may fail, in this node's view. `status` may be
 // slightly older than the removal, so the removed node is excluded explicitly.
 void fill_remaining_voters(const node::NodeStatus& status, std::uint32_t removed,
                            v1::RemoveNodeResponse& response) {

@@ -36,10 +36,10 @@ bool wait_until_all_ready(SimulatedCluster& cluster, const SimulatedOperator& cl
       kAllReadyWithin);
 }
 
-// Makes a joining node miss uploads while it is a learner. Uploads are also sent to learners, so random
-// faults seldom have this effect. Once the learner has copied the existing files, only the leader can send to
-// it until it is promoted. It then lacks the chunks that were uploaded through the other nodes, and must
-// fetch them before it reports ready.
+// Makes a joining node miss uploads while it is a learner. Learners normally receive every upload, so they
+// rarely lack a chunk when they are promoted. Once the learner has copied the existing files, this function
+// blocks the messages to it from all nodes except the leader. At its promotion, the node then lacks the
+// chunks that were uploaded through those nodes, and must fetch them before it reports ready.
 void withhold_uploads_until_promotion(SimulatedCluster& cluster, const SimulatedNode& joiner) {
   const auto is_voter = [&joiner] {
     return joiner.is_running() && node::is_confirmed_voter(joiner.status());

@@ -1,9 +1,8 @@
 """Tests the file store with a mock S3 server. `./dev soak file_store` moves many files to a real one."""
 import hashlib
 import os
-import select
+import re
 import shutil
-import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
@@ -71,23 +70,18 @@ class FileStoreSuite(FileStoreTest):
     def test_waiting_for_a_move_names_each_obstacle_and_honours_the_timeout(self) -> None:
         self.start_with_files(2)
 
-        def wait_briefly() -> str:
-            return self.parley("--timeout", 1, "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(2), code=3)
+        def wait_until_waiting_prints(text: str) -> None:
+            arguments = ["--timeout", 1, "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(2)]
+            wait_until(lambda: re.search(f"^waiting: .*{text}", self.parley(*arguments, code=3), re.MULTILINE), f"--wait prints: {text}")
 
         # Node 2 has no settings for the store, but must still report the move that waits for it.
         self.ask_for("store", 1)
-        wait_until(lambda: "waits for node 2" in self.parley("cluster", "file-store", "--data", self.nodes.data_folder(2)), "node 2 reports the move")
-        self.assertIn("waits for node 2", wait_briefly())
+        wait_until(lambda: "waits for node 2" in self.parley("cluster", "file-store", "--data", self.nodes.data_folder(2), code=None),
+                   "node 2 reports the move")
+        wait_until_waiting_prints("waits for node 2")
 
         self.restart(2, *(flag.replace("bucket/chat", "bucket/typo") for flag in self.store_flags))
-        self.wait_for_status("this is not the cluster's store")
-        command = [BUILD / "parley", "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(1)]
-        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as waiting:
-            try:
-                self.assertTrue(select.select([waiting.stderr], [], [], TIMEOUT_S)[0], "the command prints the obstacle while it waits")
-                self.assertIn("this is not the cluster's store", waiting.stderr.readline())
-            finally:
-                waiting.kill()
+        wait_until_waiting_prints("this is not the cluster's store")
 
     def test_messages_go_on_while_the_store_is_down(self) -> None:
         self.start_with_files(1)
