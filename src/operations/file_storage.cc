@@ -304,22 +304,16 @@ std::string FileStorage::answer_member(const std::string& request) {
 }
 
 std::vector<health::Finding> FileStorage::findings() {
-  const auto diagnose = [this](const node::FileStorageRecord& record, const MemberReports& reports) {
-    return diagnose_file_store(record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
-  };
   const auto view = cluster_.read_view(node::ReadMode::stale);
-  if (!configured_ && (!view || view->record.phase == node::FilePhase::on_nodes)) {
-    if (!view) {
+  if (!view) {
+    if (!configured_) {
       return {};
     }
-    if (view->record.inherited_folders.empty()) {
-      // Other nodes may have the setting already, and the move then waits for this node.
-      const MemberReports reports = cluster_.ask_members({});
-      const bool is_move_requested = std::ranges::any_of(reports, [](const auto& member) {
-        return member.second && member.second->place == FilePlace::store;
-      });
-      return is_move_requested ? diagnose(view->record, reports) : std::vector<health::Finding>();
-    }
+    return {{health::kFileStoreSubject, health::Health::warning,
+             "this node cannot tell where files are kept: " + view.error().message, "ask another node"}};
+  }
+  const bool is_store_unused = !configured_ && view->record.phase == node::FilePhase::on_nodes;
+  if (is_store_unused && !view->record.inherited_folders.empty()) {
     if (access_.status().missing_blobs == 0) {
       return {};
     }
@@ -327,11 +321,16 @@ std::vector<health::Finding> FileStorage::findings() {
              "this node lacks files that may exist only in the original cluster's file store",
              "give all nodes the file-store and s3-* settings of the original cluster"}};
   }
-  if (!view) {
-    return {{health::kFileStoreSubject, health::Health::warning,
-             "this node cannot tell where files are kept: " + view.error().message, "ask another node"}};
+  // A node without the file-store setting asks the other members too. If one of them has the setting, the
+  // move to the store is waiting for this node, and the operator must see that here.
+  const MemberReports reports = cluster_.ask_members({});
+  const auto requests_store = [](const auto& member) {
+    return member.second && member.second->place == FilePlace::store;
+  };
+  if (is_store_unused && std::ranges::none_of(reports, requests_store)) {
+    return {};
   }
-  return diagnose(view->record, cluster_.ask_members({}));
+  return diagnose_file_store(view->record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
 }
 
 service::OperationsMetrics::FileStore FileStorage::metrics() const {
