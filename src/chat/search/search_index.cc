@@ -298,7 +298,7 @@ class SearchIndex::IndexFile {
     const auto is_behind = [&] {
       return progress_.events < end || (scope == Scope::everything && progress_.messages < end);
     };
-    // A missing term filter only slows down searches, so a step with Scope::changes_only does not build it.
+    // Searches are correct without term filters, only slower, so Scope::changes_only postpones building them.
     const auto lacks_filters = [&] { return scope == Scope::everything && shards_.lacks_filters(); };
     if (!is_behind() && !next_account_to_clear() && !lacks_filters()) {
       return Progress::complete;

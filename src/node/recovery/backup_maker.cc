@@ -50,9 +50,10 @@ backup::Status pack_backup(backup::Source& source, const std::function<backup::S
 
 }  // namespace
 
-// Pauses the deletion of blobs for as long as it exists. A backup must pause deletion before its read
-// barrier. Otherwise the leader could delete a file's objects in the store after the barrier has got its read
-// index, and a node that has not yet applied that deletion would copy a state that still refers to them.
+// While a DeletionPause exists, the deletion of blobs is paused. A backup must create one before it starts
+// its read barrier. Otherwise a user could delete a file just after the barrier, and the leader could remove
+// the file's objects from the file store. If this node had not applied that deletion yet, the backup would
+// list the file but could not read its contents.
 class BackupMaker::DeletionPause {
  public:
   explicit DeletionPause(BackupMaker& maker) : maker_(maker) { maker_.count_deletion_pauses(1); }

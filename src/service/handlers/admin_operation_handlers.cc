@@ -182,7 +182,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     } else if (error.reason == "NOT_A_MEMBER") {
       report_completed_removal();
     } else {
-      // The failure of the second attempt says nothing about the first attempt.
+      // The first attempt may still have removed the node, so the outcome is unknown.
       call_->fail(outcome_not_seen_error());
     }
   }
@@ -203,7 +203,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
   const CallPtr<Request, Response> call_;
   const node::AdminOperation operation_;
   const FillResponse fill_;
-  // Set if the operation needs the check that no files are lost.
+  // Set if the leader must first check that the other nodes have copies of the departing node's files.
   const std::optional<DepartingNode> departing_;
   const bool may_repeat_;  // Whether the operation is repeated if the leader's response is lost.
   bool is_repeating_ = false;

@@ -176,8 +176,8 @@ TEST_F(FilesTest, BackupPausesDeletionBeforeItsReadBarrierHasPassed) {
   auto is_fresh = sink->is_fresh();
   cluster_.node(1).back_up(sink);
   ASSERT_TRUE(wait_until([&] { return blobs.is_deletion_paused(); }));
-  // The barrier can pass only from now on. A backup that is not stale has therefore passed it after the
-  // pause.
+  // The backup's read barrier needs a majority, so it cannot succeed until node 2 starts. If the backup is
+  // not marked as stale, its barrier has therefore succeeded while deletion was already paused.
   cluster_.start(2);
   EXPECT_TRUE(is_fresh.get());
   EXPECT_FALSE(blobs.is_deletion_paused());
