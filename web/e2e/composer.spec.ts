@@ -1,5 +1,8 @@
 // Follows one writer through the composer: code, tables, emoji, room links, and mentions that reach nobody.
-import { RoomService } from '../src/gen/parley/v1/api_pb';
+import { setTimeout as delay } from 'node:timers/promises';
+import { fromBinary } from '@bufbuild/protobuf';
+
+import { GetAccountRequestSchema, RoomService } from '../src/gen/parley/v1/api_pb';
 import { audit } from './support/axe';
 import { expect, freshName, test } from './support/test';
 
@@ -107,4 +110,39 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
     await expect(links.first()).toHaveText(`#${other} room`);
     await expect(links.first()).toHaveAttribute('href', new RegExp(`^#/room/renamed-.*/${otherId}$`));
   });
+});
+
+test('a half-typed mention is not looked up while the members are still loading', async ({
+  open,
+  person,
+  consoles,
+}) => {
+  consoles.expectRefusal(404); // The web app looks up the unknown name that the test types, and gets 404.
+  const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
+  const name = freshName('team');
+  await ann.makeRoom(name, [ben]);
+  const chat = await open({ as: ben, serviceWorkers: 'block' });
+  const { page, composer } = chat;
+  await chat.room(name).click();
+  await expect(composer).toBeFocused();
+
+  // The members arrive later than the pause in typing after which the composer checks mentions.
+  await page.route('**/parley.v1.RoomService/ListMembers', async (route) => {
+    await delay(700);
+    await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.
+  });
+  const namesLookedUp: string[] = [];
+  page.on('request', (request) => {
+    const body = request.postDataBuffer();
+    if (body && request.url().endsWith('/GetAccount'))
+      namesLookedUp.push(fromBinary(GetAccountRequestSchema, body).name);
+  });
+  await composer.fill('@no-such-name hello @ann');
+
+  await expect(page.getByRole('option', { name: ann.name })).toBeVisible();
+  await expect(page.locator('.mention-warning')).toHaveText(
+    "Nobody is called @no-such-name, so that won't notify anyone.",
+  );
+  expect(namesLookedUp).toContain('no-such-name');
+  expect(namesLookedUp).not.toContain('ann');
 });

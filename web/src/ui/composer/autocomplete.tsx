@@ -39,7 +39,9 @@ export function useAutocomplete(
   const [at, setAt] = useState(0);
   const chosen = useVisibleOption(at);
   const word = typedWord(text.slice(0, cursor));
-  const suggestions = useSuggestions(room, conversationId, word);
+  const found = useSuggestions(room, conversationId, word);
+  const suggestions = found === 'loading' ? [] : found;
+  const mayBeHalfTyped = found === 'loading' || found.length > 0;
   const close = (): void => {
     setCursor(0);
   };
@@ -52,8 +54,8 @@ export function useAutocomplete(
   return {
     close,
     // The text that the composer checks for mentions that would reach nobody. It leaves out the word for
-    // which suggestions are open, so that a half-typed mention causes no warning.
-    settledText: word && suggestions.length > 0 ? removeBefore(text, cursor, word.typed.length) : text,
+    // which suggestions are open or still loading, so that a half-typed mention causes no warning.
+    settledText: word && mayBeHalfTyped ? removeBefore(text, cursor, word.typed.length) : text,
     typedAt: (position: number): void => {
       setCursor(position);
       setAt(0);

@@ -116,11 +116,12 @@ function useSlashCommands(conversationId: bigint | undefined): readonly SlashCom
   return conversationId && commands?.ok ? commands.value : [];
 }
 
+// Returns the suggestions for `word`, or 'loading' if it is a mention and the room's members have not arrived yet.
 export function useSuggestions(
   room: Room | undefined,
   conversationId: bigint | undefined,
   word: TypedWord | undefined,
-): Suggestion[] {
+): Suggestion[] | 'loading' {
   const { app } = useView();
   const { me, rooms } = useTeam();
   const members = useMembers(word?.sign === '@' ? room?.id : undefined);
@@ -130,7 +131,9 @@ export function useSuggestions(
   if (word.sign === '/') return suggestCommands(word.typed, commands);
   if (word.sign === ':') return suggestEmojis(word.typed, app.settings.skinTone.value);
   if (word.sign === '#') return suggestRooms(word.typed, app, openRooms?.ok ? openRooms.value : []);
-  if (!room || !members?.ok) return [];
+  if (!room) return [];
+  if (!members) return 'loading';
+  if (!members.ok) return [];
   return suggestPeople(
     word.typed,
     room,
