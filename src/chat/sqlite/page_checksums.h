@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -42,8 +43,10 @@ class PageChecksums {
   void set(std::size_t page, std::uint32_t checksum);
 
   std::mutex mutex_;
-  std::vector<std::uint32_t> checksums_;  // By page; zero if unknown; guarded by mutex_.
-  std::vector<bool> is_dirty_;            // By block; guarded by mutex_.
+  // By page; zero if unknown; guarded by mutex_. A vector would need up to three times the memory, because it
+  // moves to a larger buffer as the file grows, and the allocator keeps the old buffers.
+  std::deque<std::uint32_t> checksums_;
+  std::vector<bool> is_dirty_;  // By block; guarded by mutex_.
 };
 
 }  // namespace parley::chat
