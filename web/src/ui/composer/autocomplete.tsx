@@ -39,9 +39,8 @@ export function useAutocomplete(
   const [at, setAt] = useState(0);
   const chosen = useVisibleOption(at);
   const word = typedWord(text.slice(0, cursor));
-  const found = useSuggestions(room, conversationId, word);
-  const suggestions = found === 'loading' ? [] : found;
-  const mayBeHalfTyped = found === 'loading' || found.length > 0;
+  const { suggestions, isLoading } = useSuggestions(room, conversationId, word);
+  const mayBeHalfTyped = isLoading || suggestions.length > 0;
   const close = (): void => {
     setCursor(0);
   };

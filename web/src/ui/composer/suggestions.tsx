@@ -116,27 +116,27 @@ function useSlashCommands(conversationId: bigint | undefined): readonly SlashCom
   return conversationId && commands?.ok ? commands.value : [];
 }
 
-// Returns the suggestions for `word`, or 'loading' if it is a mention and the room's members have not arrived yet.
+// Returns the suggestions for `word`. `isLoading` is true while a mention waits for the room's members.
 export function useSuggestions(
   room: Room | undefined,
   conversationId: bigint | undefined,
   word: TypedWord | undefined,
-): Suggestion[] | 'loading' {
+): { readonly suggestions: Suggestion[]; readonly isLoading: boolean } {
   const { app } = useView();
   const { me, rooms } = useTeam();
   const members = useMembers(word?.sign === '@' ? room?.id : undefined);
   const openRooms = useQuery(() => (word?.sign === '#' ? rooms.browse() : undefined), [word?.sign === '#']);
   const commands = useSlashCommands(word?.sign === '/' ? conversationId : undefined);
-  if (!word) return [];
-  if (word.sign === '/') return suggestCommands(word.typed, commands);
-  if (word.sign === ':') return suggestEmojis(word.typed, app.settings.skinTone.value);
-  if (word.sign === '#') return suggestRooms(word.typed, app, openRooms?.ok ? openRooms.value : []);
-  if (!room) return [];
-  if (!members) return 'loading';
-  if (!members.ok) return [];
-  return suggestPeople(
-    word.typed,
-    room,
-    members.value.filter(({ id }) => id !== me),
-  );
+  const suggest = ({ sign, typed }: TypedWord): Suggestion[] => {
+    if (sign === '/') return suggestCommands(typed, commands);
+    if (sign === ':') return suggestEmojis(typed, app.settings.skinTone.value);
+    if (sign === '#') return suggestRooms(typed, app, openRooms?.ok ? openRooms.value : []);
+    if (!room || !members?.ok) return [];
+    const others = members.value.filter(({ id }) => id !== me);
+    return suggestPeople(typed, room, others);
+  };
+  return {
+    suggestions: word ? suggest(word) : [],
+    isLoading: word?.sign === '@' && room !== undefined && members === undefined,
+  };
 }
