@@ -95,25 +95,30 @@ node::Hello SimulatedNode::ProcessRun::hello(const base::ClusterId& cluster_id) 
 }
 
 void SimulatedNode::ProcessRun::schedule(Duration delay, Action action) {
-  context_.scheduler.after(
-      delay, [this, alive = std::weak_ptr(alive_), action = std::move(action)]() mutable {
-        if (alive.expired()) {
-          return;
-        }
-        if (is_frozen_) {
-          backlog_.push_back(std::move(action));
-          return;
-        }
-        action();
-        if (owner_.is_crashing() && !std::exchange(is_crash_scheduled_, true)) {
-          context_.scheduler.after(Duration(0), [&owner = owner_, alive = std::weak_ptr(alive_)] {
-            if (!alive.expired()) {
-              owner.crash(owner.pending_crash_->kind);
-              owner.restart_later();
-            }
-          });
-        }
-      });
+  context_.scheduler.after(delay,
+                           [this, alive = std::weak_ptr(alive_), action = std::move(action)]() mutable {
+                             if (alive.expired()) {
+                               return;
+                             }
+                             if (is_frozen_) {
+                               backlog_.push_back(std::move(action));
+                               return;
+                             }
+                             action();
+                             end_if_crashing();
+                           });
+}
+
+void SimulatedNode::ProcessRun::end_if_crashing() {
+  if (!owner_.is_crashing() || std::exchange(is_crash_scheduled_, true)) {
+    return;
+  }
+  context_.scheduler.after(Duration(0), [&owner = owner_, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) {
+      owner.crash(owner.pending_crash_->kind);
+      owner.restart_later();
+    }
+  });
 }
 
 void SimulatedNode::ProcessRun::freeze(Duration duration) {
@@ -135,6 +140,7 @@ void SimulatedNode::ProcessRun::thaw() {
   for (Action& action : std::exchange(backlog_, {})) {
     action();
   }
+  end_if_crashing();
 }
 
 // ---- The simulated core loop ----

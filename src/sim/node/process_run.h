@@ -70,6 +70,9 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   // Runs `action` after `delay`, unless this process has ended by then. A frozen process runs it when it
   // thaws.
   void schedule(Duration delay, Action action) override;
+  // If an injected crash has interrupted a disk operation, ends this process before any simulated time
+  // passes. Call it after running actions, so that a crashed process cannot go on to start another write.
+  void end_if_crashing();
   void post(node::CoreEvent event);
   void run_iteration();
   void write_log();
