@@ -126,7 +126,8 @@ test('a half-typed mention is not looked up while the members are still loading'
   await chat.room(name).click();
   await expect(composer).toBeFocused();
 
-  // The members arrive later than the pause in typing after which the composer checks mentions.
+  // The composer checks mentions 250 ms after the last keystroke. Delay the list of members beyond that time,
+  // so that the check is due before any suggestion can be shown.
   await page.route('**/parley.v1.RoomService/ListMembers', async (route) => {
     await delay(700);
     await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.

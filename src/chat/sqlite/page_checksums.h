@@ -43,8 +43,8 @@ class PageChecksums {
   void set(std::size_t page, std::uint32_t checksum);
 
   std::mutex mutex_;
-  // By page; zero if unknown; guarded by mutex_. A vector would need up to three times the memory, because it
-  // moves to a larger buffer as the file grows, and the allocator keeps the old buffers.
+  // Each page's checksum, or zero if it is unknown. Guarded by mutex_. A growing vector would need up to
+  // three times the memory of a deque, because the allocator keeps the vector's previous buffers.
   std::deque<std::uint32_t> checksums_;
   std::vector<bool> is_dirty_;  // By block; guarded by mutex_.
 };

@@ -116,7 +116,8 @@ function useSlashCommands(conversationId: bigint | undefined): readonly SlashCom
   return conversationId && commands?.ok ? commands.value : [];
 }
 
-// Returns the suggestions for `word`. `isLoading` is true while a mention waits for the room's members.
+// Returns the suggestions for `word`. `isLoading` is true if `word` starts with @ and the list of the room's
+// members has not been loaded yet.
 export function useSuggestions(
   room: Room | undefined,
   conversationId: bigint | undefined,
