@@ -12,7 +12,7 @@ set_source_files_properties(${parley_emoji_table} PROPERTIES SKIP_UNITY_BUILD_IN
 parley_library(parley_webhooks
   SOURCES
     incoming.cc outgoing.cc payload.cc signing_secret.cc
-    markdown/emphasis.cc markdown/escaping.cc markdown/line.cc markdown/writer.cc
+    markdown/code_spans.cc markdown/emphasis.cc markdown/escaping.cc markdown/line.cc markdown/writer.cc
     slack/attachments.cc slack/blocks.cc slack/emoji.cc slack/json_fields.cc slack/mrkdwn.cc slack/references.cc
     slack/rich_text.cc ${parley_emoji_table}
   DEPENDS parley_base parley_base64 parley_outbound PkgConfig::sodium PkgConfig::utf8proc nlohmann_json::nlohmann_json

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "webhooks/markdown/characters.h"
+#include "webhooks/markdown/code_spans.h"
 #include "webhooks/slack/emoji_table.h"
 
 namespace parley::webhooks {
@@ -40,27 +41,6 @@ std::size_t append_shortcode(std::string_view text, std::string& out) {
   return length;
 }
 
-std::size_t backtick_count(std::string_view text) {
-  return std::min(text.find_first_not_of('`'), text.size());
-}
-
-// Returns the length of the Markdown code that the backticks at the start of `text` open. A code span that is
-// not closed extends to the end of its line, and a code block to the end of the text.
-std::size_t markdown_code_length(std::string_view text) {
-  constexpr std::size_t kFenceBackticks = 3;
-  const std::size_t opener = backtick_count(text);
-  const bool is_block = opener >= kFenceBackticks;
-  std::size_t at = opener;
-  while (at < text.size() && (is_block || text[at] != '\n')) {
-    const std::size_t closer = backtick_count(text.substr(at));
-    at += std::max<std::size_t>(closer, 1);
-    if (is_block ? closer >= opener : closer == opener) {
-      break;
-    }
-  }
-  return at;
-}
-
 }  // namespace
 
 std::optional<std::string_view> find_emoji(std::string_view name) {
@@ -91,15 +71,7 @@ std::string replace_shortcodes(std::string_view text) {
 }
 
 std::string replace_shortcodes_in_markdown(std::string_view markdown) {
-  std::string replaced;
-  while (!markdown.empty()) {
-    const bool is_code = markdown.starts_with('`');
-    const std::string_view part =
-        markdown.substr(0, is_code ? markdown_code_length(markdown) : markdown.find('`'));
-    replaced += is_code ? std::string(part) : replace_shortcodes(part);
-    markdown.remove_prefix(part.size());
-  }
-  return replaced;
+  return convert_outside_code(markdown, replace_shortcodes);
 }
 
 }  // namespace parley::webhooks

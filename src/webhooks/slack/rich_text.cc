@@ -69,7 +69,9 @@ Span unstyled_span_of(const Json& element, const IdResolver& resolver) {
                            .url = text_member(element, "url"),
                            .fallback = text_member(element, "fallback")});
   }
-  return {.text = text_member(element, type == "color" ? "value" : "text")};
+  Span span{.text = text_member(element, type == "color" ? "value" : "text")};
+  // An element of an unknown type may have a URL but no text. Show that URL instead of nothing.
+  return span.text.empty() ? Span{.kind = SpanKind::link, .url = text_member(element, "url")} : span;
 }
 
 void write_rich_spans(const Conversion& conversion, const Json& section) {
