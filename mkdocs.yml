@@ -48,6 +48,7 @@ nav:
       - operate/rotate-ca.md
       - operate/data-folder.md
       - operate/capacity.md
+      - operate/import.md
       - operate/troubleshooting.md
       - operate/disaster-recovery.md
       - settings.md

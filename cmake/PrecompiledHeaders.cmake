@@ -25,6 +25,7 @@ set(parley_header_rules
   # options, or lack a library that their folder's header needs.
   "^proto:|:(peers_etcd_proto|parley_version|parley_.*_preload)$=none"
   ":(parley_launcher|parley_sim_disk|parley_lab_model_checker|wal_bench|raft_bench|bench_http2_client)$=standard"
+  ":parley_chat_text$=standard"
   ":(parley_cli_runner|parley_http_connection|parley_test_mutator|raft_example_test|lab_plant_.*|lab_unpatched_.*)$=test"
   ":parley_cli_cluster_test$=server_test"
   "^src/chat:|:chat_bench$=chat"

@@ -10,7 +10,7 @@ packages_build=(
   libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
-  libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev
+  libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev libzip-dev
   libstemmer-dev libmd4c-dev libabsl-dev tzdata libcurl4-openssl-dev libidn2-dev libpugixml-dev libqrencode-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
@@ -32,6 +32,7 @@ packages_old_releases=(libcli11-dev)
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
+packages_import=(time)
 packages_testssl=(testssl.sh=testssl)
 packages_manual=(debootstrap=debootstrap systemd-container=systemd-nspawn lintian=lintian)
 packages_containers=(

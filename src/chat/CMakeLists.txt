@@ -1,3 +1,8 @@
+# The rules for names are a library of their own, so that the importer can use them without linking the state machine.
+parley_library(parley_chat_text
+  SOURCES model/account_names.cc model/text_normalization.cc
+  DEPENDS parley_base PkgConfig::utf8proc)
+
 # SQLite, protobuf and libsodium are implementation details: no public header of this library includes them.
 parley_library(parley_chat
   SOURCES
@@ -12,9 +17,8 @@ parley_library(parley_chat
     apply/addressee_change.cc apply/sweep_tasks.cc apply/thread_followers.cc
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
-    model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
+    model/access_types.cc model/command_result.cc model/errors.cc model/glob.cc
     model/delivery_types.cc model/integration_types.cc model/request_validation.cc model/session_token.cc
-    model/text_normalization.cc
     query/message_selection.cc query/page_token.cc query/reader.cc query/reader_access_control.cc
     query/reader_accounts.cc query/reader_activity.cc query/reader_conversations.cc query/reader_event_replay.cc
     query/reader_files.cc query/reader_messages.cc query/reader_rooms.cc query/unread_counter.cc
@@ -34,7 +38,8 @@ parley_library(parley_chat
     tables/integrations/subscription_table.cc
     model/change_journal.cc query/encoded_message_cache.cc integrity/change_recorder.cc tables/lane_cache.cc
     commands/plain_send_codec.cc sqlite/wal_write_buffer.cc
-  DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
+  DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
+    PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)
 # Debian ships no pkg-config file for the Snowball stemmers, which search uses.

@@ -76,6 +76,7 @@ def seed_inputs() -> dict[str, list[bytes]]:
         + [b"a=1&payload=%7B%22text%22%3A%22a+%40b%22%2C%22link_names%22%3A1%7D", b"whsec_" + b"A" * 32],
         "mrkdwn": [b"*a _b_* ~c~ `d` ```e\n<http://f|g>```\n&gt; <https://h/(i)|[j]> <@U1|k> <#C1> @l https://m/?n=@o\n- [p](http://q)",
                    "<!here> <!subteam^S1|@a> <!date^1800000000^{date_long} {time}^https://b|c>\n>>> *会* <mailto:d@e>".encode()],
+        "export": [path.read_bytes() for path in sorted(ROOT.glob("tests/fuzz/exports/*"))],
         "lab_trace": [path.read_bytes() for path in sorted(ROOT.glob("src/lab/counterexamples/*.json"))]}
 
 

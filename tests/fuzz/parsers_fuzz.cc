@@ -37,6 +37,7 @@
 #include "gateway/rpc/request_decoder.h"
 #include "gateway/server/http2_connection.h"
 #include "gateway/web/download_headers.h"
+#include "importer_fuzz.h"
 #include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
 #include "operations/public_certificate/settings.h"
@@ -322,6 +323,7 @@ auto select_parser() {
       {"plain_text", fuzz_plain_text},
       {"webhook", fuzz_webhook},
       {"mrkdwn", fuzz_mrkdwn},
+      {"export", fuzz_export},
       {"http2", fuzz_http2},
       {"peer_wire", fuzz_peer_wire},
       {"lab_trace", fuzz_lab_trace}};

@@ -34,6 +34,7 @@ ALLOWED = {
     "web_push": {"base", "tls", "outbound"},
     "health": {"base", "http_client"},
     "webhooks": {"base", "outbound"},
+    "importer": {"base", "chat", "webhooks"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},
@@ -51,7 +52,10 @@ ALLOWED = {
         "outbound", "backup_repository", "operations", "web_push",
     },
     "load": {"base", "client", "tls", "http_client"},
-    "cli": {"base", "args", "backup", "client", "load", "tls", "http_client", "health", "outbound", "backup_repository"},
+    "cli": {
+        "base", "args", "backup", "client", "load", "tls", "http_client", "health", "outbound", "backup_repository",
+        "importer",
+    },
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"

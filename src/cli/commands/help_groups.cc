@@ -22,7 +22,7 @@ void group_commands(Command& program) {
        {"activity", "save", "saved", "favorite", "favorites", "notifications", "quiet-hours", "devices"}},
       {"Rooms and users", {"rooms", "join", "leave", "room", "group", "people", "users"}},
       {"Files", {"files", "get", "delete-file"}},
-      {"Administration", {"setup", "admin", "cluster"}},
+      {"Administration", {"setup", "admin", "cluster", "import"}},
       {"Demo and benchmarks", {"demo", "bench"}}};
   std::list<Command> ungrouped;
   ungrouped.swap(program.subcommands);

@@ -110,7 +110,8 @@ ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
     // With a login, `cluster status --data` also queries the other nodes.
     return has_data ? ProfileUse::optional : ProfileUse::required;
   }
-  const bool is_local = has_data || command.starts_with("parley cluster ") || command == "parley setup";
+  const bool is_local = has_data || command.starts_with("parley cluster ") || command == "parley setup" ||
+                        command == "parley import";
   return is_local ? ProfileUse::none : ProfileUse::required;
 }
 
@@ -209,6 +210,7 @@ ExitCode run(int argc, char** argv) {
   add_setup_command(program);
   add_admin_commands(program);
   add_cluster_commands(program);
+  add_import_command(program);
   add_open_command(program);
   add_bench_command(program);
   add_demo_command(program);

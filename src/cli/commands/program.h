@@ -27,6 +27,7 @@ void add_setup_command(Command& program);
 void add_admin_commands(Command& program);
 void add_cluster_commands(Command& program);
 void add_export_command(Command& program);
+void add_import_command(Command& program);
 void add_open_command(Command& program);
 void add_bench_command(Command& program);
 void add_demo_command(Command& program);

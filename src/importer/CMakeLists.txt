@@ -1,0 +1,13 @@
+parley_library(parley_importer
+  SOURCES
+    read_export.cc
+    archive/archive.cc archive/folder_archive.cc archive/json_records.cc archive/legacy_names.cc
+    archive/record_fields.cc archive/zip_archive.cc
+    history/directory.cc history/history.cc history/message_limits.cc history/message_spool.cc history/names.cc
+    history/text_splitting.cc
+    mattermost/mattermost_export.cc mattermost/mattermost_post.cc
+    model/report.cc
+    slack/slack_export.cc slack/slack_files.cc slack/slack_message.cc
+  DEPENDS parley_base fmt::fmt nlohmann_json::nlohmann_json)
+target_link_libraries(parley_importer PRIVATE
+  parley_chat_text parley_webhooks PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite::SQLite3)

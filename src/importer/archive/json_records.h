@@ -1,0 +1,25 @@
+// Reads a JSON file one *record* at a time, so that memory does not grow with the size of the file. A record
+// is an object at the top level of a JSON Lines file, or in the array of which the file consists.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+
+#include "importer/archive/archive.h"
+#include "importer/archive/record_fields.h"
+
+namespace parley::importer {
+
+// A Mattermost record holds a whole thread, so the limit is far above the size of a message.
+inline constexpr std::size_t kMaxRecordBytes = 32'000'000;
+inline constexpr std::size_t kMaxRecordDepth = 64;
+
+using RecordVisitor = std::function<Status(const Json& record)>;
+
+// Calls `visit` for each record of the file at `path`, which the archive must contain. Stops at the first
+// error, including one from `visit`, and returns that error with the path and the line number before it.
+[[nodiscard]] Status for_each_record(const Archive& archive, const std::string& path,
+                                     const RecordVisitor& visit);
+
+}  // namespace parley::importer

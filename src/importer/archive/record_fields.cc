@@ -1,0 +1,37 @@
+#include "importer/archive/record_fields.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace parley::importer {
+
+std::vector<std::string> strings_member(const Json& object, const char* name) {
+  std::vector<std::string> strings;
+  for (const Json& value : list_member(object, name)) {
+    if (value.is_string()) {
+      strings.push_back(value.get<std::string>());
+    }
+  }
+  return strings;
+}
+
+std::int64_t integer_member(const Json& object, const char* name) {
+  const std::string text = text_member(object, name);
+  // Tools that treat every number as a float write 12 as 12.0.
+  return parse_digits(text.ends_with(".0") ? text.substr(0, text.size() - 2) : text).value_or(0);
+}
+
+std::string first_of(std::initializer_list<std::string> texts) {
+  const auto* const found =
+      std::ranges::find_if(texts, [](const std::string& text) { return !text.empty(); });
+  return found == texts.end() ? "" : *found;
+}
+
+std::optional<std::int64_t> parse_digits(std::string_view text) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  const bool is_valid = error == std::errc() && end == text.end() && !text.starts_with('-');
+  return is_valid ? std::optional(number) : std::nullopt;
+}
+
+}  // namespace parley::importer

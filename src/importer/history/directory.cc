@@ -1,0 +1,156 @@
+#include "importer/history/directory.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/limits.h"
+#include "base/text/terminal_escaping.h"
+#include "chat/model/account_names.h"
+#include "chat/model/format_limits.h"
+
+namespace parley::importer {
+
+Directory::Directory(Report& report)
+    : report_(report),
+      account_names_(base::kMaxNameBytes, "user"),
+      room_names_(base::kMaxDisplayNameChars, "room") {
+  // A mention of an account with one of these names would look like a mention of the whole room.
+  account_names_.take("all");
+  account_names_.take("here");
+}
+
+PersonId Directory::add_person(Person person, Role role) {
+  if (const PersonId known = find_person(person.key); !known.is_none()) {
+    return known;
+  }
+  const std::string original = person.name.empty() ? person.key : person.name;
+  person.name = account_names_.take(to_account_characters(original));
+  if (person.name != chat::fold_name(original)) {
+    report_.add(Reason::account_renamed, fmt::format("{} -> {}", original, person.name));
+    person.display_name = person.display_name.empty() ? original : person.display_name;
+  }
+  person.display_name = fit_line(person.display_name, base::kMaxDisplayNameChars, person.name);
+  person.about = fit_line(person.about, base::kMaxLineChars, person.name);
+  if (role == Role::admin) {
+    report_.add(Reason::admin_demoted, person.name);
+  } else if (role != Role::member && !person.is_disabled) {
+    person.is_disabled = true;
+    report_.add(role == Role::guest ? Reason::guest_disabled : Reason::unlisted_person, person.name);
+  }
+  const PersonId id(static_cast<PersonId::rep>(people_.size() + 1));
+  people_by_key_.emplace(person.key, id);
+  people_.push_back(std::move(person));
+  return id;
+}
+
+PersonId Directory::find_or_add_person(const std::string& key) {
+  return add_person({.key = key, .name = key.empty() ? "unknown" : key}, Role::unlisted);
+}
+
+ConversationId Directory::add_room(Conversation room, std::string_view team) {
+  if (const ConversationId known = find_conversation(room.key); !known.is_none()) {
+    // An export that was merged from several can list a room as both public and private.
+    if (room.kind == ConversationKind::private_room) {
+      make_private(known);
+    }
+    return known;
+  }
+  const std::string original = room.name;
+  const bool needs_team = !team.empty() && room_names_.is_taken(original);
+  room.name = room_names_.take(needs_team ? fmt::format("{} ({})", original, team) : original);
+  if (room.name != original) {
+    report_.add(Reason::room_renamed, fmt::format("{} -> {}", original, room.name));
+  }
+  room.topic = fit_line(room.topic, base::kMaxLineChars, "#" + room.name);
+  return insert(std::move(room));
+}
+
+ConversationId Directory::find_or_add_conversation_of(const std::vector<std::string>& person_keys) {
+  // Parley has only one conversation for each set of people, so the set is the key.
+  const std::set<std::string> sorted_keys(person_keys.begin(), person_keys.end());
+  const std::string key = fmt::format("people:{}", fmt::join(sorted_keys, ","));
+  if (const ConversationId known = find_conversation(key); !known.is_none() || sorted_keys.empty()) {
+    return known;
+  }
+  std::set<PersonId> members;
+  for (const std::string& person_key : sorted_keys) {
+    members.insert(find_or_add_person(person_key));
+  }
+  if (members.size() <= 1 + chat::kMaxGroupPeers) {
+    const auto kind = members.size() <= 2 ? ConversationKind::direct : ConversationKind::group;
+    return insert({.key = key, .kind = kind, .members = std::move(members)});
+  }
+  const ConversationId room = insert(
+      {.key = key, .kind = ConversationKind::private_room, .name = room_names_.take(join_names(members))});
+  for (const PersonId person : members) {
+    add_member(room, person, /*is_owner=*/true);
+  }
+  report_.add(Reason::group_made_room, title(room));
+  return room;
+}
+
+void Directory::add_member(ConversationId room, PersonId member, bool is_owner) {
+  Conversation& conversation = conversations_.at(room.value() - 1);
+  if (conversation.members.contains(member)) {
+    return;
+  }
+  if (conversation.members.size() == base::kMaxRoomMembers ||
+      room_counts_[member] == base::kMaxRoomsPerAccount) {
+    report_.add(Reason::too_many_members, fmt::format("{} in {}", at(member).name, title(room)));
+    return;
+  }
+  ++room_counts_[member];
+  conversation.members.insert(member);
+  if (is_owner) {
+    conversation.owners.insert(member);
+  }
+}
+
+void Directory::make_private(ConversationId room) {
+  if (at(room).kind == ConversationKind::public_room) {
+    conversations_.at(room.value() - 1).kind = ConversationKind::private_room;
+    report_.add(Reason::room_made_private, title(room));
+  }
+}
+
+PersonId Directory::find_person(std::string_view key) const {
+  const auto found = people_by_key_.find(key);
+  return found == people_by_key_.end() ? PersonId() : found->second;
+}
+
+ConversationId Directory::find_conversation(std::string_view key) const {
+  const auto found = conversations_by_key_.find(key);
+  return found == conversations_by_key_.end() ? ConversationId() : found->second;
+}
+
+std::string Directory::title(ConversationId id) const {
+  const Conversation& conversation = at(id);
+  return conversation.name.empty() ? join_names(conversation.members) : "#" + conversation.name;
+}
+
+ConversationId Directory::insert(Conversation conversation) {
+  const ConversationId id(static_cast<ConversationId::rep>(conversations_.size() + 1));
+  conversations_by_key_.emplace(conversation.key, id);
+  conversations_.push_back(std::move(conversation));
+  return id;
+}
+
+std::string Directory::join_names(const std::set<PersonId>& people) const {
+  std::set<std::string_view> names;
+  for (const PersonId person : people) {
+    names.insert(at(person).name);
+  }
+  return fmt::to_string(fmt::join(names, " + "));
+}
+
+std::string Directory::fit_line(std::string_view text, std::size_t max_chars, std::string_view subject) {
+  std::string line = to_one_line(text);
+  if (base::utf8_prefix(line, max_chars).size() == line.size()) {
+    return line;
+  }
+  report_.add(Reason::description_shortened, subject);
+  return fmt::format("{}…", base::utf8_prefix(line, max_chars - 1));
+}
+
+}  // namespace parley::importer

@@ -1,0 +1,97 @@
+#include "importer/history/history.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/crc32c.h"
+#include "base/limits.h"
+#include "base/text/terminal_escaping.h"
+#include "importer/history/message_limits.h"
+
+namespace parley::importer {
+
+History::History(ProgressListener on_progress) : on_progress_(std::move(on_progress)) {}
+
+Result<std::string> History::add(Message message) {
+  if (message.files.empty() && base::is_blank(message.text)) {
+    report_.add(Reason::empty_message, directory_.title(message.conversation));
+    return message.key;
+  }
+  const auto is_new = store_unless_copy(message);
+  if (!is_new) {
+    return std::unexpected(is_new.error());
+  }
+  if (!*is_new) {
+    report_.add(Reason::repeated_message, directory_.title(message.conversation));
+    return message.key;
+  }
+  if (message.is_pinned) {
+    ++remaining_pins_[message.conversation];
+  }
+  ++added_messages_;
+  if (on_progress_) {
+    on_progress_(added_messages_);
+  }
+  return message.key;
+}
+
+Result<bool> History::store_unless_copy(Message& message) {
+  if (auto is_new = spool_.add(message); !is_new || *is_new) {
+    return is_new;
+  }
+  const auto earlier = spool_.get(message.conversation, message.key);
+  if (!earlier) {
+    return std::unexpected(earlier.error());
+  }
+  const auto content_of = [this](const Message& each) {
+    std::string content =
+        fmt::format("{}\n{}\n{}", directory_.at(each.author).key, each.thread_key, each.text);
+    for (const File& file : each.files) {
+      content += fmt::format("\n{} {}", file.name, file.size_bytes);
+    }
+    return content;
+  };
+  if (content_of(*earlier) == content_of(message)) {
+    return false;
+  }
+  message.key += fmt::format("#{:08x}", base::crc32c(content_of(message)));
+  return spool_.add(message);
+}
+
+Status History::take_messages(const MessageVisitor& visit) {
+  return spool_.for_each([&](Message message) -> Status {
+    const std::string title = directory_.title(message.conversation);
+    if (Status checked = detach_if_thread_is_missing(message); !checked) {
+      return checked;
+    }
+    if (message.is_pinned && remaining_pins_[message.conversation]-- > base::kMaxPins) {
+      message.is_pinned = false;
+      report_.add(Reason::too_many_pins, title);
+    }
+    for (Message& part : fit_to_limits(std::move(message), title, report_)) {
+      if (Status visited = visit(std::move(part)); !visited) {
+        return visited;
+      }
+    }
+    return {};
+  });
+}
+
+Status History::detach_if_thread_is_missing(Message& reply) {
+  if (reply.thread_key.empty()) {
+    return {};
+  }
+  const auto has_start = spool_.has_thread_start(reply);
+  if (!has_start) {
+    return std::unexpected(has_start.error());
+  }
+  if (!*has_start) {
+    reply.thread_key.clear();
+    reply.is_also_in_conversation = false;
+    report_.add(Reason::reply_without_thread, directory_.title(reply.conversation));
+  }
+  return {};
+}
+
+}  // namespace parley::importer

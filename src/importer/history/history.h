@@ -1,0 +1,50 @@
+// A History collects the contents of one export. The reader for the export's format adds people,
+// conversations and messages in any order. take_messages() then returns the messages in the order and the
+// form in which Parley can store them. Memory does not grow with the number of messages. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include "importer/history/directory.h"
+#include "importer/history/message_spool.h"
+#include "importer/model/report.h"
+
+namespace parley::importer {
+
+class History {
+ public:
+  // Receives the number of messages that have been added so far.
+  using ProgressListener = std::function<void(std::uint64_t messages)>;
+
+  explicit History(ProgressListener on_progress = {});
+
+  [[nodiscard]] Directory& directory() { return directory_; }
+  // The report is complete only after take_messages().
+  [[nodiscard]] Report& report() { return report_; }
+
+  // Skips the message if it is empty or a copy of one that was added before. If a different message has the
+  // same key, appends a checksum of the content to the key. Returns the key that replies must refer to.
+  [[nodiscard]] Result<std::string> add(Message message);
+
+  // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
+  // limits, and a reply always comes after the first message of its thread. Call this only once.
+  [[nodiscard]] Status take_messages(const MessageVisitor& visit);
+
+ private:
+  // Returns false if the message is a copy. May change the message's key.
+  [[nodiscard]] Result<bool> store_unless_copy(Message& message);
+  [[nodiscard]] Status detach_if_thread_is_missing(Message& reply);
+
+  ProgressListener on_progress_;
+  Report report_;
+  Directory directory_{report_};
+  MessageSpool spool_;
+  std::uint64_t added_messages_ = 0;
+  // For each conversation, the number of pinned messages that take_messages() has not visited yet. It is used
+  // to keep only the newest pins.
+  std::map<ConversationId, std::size_t> remaining_pins_;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,43 @@
+// The MessageSpool stores an export's messages on disk, and returns them sorted. Parley shows messages in the
+// order in which they were stored, but an export lists them in any order and may not fit into memory.
+//
+// The spool is a temporary SQLite database. SQLite unlinks its file at once, so no copy of the messages
+// remains even if the process is killed. Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "importer/model/result.h"
+#include "importer/model/types.h"
+
+namespace parley::importer {
+
+using MessageVisitor = std::function<Status(Message message)>;
+
+class MessageSpool {
+ public:
+  MessageSpool();
+  ~MessageSpool();
+
+  // Returns false, and stores nothing, if the conversation already has a message with the same key.
+  [[nodiscard]] Result<bool> add(const Message& message);
+  // The message must exist.
+  [[nodiscard]] Result<Message> get(ConversationId conversation, const std::string& key);
+  // Whether the reply's `thread_key` names a message that is neither a reply nor newer than `reply`.
+  [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
+  // Visits the messages by conversation, and then by time. Among messages with the same time, replies come
+  // last. `visit` may call has_thread_start().
+  [[nodiscard]] Status for_each(const MessageVisitor& visit);
+
+ private:
+  struct Database;
+  // Opens the database at the first call, runs `action`, and converts SQLite's exceptions to errors.
+  template <class Value>
+  Result<Value> with_database(const std::function<Result<Value>(Database&)>& action);
+
+  std::unique_ptr<Database> database_;
+};
+
+}  // namespace parley::importer

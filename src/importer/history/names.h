@@ -1,0 +1,42 @@
+// Converts names and descriptions from another chat to forms that Parley accepts. All input must be valid
+// UTF-8. The functions are thread-safe, and the class is not.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace parley::importer {
+
+// Replaces line breaks and other control characters with spaces, and trims the result.
+[[nodiscard]] std::string to_one_line(std::string_view text);
+
+// Removes accents, and replaces other characters that an account name cannot have with "-". The result may be
+// empty or too long.
+[[nodiscard]] std::string to_account_characters(std::string_view text);
+
+// Slack and Mattermost describe a channel with two texts, which this function combines into one topic.
+[[nodiscard]] std::string join_topic(const std::string& first, const std::string& second);
+
+// Returns a valid file name. A name that is too long keeps its end, and with it the extension.
+[[nodiscard]] std::string to_file_name(std::string_view text);
+
+// Hands out names that all differ, even when case and Unicode composition are ignored.
+class UniqueNames {
+ public:
+  // `fallback` is used in place of a name that has no visible characters.
+  UniqueNames(std::size_t max_chars, std::string fallback);
+
+  [[nodiscard]] bool is_taken(std::string_view name) const;
+  // Returns `wanted`, shortened if it is too long, and with a suffix such as "-2" if it is taken.
+  std::string take(std::string_view wanted);
+
+ private:
+  std::size_t max_chars_;
+  std::string fallback_;
+  // For the normalized form of each taken name, the last suffix that was tried for that name.
+  std::map<std::string, std::size_t> last_suffixes_;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,77 @@
+// A Report counts everything in an export that Parley changes or skips, by reason. Its size is bounded,
+// however large the export is. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace parley::importer {
+
+// Why an import changes or skips something. describe() returns the text that the operator sees.
+enum class Reason : std::uint8_t {
+  account_renamed,
+  room_renamed,
+  description_shortened,
+  unlisted_person,
+  guest_disabled,
+  admin_demoted,
+  room_made_private,
+  group_made_room,
+  message_split,
+  reply_without_thread,
+  reply_time_changed,
+  control_characters,
+  access_token_removed,
+  unknown_block,
+  external_file,
+  file_renamed,
+  system_message,
+  unknown_type,
+  unlisted_conversation,
+  missing_folder,
+  empty_message,
+  repeated_message,
+  link_preview,
+  missing_file,
+  file_too_large,
+  unknown_emoji,
+  anonymous_reaction,
+  too_many_reactions,
+  too_many_pins,
+  too_many_members,
+  unsupported,
+};
+
+enum class Effect : std::uint8_t { changed, skipped };
+
+struct ReasonDescription {
+  Effect effect = Effect::changed;
+  std::string_view code;  // Appears in JSON output, so it must not change.
+  std::string_view text;
+};
+
+[[nodiscard]] ReasonDescription describe(Reason reason);
+
+class Report {
+ public:
+  static constexpr std::size_t kMaxSubjects = 1'000;
+
+  struct Finding {
+    std::uint64_t count = 0;
+    // The count for each of the first kMaxSubjects subjects. Further subjects count only in `count`.
+    std::map<std::string, std::uint64_t> subjects;
+  };
+
+  // `subject` says what is affected, such as the name of a room or of an emoji. A count of zero is ignored.
+  void add(Reason reason, std::string_view subject, std::uint64_t count = 1);
+
+  [[nodiscard]] const std::map<Reason, Finding>& findings() const { return findings_; }
+
+ private:
+  std::map<Reason, Finding> findings_;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,71 @@
+// The contents of an export, in a form that does not depend on the chat that made the export.
+//
+// A *key* identifies a person, a conversation or a message in the source chat. A later export of the same
+// chat yields the same keys. An *id* is a position in the Directory, and is valid only for the export being
+// read.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/strong_id.h"
+
+namespace parley::importer {
+
+using PersonId = base::StrongId<struct PersonTag, std::uint32_t>;
+using ConversationId = base::StrongId<struct ConversationTag, std::uint32_t>;
+
+// The start of the year 10000. A message's time must be earlier, because the API cannot represent later
+// times.
+inline constexpr std::int64_t kEndOfUnixTime_s = 253'402'300'800;
+
+struct Person {
+  std::string key;
+  std::string name;  // The account name.
+  std::string display_name;
+  std::string about;
+  bool is_bot = false;
+  bool is_disabled = false;
+};
+
+enum class ConversationKind : std::uint8_t { public_room, private_room, group, direct };
+
+struct Conversation {
+  std::string key;
+  ConversationKind kind = ConversationKind::private_room;
+  std::string name;  // Empty for a group or a direct conversation.
+  std::string topic;
+  bool is_archived = false;
+  std::set<PersonId> members;
+  std::set<PersonId> owners;  // A subset of `members`.
+};
+
+struct File {
+  std::string name;
+  std::uint64_t size_bytes = 0;
+  // Either `archive_path` or `download_url` is set. The URL may contain an access token, so never print it or
+  // write it to the Raft log.
+  std::string archive_path;
+  std::string download_url;
+
+  bool operator==(const File&) const = default;
+};
+
+struct Message {
+  ConversationId conversation;
+  std::string key;  // Unique within the conversation.
+  PersonId author;
+  std::int64_t sent_at_unix_us = 0;
+  std::int64_t edited_at_unix_us = 0;  // Zero if the message was never edited.
+  std::string text;                    // In Parley's Markdown.
+  std::string thread_key;              // For a reply, the key of the thread's first message. Otherwise empty.
+  bool is_also_in_conversation = false;  // Whether a reply is also shown outside its thread.
+  bool is_pinned = false;
+  std::map<std::string, std::set<PersonId>> reactions;  // By emoji.
+  std::vector<File> files;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,21 @@
+// The entry points of this layer: they open an export, recognize its format, and read it into a History. The
+// calls block, and use no network.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "importer/archive/archive.h"
+#include "importer/history/history.h"
+
+namespace parley::importer {
+
+enum class Format : std::uint8_t { slack, mattermost };
+
+// `path` is a zip file, a folder, or the JSON Lines file of a Mattermost export.
+[[nodiscard]] Result<Archive> open_export(const std::string& path);
+
+// The export may be in any folder of the archive, but the archive must hold only one export.
+[[nodiscard]] Result<Format> read_export(const Archive& archive, History& history);
+
+}  // namespace parley::importer

@@ -1,0 +1,212 @@
+#include "importer/slack/slack_export.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "chat/model/account_names.h"
+#include "importer/archive/json_records.h"
+#include "importer/archive/legacy_names.h"
+#include "importer/slack/slack_message.h"
+#include "webhooks/slack/references.h"
+
+namespace parley::importer {
+namespace {
+
+struct ConversationList {
+  std::string_view file_name;
+  ConversationKind kind;
+};
+
+constexpr auto kUserLists = std::to_array<std::string_view>({"users.json", "org_users.json"});
+constexpr auto kConversationLists =
+    std::to_array<ConversationList>({{"channels.json", ConversationKind::public_room},
+                                     {"groups.json", ConversationKind::private_room},
+                                     {"mpims.json", ConversationKind::group},
+                                     {"dms.json", ConversationKind::direct}});
+
+bool is_day_file(std::string_view name) {
+  return std::ranges::equal(name, std::string_view("0000-00-00.json"), [](char actual, char pattern) {
+    return pattern == '0' ? actual >= '0' && actual <= '9' : actual == pattern;
+  });
+}
+
+Role slack_role_of(const Json& user) {
+  if (flag_member(user, "is_restricted") || flag_member(user, "is_ultra_restricted") ||
+      flag_member(user, "is_stranger")) {
+    return Role::guest;
+  }
+  return flag_member(user, "is_admin") || flag_member(user, "is_owner") ? Role::admin : Role::member;
+}
+
+class SlackExportReader {
+ public:
+  SlackExportReader(const Archive& archive, std::string root, History& history)
+      : archive_(archive), root_(std::move(root)), history_(history) {}
+
+  Status read() {
+    if (std::ranges::none_of(kUserLists, [this](std::string_view name) { return has_list(name); })) {
+      return std::unexpected(root_ + "users.json is missing, so this Slack export is incomplete");
+    }
+    if (std::ranges::none_of(kConversationLists,
+                             [this](const auto& list) { return has_list(list.file_name); })) {
+      return std::unexpected(root_ + "channels.json is missing, so this Slack export is incomplete");
+    }
+    if (Status done = read_users(); !done) {
+      return done;
+    }
+    for (const ConversationList& list : kConversationLists) {
+      const auto add = [&](const Json& channel) { return add_conversation(channel, list.kind); };
+      if (Status done = read_list(list.file_name, add); !done) {
+        return done;
+      }
+    }
+    for (const auto& [path, entry] : archive_.entries()) {
+      if (Status done = read_other_file(path); !done) {
+        return done;
+      }
+    }
+    return {};
+  }
+
+ private:
+  [[nodiscard]] bool has_list(std::string_view name) const {
+    return archive_.entries().contains(root_ + std::string(name));
+  }
+
+  [[nodiscard]] Status read_list(std::string_view name, const RecordVisitor& add) const {
+    if (!has_list(name)) {
+      return {};
+    }
+    return for_each_record(archive_, root_ + std::string(name), [&](const Json& record) {
+      return text_member(record, "id").empty() ? std::unexpected(R"(the entry has no "id")") : add(record);
+    });
+  }
+
+  // Adds the users with valid names first, so that "björn" cannot take the account name of a user "bjorn".
+  Status read_users() {
+    for (const bool wants_valid_names : {true, false}) {
+      for (const std::string_view list : kUserLists) {
+        Status done = read_list(list, [&](const Json& user) {
+          if (chat::is_valid_name(text_member(user, "name")) == wants_valid_names) {
+            add_user(user);
+          }
+          return Status();
+        });
+        if (!done) {
+          return done;
+        }
+      }
+    }
+    return {};
+  }
+
+  void add_user(const Json& user) {
+    const Json& profile = member(user, "profile");
+    history_.directory().add_person(
+        {.key = text_member(user, "id"),
+         .name = text_member(user, "name"),
+         .display_name = first_of({text_member(profile, "real_name"), text_member(user, "real_name"),
+                                   text_member(profile, "display_name")}),
+         .about = text_member(profile, "title"),
+         .is_bot = flag_member(user, "is_bot") || text_member(user, "id") == kSlackbotId,
+         .is_disabled = flag_member(user, "deleted")},
+        slack_role_of(user));
+    if (!text_member(profile, "image_original").empty()) {
+      history_.report().add(Reason::unsupported, "profile picture");
+    }
+  }
+
+  ConversationId add_room(const Json& channel, ConversationKind kind) {
+    Directory& directory = history_.directory();
+    const ConversationId room = directory.add_room(
+        {.key = text_member(channel, "id"),
+         .kind = flag_member(channel, "is_private") ? ConversationKind::private_room : kind,
+         .name = text_member(channel, "name"),
+         .topic = webhooks::decode_text(join_topic(text_member(member(channel, "topic"), "value"),
+                                                   text_member(member(channel, "purpose"), "value"))),
+         .is_archived = flag_member(channel, "is_archived")});
+    for (const std::string& user : strings_member(channel, "members")) {
+      directory.add_member(room, directory.find_or_add_person(user), user == text_member(channel, "creator"));
+    }
+    return room;
+  }
+
+  Status add_conversation(const Json& channel, ConversationKind kind) {
+    const bool is_room = (kind == ConversationKind::public_room || kind == ConversationKind::private_room) &&
+                         !flag_member(channel, "is_im") && !flag_member(channel, "is_mpim");
+    SlackChannel added{
+        .id = is_room ? add_room(channel, kind)
+                      : history_.directory().find_or_add_conversation_of(strings_member(channel, "members"))};
+    if (added.id.is_none()) {
+      return {};
+    }
+    for (const Json& pin : list_member(channel, "pins")) {
+      added.pinned_keys.insert(text_member(pin, "id"));
+    }
+    // The folder has the conversation's name, or its id if the conversation has no name.
+    const std::string name = first_of({text_member(channel, "name"), text_member(channel, "id")});
+    bool has_folder = false;
+    for (const std::string& unpacked_name : possible_unpacked_names(name)) {
+      const auto folder = normalize_path(unpacked_name);
+      if (!folder) {
+        return std::unexpected(folder.error());
+      }
+      has_folder = has_folder || archive_.find_starting_with(root_ + *folder + "/");
+      // Guessing the owner of a shared folder could put private messages into a public room.
+      if (channels_by_folder_.try_emplace(root_ + *folder + "/", added).first->second.id != added.id) {
+        return std::unexpected("two conversations are named " + name +
+                               ", so their messages cannot be told apart");
+      }
+    }
+    if (is_room && !has_folder) {
+      history_.report().add(Reason::missing_folder, history_.directory().title(added.id));
+    }
+    return {};
+  }
+
+  // Reads a file of messages. Reports any other file, unless it is a list or an attachment.
+  Status read_other_file(const std::string& path) {
+    if (!path.starts_with(root_)) {
+      history_.report().add(Reason::unsupported,
+                            "the file " + path + ", which is outside the export's folder");
+      return {};
+    }
+    const std::string_view relative = std::string_view(path).substr(root_.size());
+    if (is_slack_list(relative) || is_slack_attachment(relative)) {
+      return {};
+    }
+    if (!is_day_file(file_name_of(path))) {
+      history_.report().add(Reason::unsupported, "the file " + std::string(relative));
+      return {};
+    }
+    const auto channel = channels_by_folder_.find(folder_of(path));
+    const SlackFolders folders{archive_, root_, std::string(folder_of(path))};
+    return for_each_record(archive_, path, [&](const Json& record) {
+      if (channel == channels_by_folder_.end()) {
+        history_.report().add(Reason::unlisted_conversation, folder_of(relative));
+        return Status();
+      }
+      return add_slack_message(record, channel->second, folders, history_);
+    });
+  }
+
+  const Archive& archive_;
+  const std::string root_;
+  History& history_;
+  std::map<std::string, SlackChannel, std::less<>> channels_by_folder_;
+};
+
+}  // namespace
+
+bool is_slack_list(std::string_view file_name) {
+  return std::ranges::count(kUserLists, file_name) > 0 ||
+         std::ranges::count(kConversationLists, file_name, &ConversationList::file_name) > 0;
+}
+
+Status read_slack_export(const Archive& archive, const std::string& root, History& history) {
+  return SlackExportReader(archive, root, history).read();
+}
+
+}  // namespace parley::importer

@@ -1,0 +1,19 @@
+// Reads a Slack export. It has one JSON file that lists the users, one for each kind of conversation, and
+// for each conversation a folder with one file of messages per day.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "importer/archive/archive.h"
+#include "importer/history/history.h"
+
+namespace parley::importer {
+
+// Whether a file with this name is one of the lists in the top folder of a Slack export.
+[[nodiscard]] bool is_slack_list(std::string_view file_name);
+
+// `root` is the archive's folder that holds the lists.
+[[nodiscard]] Status read_slack_export(const Archive& archive, const std::string& root, History& history);
+
+}  // namespace parley::importer

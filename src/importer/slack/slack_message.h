@@ -1,0 +1,26 @@
+// Converts one message of a Slack export. Its key is its `ts`, a timestamp such as "1700000000.000200" that
+// Slack keeps unique within a conversation.
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "importer/history/history.h"
+#include "importer/slack/slack_files.h"
+
+namespace parley::importer {
+
+// Slack's built-in bot, which exports usually omit from the list of users.
+inline constexpr std::string_view kSlackbotId = "USLACKBOT";
+
+struct SlackChannel {
+  ConversationId id;
+  std::set<std::string> pinned_keys;
+};
+
+// Adds the message to the history, or records in the report why it is skipped.
+[[nodiscard]] Status add_slack_message(const Json& record, const SlackChannel& channel,
+                                       const SlackFolders& folders, History& history);
+
+}  // namespace parley::importer

@@ -1,0 +1,9 @@
+parley_test(importer_test
+  SOURCES history_test.cc json_records_test.cc mattermost_test.cc slack_test.cc
+  DEPENDS parley_importer)
+
+add_custom_target(import_suite)
+add_dependencies(import_suite parley)
+parley_register_test(import_suite LABELS process TIMEOUT 200
+  COMMAND ${CMAKE_COMMAND} -E env PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/operating
+    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/import_suite.py)
