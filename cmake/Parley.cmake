@@ -27,9 +27,10 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 endif()
 target_link_libraries(parley_options INTERFACE Threads::Threads)
 
-# Timeouts exist to catch hangs, so they are longer under a sanitizer, which slows the code down.
+# Timeouts exist only to catch hangs. A test's TIMEOUT is multiplied by this factor, which allows for a slow machine that
+# runs several stages of the tests at once. The factor is larger under a sanitizer, which slows the code down further.
 if(PARLEY_SANITIZER STREQUAL "")
-  set(parley_timeout_factor 1)
+  set(parley_timeout_factor 2)
 else()
   set(parley_timeout_factor 5)
 endif()
