@@ -242,15 +242,18 @@ void add_statements(const std::string& text, std::set<std::string>& statements) 
   }
 }
 
-// Returns the SQL statements of all files in src, with four exceptions: the schema, the search index (which
-// is not part of the state), the simulator (which reads whole states to compare them), and the lab (which has
-// a chat of its own).
+// Returns the SQL statements of all files in src, except for those of:
+// - the schema;
+// - the search index and the importer, whose databases are not part of the state;
+// - the simulator, which reads whole states to compare them;
+// - the lab, which has a chat of its own.
 std::set<std::string> statements_in_source() {
   std::set<std::string> statements;
   for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
     const std::string extension = file.path().extension();
     const bool is_included = file.path().filename() != "schema.cc" &&
                              !file.path().filename().string().starts_with("search_") &&
+                             !file.path().string().starts_with(PARLEY_SOURCES "/importer/") &&
                              !file.path().string().starts_with(PARLEY_SOURCES "/sim/") &&
                              !file.path().string().starts_with(PARLEY_SOURCES "/lab/");
     if ((extension == ".cc" || extension == ".h") && is_included) {

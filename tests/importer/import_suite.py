@@ -78,8 +78,8 @@ class ImportSuite(ProgramTest):
                 self.assertEqual(self.report(self.zipped(files)), clean)
                 self.assertEqual(self.report(self.unpacked(files)), clean)
         # Python sets the UTF-8 flag only for a non-ASCII name, so patching the name afterwards imitates Slack's zip files.
-        unflagged = self.zipped(renamed(SLACK, lambda name: name.replace("ü", "ue")))
-        self.assertEqual(self.report(self.edited(unflagged, lambda data: data.replace(b"kueche", "küche".encode()))), clean)
+        unflagged = self.zipped(renamed(SLACK, lambda name: name.replace("ü", "__")))
+        self.assertEqual(self.report(self.edited(unflagged, lambda data: data.replace(b"k__che", "küche".encode()))), clean)
 
     def test_every_form_of_a_mattermost_export_gives_the_same_report(self):
         clean = self.report(self.zipped(MATTERMOST))
