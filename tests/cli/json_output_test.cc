@@ -81,7 +81,7 @@ std::map<std::string, CommandCase> all_commands() {
       {"watch", {{"--count", "1"}, ""}},
       {"chat", {{"bob"}, "", true, false, false}},
       {"export", {{""}, "", false, false, false}},
-      {"import", {{"--dry-run", ""}, "", false, false, false}},  // import_suite.py checks the results.
+      {"import", {{"--dry-run", ""}, "", false, false, false}},  // import_suite.py checks its report.
       {"cluster", {{"status"}, ""}},
       {"open", {{"--print", "--http", "127.0.0.1:1"}, "", false, false, false}},
       {"setup",

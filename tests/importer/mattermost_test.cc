@@ -124,5 +124,15 @@ TEST_F(MattermostTest, NewerVersionIsAnError) {
               ::testing::HasSubstr("has version 2"));
 }
 
+TEST_F(MattermostTest, FileWithoutAPostIsReported) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "no file")")), "");
+  EXPECT_EQ(reported(Reason::unattached_file), Subjects({{"data/2024/plan.txt", 1}}));
+}
+
+TEST_F(MattermostTest, RepliesThatAreNotAListAreAnError) {
+  EXPECT_EQ(read_records(post(R"("create_at": 1, "message": "a", "replies": {"message": "b"})")),
+            R"(import.jsonl, line 7: "replies" must be a JSON array)");
+}
+
 }  // namespace
 }  // namespace parley::importer

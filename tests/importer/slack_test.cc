@@ -178,5 +178,40 @@ TEST_F(SlackTest, MessageWithAnImpossibleTimeIsAnError) {
             R"(general/2024-01-01.json, line 1: the message has no valid time in "ts")");
 }
 
+TEST_F(SlackTest, CopyOfAMessageAddsItsReactionsAndItsPin) {
+  ASSERT_EQ(read_day(R"(
+      {"user": "U1", "ts": "1", "text": "once", "reactions": [{"name": "tada", "users": ["U1"]}]},
+      {"user": "U1", "ts": "1", "text": "once", "reactions": [{"name": "tada", "users": ["U2"]}],
+       "pinned_to": ["C1"]},
+      {"user": "U1", "ts": "1", "text": "once"})"),
+            "");
+  ASSERT_EQ(transcript(), Texts({"ann: once"}));
+  EXPECT_EQ(messages_[0].reactions.at("🎉").size(), 2U);
+  EXPECT_TRUE(messages_[0].is_pinned);
+}
+
+TEST_F(SlackTest, FileWithoutAMessageIsReported) {
+  files_["__uploads/F1/a.txt"] = "attached";
+  files_["__uploads/F2/b.txt"] = "left over";
+  files_["general/attachments/F3-c.txt"] = "left over";
+  ASSERT_EQ(read_day(R"({"user": "U1", "ts": "1", "files": [{"id": "F1", "name": "a.txt"}]})"), "");
+  EXPECT_EQ(reported(Reason::unattached_file),
+            Subjects({{"__uploads/F2/b.txt", 1}, {"general/attachments/F3-c.txt", 1}}));
+}
+
+TEST_F(SlackTest, UnknownBlocksInAttachmentsAreReportedOnceForTheirMessage) {
+  ASSERT_EQ(read_day(R"(
+      {"user": "U1", "ts": "1", "attachments": [{"fallback": "a", "blocks": [{"type": "hologram"}]},
+                                                {"fallback": "b", "blocks": [{"type": "hologram"}]}]},
+      {"user": "U1", "ts": "2", "attachments": [{"fallback": "no blocks"}, {"blocks": [{"type": "section"}]}]})"),
+            "");
+  EXPECT_EQ(reported(Reason::unknown_block), Subjects({{"#general", 1}}));
+}
+
+TEST_F(SlackTest, FilesThatAreNotAListAreAnError) {
+  EXPECT_EQ(read_day(R"({"ts": "1", "text": "a", "attachments": null, "files": {"id": "F1"}})"),
+            R"(general/2024-01-01.json, line 1: "files" must be a JSON array)");
+}
+
 }  // namespace
 }  // namespace parley::importer

@@ -1,5 +1,7 @@
 #include "importer/archive/record_fields.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -13,6 +15,15 @@ std::vector<std::string> strings_member(const Json& object, const char* name) {
     }
   }
   return strings;
+}
+
+Status check_arrays(const Json& object, std::initializer_list<const char*> names) {
+  for (const char* const name : names) {
+    if (const Json& value = member(object, name); !value.is_null() && !value.is_array()) {
+      return std::unexpected(fmt::format(R"("{}" must be a JSON array)", name));
+    }
+  }
+  return {};
 }
 
 std::int64_t integer_member(const Json& object, const char* name) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "importer/model/result.h"
 #include "webhooks/slack/json_fields.h"
 
 namespace parley::importer {
@@ -21,6 +22,10 @@ using webhooks::text_member;
 
 // Returns the strings in the array `name`. A missing or null array counts as empty.
 [[nodiscard]] std::vector<std::string> strings_member(const Json& object, const char* name);
+
+// Fails if one of these members is present, but is neither an array nor null. list_member() treats such a
+// member as empty, so its content would otherwise be lost unnoticed.
+[[nodiscard]] Status check_arrays(const Json& object, std::initializer_list<const char*> names);
 
 // Returns a non-negative integer, which may also be written as a string. Returns zero for any other value.
 [[nodiscard]] std::int64_t integer_member(const Json& object, const char* name);

@@ -24,7 +24,11 @@ Result<std::string> History::add(Message message) {
   }
   if (!*is_new) {
     report_.add(Reason::repeated_message, directory_.title(message.conversation));
-    return message.key;
+    const Status merged = merge_into_original(message);
+    return merged ? Result<std::string>(message.key) : std::unexpected(merged.error());
+  }
+  for (const File& file : message.files) {
+    attached_paths_.insert(file.archive_path);
   }
   if (message.is_pinned) {
     ++remaining_pins_[message.conversation];
@@ -57,6 +61,29 @@ Result<bool> History::store_unless_copy(Message& message) {
   }
   message.key += fmt::format("#{:08x}", base::crc32c(content_of(message)));
   return spool_.add(message);
+}
+
+// An export that combines several exports can contain a message twice, with different reactions or pins. This
+// keeps those of both copies.
+Status History::merge_into_original(const Message& copy) {
+  auto original = spool_.get(copy.conversation, copy.key);
+  if (!original) {
+    return std::unexpected(original.error());
+  }
+  for (const auto& [emoji, people] : copy.reactions) {
+    original->reactions[emoji].insert(people.begin(), people.end());
+  }
+  if (copy.is_pinned && !original->is_pinned) {
+    original->is_pinned = true;
+    ++remaining_pins_[copy.conversation];
+  }
+  return spool_.update_pin_and_reactions(*original);
+}
+
+void History::report_if_unattached(const std::string& archive_path, std::string_view shown_path) {
+  if (!attached_paths_.contains(archive_path)) {
+    report_.add(Reason::unattached_file, shown_path);
+  }
 }
 
 Status History::take_messages(const MessageVisitor& visit) {

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
+#include <string>
 
 #include "importer/history/directory.h"
 #include "importer/history/message_spool.h"
@@ -24,9 +26,15 @@ class History {
   // The report is complete only after take_messages().
   [[nodiscard]] Report& report() { return report_; }
 
-  // Skips the message if it is empty or a copy of one that was added before. If a different message has the
-  // same key, appends a checksum of the content to the key. Returns the key that replies must refer to.
+  // Adds a message, and returns the key that replies must refer to. There are three special cases:
+  // - An empty message is skipped.
+  // - A copy of an earlier message only adds its reactions and its pin to that message.
+  // - If a different message has the same key, the new key gets a checksum of the content as a suffix.
   [[nodiscard]] Result<std::string> add(Message message);
+
+  // Reports the file at `archive_path` as skipped, unless it is attached to a message. Call this after all
+  // messages have been added.
+  void report_if_unattached(const std::string& archive_path, std::string_view shown_path);
 
   // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
   // limits, and a reply always comes after the first message of its thread. Call this only once.
@@ -35,6 +43,7 @@ class History {
  private:
   // Returns false if the message is a copy. May change the message's key.
   [[nodiscard]] Result<bool> store_unless_copy(Message& message);
+  [[nodiscard]] Status merge_into_original(const Message& copy);
   [[nodiscard]] Status detach_if_thread_is_missing(Message& reply);
 
   ProgressListener on_progress_;
@@ -42,6 +51,7 @@ class History {
   Directory directory_{report_};
   MessageSpool spool_;
   std::uint64_t added_messages_ = 0;
+  std::set<std::string> attached_paths_;
   // For each conversation, the number of pinned messages that take_messages() has not visited yet. It is used
   // to keep only the newest pins.
   std::map<ConversationId, std::size_t> remaining_pins_;

@@ -70,6 +70,8 @@ struct MessageSpool::Database {
   SQLite::Statement insert{connection,
                            "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
   SQLite::Statement find{connection, "SELECT * FROM message WHERE conversation = ? AND key = ?"};
+  SQLite::Statement update{
+      connection, "UPDATE message SET is_pinned = ?, reactions_json = ? WHERE conversation = ? AND key = ?"};
   SQLite::Statement find_thread_start{connection,
                                       "SELECT 1 FROM message WHERE conversation = ? AND key = ? AND "
                                       "sent_at_unix_us <= ? AND thread_key = ''"};
@@ -109,6 +111,16 @@ Result<Message> MessageSpool::get(ConversationId conversation, const std::string
     SQLite::bind(database.find, conversation.value(), key);
     database.find.executeStep();
     return message_in(database.find);
+  });
+}
+
+Status MessageSpool::update_pin_and_reactions(const Message& message) {
+  return with_database<void>([&](Database& database) {
+    database.update.reset();
+    SQLite::bind(database.update, int{message.is_pinned}, encode_collection(message.reactions),
+                 message.conversation.value(), message.key);
+    database.update.exec();
+    return Status();
   });
 }
 

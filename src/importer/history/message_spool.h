@@ -25,6 +25,7 @@ class MessageSpool {
   [[nodiscard]] Result<bool> add(const Message& message);
   // The message must exist.
   [[nodiscard]] Result<Message> get(ConversationId conversation, const std::string& key);
+  [[nodiscard]] Status update_pin_and_reactions(const Message& message);
   // Whether the reply's `thread_key` names a message that is neither a reply nor newer than `reply`.
   [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
   // Visits the messages by conversation, and then by time. Among messages with the same time, replies come

@@ -143,6 +143,9 @@ Result<AddedPost> add_post(const Json& post, const AddedPost& thread, const Post
         fmt::format(R"("create_at" must be a time in milliseconds since 1970, but is "{:.40}")",
                     text_member(post, "create_at")));
   }
+  if (const Status checked = check_arrays(post, {"attachments", "reactions", "replies"}); !checked) {
+    return std::unexpected(checked.error());
+  }
   // An export has no ids for posts, so a post's key consists of its time and its author, which no edit
   // changes.
   const std::string user = text_member(post, "user");

@@ -36,6 +36,7 @@ enum class Reason : std::uint8_t {
   repeated_message,
   link_preview,
   missing_file,
+  unattached_file,
   file_too_large,
   unknown_emoji,
   anonymous_reaction,

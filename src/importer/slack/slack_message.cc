@@ -100,11 +100,10 @@ std::string slack_text_of(const Json& record, ConversationId conversation, Histo
   if (has_control_characters(text)) {
     history.report().add(Reason::control_characters, title);
   }
+  bool has_unknown_block = false;
   // If a message has blocks, Slack shows them instead of its `text`.
   if (!webhooks::write_blocks(conversion, list_member(record, "blocks"))) {
-    if (writer.content_count() > 0) {
-      history.report().add(Reason::unknown_block, title);
-    }
+    has_unknown_block = writer.content_count() > 0;
     conversion.add_mrkdwn(text, flag_member(record, "mrkdwn", true),
                           {.is_italic = text_member(record, "subtype") == "me_message"});
     writer.end_paragraph();
@@ -112,9 +111,12 @@ std::string slack_text_of(const Json& record, ConversationId conversation, Histo
   for (const Json& attachment : list_member(record, "attachments")) {
     if (is_link_preview(attachment) && !text.empty()) {
       history.report().add(Reason::link_preview, title);
-    } else {
-      webhooks::write_attachment(conversion, attachment);
+    } else if (!webhooks::write_attachment(conversion, attachment)) {
+      has_unknown_block = true;
     }
+  }
+  if (has_unknown_block) {
+    history.report().add(Reason::unknown_block, title);
   }
   if (writer.content_count() == 0 && text_member(record, "subtype") == "huddle_thread") {
     writer.add_literal("(A huddle took place.)");
@@ -182,6 +184,9 @@ Status add_slack_message(const Json& record, const SlackChannel& channel, const 
   const auto sent_at_unix_us = parse_slack_time(key);
   if (!sent_at_unix_us) {
     return std::unexpected(R"(the message has no valid time in "ts")");
+  }
+  if (Status checked = check_arrays(record, {"attachments", "blocks", "files", "reactions"}); !checked) {
+    return checked;
   }
   const std::string thread_key = text_member(record, "thread_ts");
   const bool is_reply = !thread_key.empty() && thread_key != key;

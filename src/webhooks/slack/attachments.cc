@@ -112,7 +112,7 @@ void write_attachment_links(const Conversion& conversion, const Json& attachment
 
 }  // namespace
 
-void write_attachment(const Conversion& conversion, const Json& attachment) {
+bool write_attachment(const Conversion& conversion, const Json& attachment) {
   MarkdownWriter& writer = conversion.writer;
   write_part(conversion, attachment, "pretext");
   writer.set_lead(color_marker(base::trimmed(text_member(attachment, "color"))));
@@ -128,8 +128,10 @@ void write_attachment(const Conversion& conversion, const Json& attachment) {
     write_field(conversion, field, are_fields_formatted);
   }
   const auto blocks = list_member(attachment, "blocks");
+  const std::size_t count_before_blocks = writer.content_count();
   const bool is_complete =
       blocks.empty() ? writer.content_count() > count_before : write_blocks(conversion, blocks);
+  const bool has_unknown_block = !is_complete && writer.content_count() > count_before_blocks;
   // The fallback summarizes the other parts, so write it only if they were empty or could not all be
   // converted. Skip it if it merely repeats the pretext.
   if (!is_complete && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
@@ -140,6 +142,7 @@ void write_attachment(const Conversion& conversion, const Json& attachment) {
   conversion.add_mrkdwn(base::trimmed(text_member(attachment, "footer")), true, {.is_italic = true});
   writer.set_lead("");
   writer.end_paragraph();
+  return !has_unknown_block;
 }
 
 }  // namespace parley::webhooks

@@ -7,6 +7,7 @@
 namespace parley::webhooks {
 
 // Writes the attachment as one paragraph. A colored circle stands in for the bar that Slack draws beside it.
-void write_attachment(const Conversion& conversion, const Json& attachment);
+// Returns false if the attachment has blocks that could not be converted.
+bool write_attachment(const Conversion& conversion, const Json& attachment);
 
 }  // namespace parley::webhooks
