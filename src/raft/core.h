@@ -257,6 +257,9 @@ class Core {
   [[nodiscard]] const CompactionPoint& compaction() const;
   // Returns the configuration in effect at `index`. Use it to fill CompactionPoint::configuration.
   [[nodiscard]] const Configuration& configuration_at(Index index) const;
+  // Returns true if a committed entry removed `member`, and no later entry has added it again. This does not
+  // find removals that have been compacted; Configuration::removed can list those.
+  [[nodiscard]] bool log_has_removal_of(const Member& member) const;
   // Returns the term of the entry at `index`, or nullopt if the entry is compacted or beyond the end of the
   // log.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;

@@ -164,6 +164,13 @@ bool Membership::may_vote(const Member& member, Index commit) const {
          });
 }
 
+bool Membership::has_removal_of(const Member& member, Index commit) const {
+  if (is_member(as_of(commit), member) || is_member(current(), member)) return false;
+  return is_member(base_, member) || std::ranges::any_of(in_log_, [&](const ConfigurationAt& at) {
+           return at.index <= commit && is_member(at.configuration, member);
+         });
+}
+
 void Membership::append(Index index, Configuration configuration) {
   base::ensure(in_log_.empty() || in_log_.back().index < index, "configurations must be in log order");
   in_log_.push_back({.index = index, .configuration = std::move(configuration)});

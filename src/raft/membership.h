@@ -65,6 +65,9 @@ class Membership {
   // Returns true if `member` is a voter in the configuration at index `commit` or in any later one. Any of
   // these configurations can still end up in effect, because uncommitted entries may be truncated.
   [[nodiscard]] bool may_vote(const Member& member, Index commit) const;
+  // Returns true if an entry in the log, at or before index `commit`, removed `member`, and no later entry
+  // has added it again.
+  [[nodiscard]] bool has_removal_of(const Member& member, Index commit) const;
 
   void append(Index index, Configuration configuration);
   // Discards the configurations at `index` and later, because those entries are being overwritten.

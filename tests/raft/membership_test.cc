@@ -97,6 +97,20 @@ TEST(Membership, VoterMayVoteUntilItsRemovalIsCommitted) {
   EXPECT_FALSE(membership.may_vote(member(3), Index(3)));
 }
 
+TEST(Membership, RemovalCountsFromItsCommitUntilTheMemberIsAddedAgain) {
+  Membership membership({.voters = members({1, 2})}, {});
+  membership.append(Index(3), {.voters = members({1})});
+  membership.append(Index(5), {.voters = members({1}), .learners = members({3})});
+  membership.append(Index(9), {.voters = members({1})});
+  EXPECT_TRUE(membership.has_removal_of(member(2), Index(3)));
+  EXPECT_FALSE(membership.has_removal_of(member(3), Index(3)));
+  EXPECT_FALSE(membership.has_removal_of(member(3), Index(8)));
+  EXPECT_TRUE(membership.has_removal_of(member(3), Index(9)));
+  EXPECT_FALSE(membership.has_removal_of(member(4), Index(9)));
+  membership.append(Index(10), {.voters = members({1}), .learners = members({3})});
+  EXPECT_FALSE(membership.has_removal_of(member(3), Index(9)));
+}
+
 TEST(Membership, CompactionKeepsConfigurationAtCompactionPoint) {
   Membership membership({}, {});
   membership.append(Index(1), {.voters = members({1})});

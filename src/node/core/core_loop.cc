@@ -369,6 +369,7 @@ void CoreLoop::tick() {
   if (const auto leader = log_.timed_out_leader()) {
     log_.on_connection_lost(*leader, membership_manager_.candidacies(), now_);
   }
+  membership_manager_.set_state_format(progress_.format.load(std::memory_order_relaxed));
   membership_manager_.tick(now_);
   rollback_detector_.tick(now_);
   removal_.report_log_rollback(now_);

@@ -92,6 +92,12 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
+// A configuration does not always list its removed members (see all_support_removed_list()). When this node
+// restarts, `former_members_` loses the unlisted ones, so the log is searched too.
+bool MembershipManager::is_former_member(const raft::Member& member) const {
+  return former_members_.contains(member) || log_.core().log_has_removal_of(member);
+}
+
 // Returns true if the Hello is from a former member and must be ignored, because peers can still forward the
 // Hello of an incarnation that no longer runs.
 //
@@ -101,9 +107,8 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
 // - Its id is still in the configuration.
 // - Its log is empty, so it has no data that could be wrong.
 bool MembershipManager::is_barred(const Hello& hello, HelloSource source) const {
-  return former_members_.contains(hello.self) &&
-         (source == HelloSource::forwarded || hello.has_cluster_id() ||
-          !has_member_with_id(log_.core().configuration(), hello.self.id));
+  return is_former_member(hello.self) && (source == HelloSource::forwarded || hello.has_cluster_id() ||
+                                          !has_member_with_id(log_.core().configuration(), hello.self.id));
 }
 
 void MembershipManager::on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now) {
@@ -243,7 +248,7 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
            core.term_at(message.commit_index) != message.term)) {
         return MembershipNews::unchanged;
       }
-      if (message.kind == RemovalMessage::Kind::never_a_member && !former_members_.contains(from)) {
+      if (message.kind == RemovalMessage::Kind::never_a_member && !is_former_member(from)) {
         if (const auto added = policy_.take_in(core, from); added && *added) {
           execute(**added);
         }
@@ -355,10 +360,11 @@ void MembershipManager::check_own_eligibility() {
   }
 }
 
-// Returns true if every member's release can read the list of removed members in a configuration. A compacted
-// log proves this, because compaction starts only after all members have been upgraded.
+// Returns true if every member's release can read the list of removed members in a configuration. Only
+// release 0.1.1 cannot. A compacted log or a state format after the first rules out that release, which
+// supports neither. Otherwise every member must have sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
-  return log_.core().compaction().index > raft::Index(1) ||
+  return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::first ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
            return member == log_.core().config().self || supports_current_protocol(member.id);
          });

@@ -16,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "chat/model/types.h"
 #include "node/log/raft_log.h"
 #include "node/peer/peer_message.h"
 #include "node/requests/pending_requests.h"
@@ -54,6 +55,9 @@ class MembershipManager {
                                                   SteadyTime now);
   // Records whether a node, which may be this one, has enough free space and a usable state.
   void set_healthy(base::NodeId id, bool is_healthy) { candidacies_[id].is_sound = is_healthy; }
+  // Records the format of this node's state. Any format after the first proves that all members can read the
+  // list of removed members.
+  void set_state_format(chat::StateFormat format) { state_format_ = format; }
   // Forgets the peers' health, because reports from an earlier term may be out of date.
   void on_became_leader();
   // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, this shows that it
@@ -103,6 +107,7 @@ class MembershipManager {
 
   void log_configuration_change();
   void process_join_requests(SteadyTime now);
+  [[nodiscard]] bool is_former_member(const raft::Member& member) const;
   [[nodiscard]] bool is_barred(const Hello& hello, HelloSource source) const;
   void track_former_members(SteadyTime now);
   void query_non_members(SteadyTime now);
@@ -124,6 +129,7 @@ class MembershipManager {
   Send send_;
   raft::MembershipPolicy policy_;
   raft::Candidacies candidacies_;
+  chat::StateFormat state_format_ = chat::StateFormat::first;
   std::map<base::NodeId, Hello> last_hellos_;  // The last Hello of each node, including non-members.
   std::map<base::NodeId, TrackedNode> joiners_;
   std::map<base::NodeId, TrackedNode> non_members_;

@@ -370,6 +370,9 @@ const Configuration& Core::configuration() const { return state_->configuration(
 const Config& Core::config() const { return state_->config; }
 const CompactionPoint& Core::compaction() const { return state_->log.compaction(); }
 const Configuration& Core::configuration_at(Index index) const { return state_->membership.as_of(index); }
+bool Core::log_has_removal_of(const Member& member) const {
+  return state_->membership.has_removal_of(member, commit_index());
+}
 std::optional<Term> Core::term_at(Index index) const { return state_->log.term_at(index); }
 
 }  // namespace parley::raft

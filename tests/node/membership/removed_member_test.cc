@@ -1,0 +1,95 @@
+// Tests that a removed node cannot rejoin (rule 12), even if another member was offline during the removal
+// and the leader has restarted since. Node 1 is the only voter. Nodes 2 and 3 are learners, and both are
+// offline.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "node/membership/membership_manager.h"
+#include "raft/membership.h"
+#include "tests/raft/testing.h"
+
+namespace parley::node::testing {
+namespace {
+
+class RemovedMemberTest : public ::testing::Test, private RaftPorts {
+ protected:
+  RemovedMemberTest() {
+    log_.bootstrap({.configuration = {.voters = raft::testing::members({1})},
+                    .cluster_id = {},
+                    .state_seed = std::string(32, 's')});
+    restart_manager();
+    EXPECT_TRUE(is_added_on_request(2));
+    EXPECT_TRUE(is_added_on_request(3));
+    restart_manager();
+  }
+
+  // Replaces the manager with one that has received no Hellos, and that knows only what the log contains.
+  void restart_manager() {
+    manager_ = std::make_unique<MembershipManager>(
+        log_, [](base::NodeId, const PeerMessage&) { return true; }, 0, raft::MembershipPolicyLimits{});
+    run_for_one_second();
+  }
+
+  void remove(std::uint32_t id) {
+    manager_->submit({.operation = RemoveNode{.id = base::NodeId(id)},
+                      .deadline = now_ + std::chrono::seconds(1),
+                      .done = [](const AdminOutcome&) {}},
+                     now_);
+    run_for_one_second();
+    ASSERT_FALSE(raft::is_member(log_.core().configuration(), raft::testing::member(id)));
+  }
+
+  // Delivers a forwarded request to join, and returns whether the node is a member afterwards.
+  bool is_added_on_request(std::uint32_t id) {
+    manager_->on_hello({.self = raft::testing::member(id), .peer_protocol = kPeerProtocol}, false,
+                       HelloSource::forwarded, now_);
+    run_for_one_second();
+    return raft::is_member(log_.core().configuration(), raft::testing::member(id));
+  }
+
+  static constexpr std::chrono::milliseconds kTick{20};
+  RaftLog log_{raft::Core({.self = raft::testing::member(1), .seed = 1}, {}, {}), kTick, *this};
+  std::unique_ptr<MembershipManager> manager_;
+
+ private:
+  void send(raft::Message /*message*/) override {}
+  bool fetch(raft::FetchRequest& /*request*/) override { return true; }
+  bool store(raft::StorageBatch& batch) override {
+    last_batch_ = batch.number;
+    return true;
+  }
+
+  void run_for_one_second() {
+    for (const SteadyTime end = now_ + std::chrono::seconds(1); now_ < end; now_ += kTick) {
+      static_cast<void>(log_.take_output(now_));
+      log_.on_persisted(last_batch_);
+      log_.tick();
+      manager_->tick(now_);
+    }
+  }
+
+  SteadyTime now_{std::chrono::hours(1)};
+  std::uint64_t last_batch_ = 0;
+};
+
+TEST_F(RemovedMemberTest, RestartedLeaderFindsAnUnlistedRemovalInItsLog) {
+  remove(3);
+  ASSERT_THAT(log_.core().configuration().removed, ::testing::IsEmpty())
+      << "node 2 may run a release that cannot read the list";
+  restart_manager();
+  EXPECT_FALSE(is_added_on_request(3));
+  EXPECT_TRUE(is_added_on_request(4));
+}
+
+// Unlike the entry that removes the node, the list of removed members survives the compaction of the log.
+TEST_F(RemovedMemberTest, RemovalIsListedIfTheStateFormatRulesOutTheOldestRelease) {
+  manager_->set_state_format(chat::StateFormat::teams);
+  remove(3);
+  EXPECT_EQ(log_.core().configuration().removed, raft::testing::members({3}));
+}
+
+}  // namespace
+}  // namespace parley::node::testing
