@@ -338,6 +338,17 @@ TEST(Durability, ReportsAForeignFileAsDamaged) {
   EXPECT_FALSE(Reader::open({.path = harness.path() + ".nothing"}).has_value());
 }
 
+// A node replaces a state file that is reported as damaged. After a generic error, it only retries the file.
+TEST(Durability, ReportsAMissingStateRowAsDamage) {
+  ChatHarness harness;
+  const StateOptions options{.path = harness.path() + ".without-row"};
+  ASSERT_TRUE(StateMachine::open(options).has_value());
+  SQLite::Database(options.path, SQLite::OPEN_READWRITE).exec("DELETE FROM state");
+  const auto opened = StateMachine::open(options);
+  ASSERT_FALSE(opened.has_value());
+  EXPECT_TRUE(opened.error().is_damaged) << opened.error().what;
+}
+
 TEST(Durability, UndecodableCommandStopsApplyingInsteadOfBeingSkipped) {
   ChatHarness harness;
   const auto applied = harness.machine().apply(Position(2), {}, "\xff\xff");

@@ -6,8 +6,14 @@
 namespace parley::chat {
 
 void require_not_diverged(SQLite::Database& db) {
-  if (has_hash_columns(db) &&
-      db.execAndGet("SELECT hash_version FROM state WHERE id = 0").getInt64() == kDivergedHashVersion) {
+  if (!has_hash_columns(db)) {
+    return;
+  }
+  SQLite::Statement query(db, "SELECT hash_version FROM state WHERE id = 0");
+  if (!query.executeStep()) {
+    throw_damaged("table `state` is empty");
+  }
+  if (query.getColumn(0).getInt64() == kDivergedHashVersion) {
     throw StateException{
         {.what = "the state has diverged from that of the majority of nodes", .is_diverged = true}};
   }
