@@ -85,9 +85,12 @@ class ImportSuite(ProgramTest):
         clean = self.report(self.zipped(MATTERMOST))
         self.assertEqual((clean["format"], clean["counts"]["fileBytes"]), ("mattermost", 5))
         for path in (self.unpacked(MATTERMOST), self.unpacked(MATTERMOST) / "import.jsonl",
-                     self.zipped(renamed(MATTERMOST, lambda name: "top/" + name.replace("import.jsonl", "bulk.json"))),
-                     self.zipped(MATTERMOST | {"data/b/users.json": b"[]", "log.jsonl": b"{}"})):
+                     self.zipped(renamed(MATTERMOST, lambda name: "top/" + name.replace("import.jsonl", "bulk.json")))):
             self.assertEqual(self.report(path), clean)
+        # Extra files with misleading names must not change the detected format or the counts.
+        with_extra_files = self.report(self.zipped(MATTERMOST | {"data/b/users.json": b"[]", "log.jsonl": b"{}"}))
+        self.assertEqual([finding["reason"] for finding in with_extra_files["skipped"]], ["UNATTACHED_FILE"])
+        self.assertEqual(with_extra_files | {"skipped": []}, clean)
 
     def test_damage_is_reported_with_the_file_and_the_cause(self):
         self.assert_refused(self.edited(self.zipped(SLACK), lambda data: data[:300]), "the zip file is incomplete")
