@@ -338,7 +338,8 @@ TEST(Durability, ReportsAForeignFileAsDamaged) {
   EXPECT_FALSE(Reader::open({.path = harness.path() + ".nothing"}).has_value());
 }
 
-// A node replaces a state file that is reported as damaged. After a generic error, it only retries the file.
+// The error must have `is_damaged` set, because that flag makes a node replace its state file. Without the
+// flag, the node would try to open the same file forever.
 TEST(Durability, ReportsAMissingStateRowAsDamage) {
   ChatHarness harness;
   const StateOptions options{.path = harness.path() + ".without-row"};

@@ -63,8 +63,8 @@ Result<bool> History::store_unless_copy(Message& message) {
   return spool_.add(message);
 }
 
-// An export that combines several exports can contain a message twice, with different reactions or pins. This
-// keeps those of both copies.
+// Adds the copy's reactions and pin to the stored message. The two can differ if someone has combined exports
+// from different days into one.
 Status History::merge_into_original(const Message& copy) {
   auto original = spool_.get(copy.conversation, copy.key);
   if (!original) {

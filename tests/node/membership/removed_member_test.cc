@@ -1,6 +1,6 @@
-// Tests that a removed node cannot rejoin (rule 12), even if another member was offline during the removal
-// and the leader has restarted since. Node 1 is the only voter. Nodes 2 and 3 are learners, and both are
-// offline.
+// Tests that a removed node cannot rejoin (docs/protocol.md, rule 12), even if another member was offline
+// during the removal and the leader has restarted since. Node 1 is the only voter. Nodes 2 and 3 are
+// learners, and both are offline.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
