@@ -267,6 +267,9 @@ class Relay {
     target_ = target;
     is_breaking_ = true;
   }
+  // While responses are held, the target's bytes wait in the socket. Call this before a connection opens.
+  void hold_responses() { holds_responses_ = true; }
+  void release_responses() { holds_responses_ = false; }
 
  private:
   using Pair = std::array<int, 2>;
@@ -304,7 +307,8 @@ class Relay {
       std::vector<pollfd> files = {{.fd = port_.fd(), .events = POLLIN, .revents = 0}};
       for (const Pair& pair : pairs) {
         files.push_back({.fd = pair[0], .events = POLLIN, .revents = 0});
-        files.push_back({.fd = pair[1], .events = POLLIN, .revents = 0});
+        // poll() ignores a negative descriptor.
+        files.push_back({.fd = holds_responses_ ? -1 : pair[1], .events = POLLIN, .revents = 0});
       }
       poll(files.data(), files.size(), 20);
       std::size_t at = 1;
@@ -329,8 +333,30 @@ class Relay {
   std::mutex mutex_;
   std::uint16_t target_;
   bool is_breaking_ = false;
+  std::atomic<bool> holds_responses_ = false;
   std::jthread thread_;
 };
+
+// A node changes its Hello when it gets its cluster id. A peer that kept the earlier Hello would send it
+// neither blobs nor typing notices.
+TEST(PeerTransport, HelloThatChangesDuringTheHandshakeIsSentAgain) {
+  Peer b(member(2));
+  Relay relay(b.transport->port());
+  relay.hold_responses();
+  Peer a(member(1), 0, {.handshake_timeout = 60s});
+  a.dial(2, {relay.address()});
+  const auto is_last_received = [&](const node::Hello& hello) {
+    const std::scoped_lock lock(b.recorder.mutex);
+    return !b.recorder.hellos.empty() && b.recorder.hellos.back() == hello;
+  };
+  ASSERT_TRUE(wait_until([&] { return is_last_received(a.hello()); }));
+
+  auto later = a.hello();
+  later.cluster_id.bytes.fill(9);
+  a.transport->set_hello(later);
+  relay.release_responses();
+  EXPECT_TRUE(wait_until([&] { return is_last_received(later); }));
+}
 
 TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   Peer a(member(4));

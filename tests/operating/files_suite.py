@@ -16,7 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from fixtures import BUILD, TIMEOUT_S, CliTest, memory_mib, request_id, retry_while_unavailable, wait_until
+from fixtures import (BUILD, TIMEOUT_S, CliTest, DelayedLink, memory_mib, register, request_id, retry_while_unavailable,
+                      wait_until, write)
 
 CHUNK_BYTES = 262_144
 
@@ -170,6 +171,24 @@ class Files(CliTest):
         for node, process in self.nodes.running.items():
             self.assertTrue(self.get(self.newest_file_id(), node)[2] == content)
             self.assertLess(memory_mib(process.pid), 180)
+
+    def test_upload_works_at_a_node_that_its_peers_dialled_during_the_bootstrap(self) -> None:
+        # Everything that the peers send to node 1 on their own connections arrives late. So their first Hellos, which
+        # have no cluster id, reach node 1 only after the cluster has been bootstrapped.
+        nodes = self.nodes
+        port = nodes.peer[1]
+        link = self.enterContext(DelayedLink(port, 0.3))
+        nodes.peer[1] = link.server_address[1]
+        nodes.flags[1] = ["--peer", f"127.0.0.1:{port}", "--advertise-peer", link.address]
+        nodes.launch(1)
+        nodes.wait_for_log(1, "listening:")
+        for node in (2, 3):
+            nodes.launch(node)
+        token = register(nodes)
+        file = write(nodes, "FileService/CreateFile", token, name="a.txt", sizeBytes=3)["fileId"]
+        retry_while_unavailable(lambda: nodes.call("FileService/WriteFile", token, 1, fileId=file, data="YWJj"))
+        stored = retry_while_unavailable(lambda: nodes.call("FileService/ReadFile", token, 1, fileId=file))
+        self.assertEqual(base64.b64decode(stored["data"]), b"abc")
 
     def test_acknowledged_file_survives_loss_of_any_two_of_five_nodes(self) -> None:
         self.start_with_users(5)

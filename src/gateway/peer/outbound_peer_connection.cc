@@ -102,6 +102,7 @@ void OutboundPeerConnection::open_wire() {
     wire->start();
   }
   wire_->send(context_.encoded_hello());
+  is_sent_hello_outdated_ = false;
 }
 
 void OutboundPeerConnection::cancel() {
@@ -157,6 +158,7 @@ void OutboundPeerConnection::send_queued() {
 }
 
 void OutboundPeerConnection::send_hello() {
+  is_sent_hello_outdated_ = !is_established_;
   if (is_established_ && wire_) {
     wire_->send(context_.encoded_hello());
   }
@@ -180,6 +182,9 @@ void OutboundPeerConnection::on_frame(std::string_view frame) {
     if (!std::exchange(is_established_, true) && role_ == Role::replacement) {
       link_->on_replacement_established();
     }
+  }
+  if (is_sent_hello_outdated_) {
+    send_hello();
   }
   send_queued();
 }

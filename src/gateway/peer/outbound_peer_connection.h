@@ -32,6 +32,7 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
   // arrived.
   void send_queued();
+  // Sends this node's changed Hello. During the handshake, it is sent once the peer's Hello has arrived.
   void send_hello();
   // Closes the connection without notifying the link.
   void cancel();
@@ -77,6 +78,9 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // Whether this attempt uses TLS. If this node allows plaintext, it uses TLS only when the peer requires it.
   bool uses_tls_;
   bool is_established_ = false;
+  // True if this node's Hello has changed since the handshake sent it. The peer keeps whichever Hello it
+  // receives last on any connection, so every connection must end up delivering the current one.
+  bool is_sent_hello_outdated_ = false;
   Role role_ = Role::active;
   // The fingerprints of the CAs that issued this node's certificate and the peer's certificate. They are
   // empty until they are known, and stay empty without TLS.
