@@ -478,10 +478,13 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
     return policy_.transfer(core, candidacies_, transfer->to);
   }
   // The node to be added must first send a Hello. Until then, return `change_under_way`, which counts as a
-  // transient error and so keeps the operation waiting.
+  // transient error and so keeps the operation waiting. The Hello of a member that has just been removed
+  // does not count, although it stays in `joiners_` until the next tick.
   const auto joiner = joiners_.find(std::get<AddNode>(operation).id);
-  return joiner == joiners_.end() ? std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way})
-                                  : policy_.add(core, joiner->second.hello.self);
+  if (joiner == joiners_.end() || is_barred(joiner->second.hello, joiner->second.source)) {
+    return std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way});
+  }
+  return policy_.add(core, joiner->second.hello.self);
 }
 
 // Returns true if the node to be added has already joined through its own request, before the operation could

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "node/membership/membership_manager.h"
 #include "raft/membership.h"
@@ -33,11 +34,17 @@ class RemovedMemberTest : public ::testing::Test, private RaftPorts {
     run_for_one_second();
   }
 
-  void remove(std::uint32_t id) {
-    manager_->submit({.operation = RemoveNode{.id = base::NodeId(id)},
+  // Submits the operation and commits the entry that it appends, if any, without a tick of the manager.
+  void submit(AdminOperation operation) {
+    manager_->submit({.operation = std::move(operation),
                       .deadline = now_ + std::chrono::seconds(1),
                       .done = [](const AdminOutcome&) {}},
                      now_);
+    persist_log();
+  }
+
+  void remove(std::uint32_t id) {
+    submit(RemoveNode{.id = base::NodeId(id)});
     run_for_one_second();
     ASSERT_FALSE(raft::is_member(log_.core().configuration(), raft::testing::member(id)));
   }
@@ -62,10 +69,14 @@ class RemovedMemberTest : public ::testing::Test, private RaftPorts {
     return true;
   }
 
+  void persist_log() {
+    static_cast<void>(log_.take_output(now_));
+    log_.on_persisted(last_batch_);
+  }
+
   void run_for_one_second() {
     for (const SteadyTime end = now_ + std::chrono::seconds(1); now_ < end; now_ += kTick) {
-      static_cast<void>(log_.take_output(now_));
-      log_.on_persisted(last_batch_);
+      persist_log();
       log_.tick();
       manager_->tick(now_);
     }
@@ -82,6 +93,15 @@ TEST_F(RemovedMemberTest, RestartedLeaderFindsAnUnlistedRemovalInItsLog) {
   restart_manager();
   EXPECT_FALSE(is_added_on_request(3));
   EXPECT_TRUE(is_added_on_request(4));
+}
+
+// Until its next tick, the manager still holds the request with which the removed node once joined.
+TEST_F(RemovedMemberTest, AddRightAfterTheRemovalDoesNotUseTheOldRequest) {
+  ASSERT_TRUE(is_added_on_request(4));
+  submit(RemoveNode{.id = base::NodeId(4)});
+  ASSERT_TRUE(log_.core().log_has_removal_of(raft::testing::member(4)));
+  submit(AddNode{.id = base::NodeId(4), .peer_address = "127.0.0.1:1"});
+  EXPECT_FALSE(raft::is_member(log_.core().configuration(), raft::testing::member(4)));
 }
 
 // Unlike the entry that removes the node, the list of removed members survives the compaction of the log.
