@@ -49,6 +49,7 @@ nav:
       - operate/data-folder.md
       - operate/capacity.md
       - operate/import.md
+      - operate/export.md
       - operate/troubleshooting.md
       - operate/disaster-recovery.md
       - settings.md
@@ -61,6 +62,7 @@ nav:
       - api.md
       - bots.md
       - webhooks.md
+      - export-format.md
       - protocol.md
   - Reference:
       - reference/cli.md

@@ -32,7 +32,7 @@ packages_old_releases=(libcli11-dev)
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
-packages_import=(time)
+packages_gnu_time=(time)
 packages_testssl=(testssl.sh=testssl)
 packages_manual=(debootstrap=debootstrap systemd-container=systemd-nspawn lintian=lintian)
 packages_containers=(

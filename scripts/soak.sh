@@ -71,6 +71,7 @@ Measurements
   search [N]                measure searches, a purge and a rebuild of the index with N messages (default 1,000,000)
   disk [N]                  measure the disk space per message, part by part, with N messages (default 1,000,000)
   import [N]                measure the check of Slack and Mattermost exports with N messages (default 1,000,000)
+  export [N]                measure the export of a chat with N messages (default 1,000,000)
   scale [N]                 compare CPU time and memory per operation with N and 10 N messages (default 200,000)
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
                             cost of Activity and the room list; replies: the cost of a thread reply (default: all)
@@ -286,7 +287,8 @@ soak_watchers() {
 }
 soak_rooms() { run_python_soak rooms "$@"; }
 soak_search() { run_python_soak search "$@"; }
-soak_import() { require_packages import && run_python_soak import "$@"; }
+soak_import() { require_packages gnu_time && run_python_soak import "$@"; }
+soak_export() { require_packages gnu_time && run_python_soak export "${1:-1000000}"; }
 soak_disk() { run_python_soak disk "$@"; }
 soak_scale() { run_python_soak scale "$@"; }
 soak_activity() { run_python_soak activity "$@"; }

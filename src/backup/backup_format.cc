@@ -1,6 +1,5 @@
 #include "backup/backup_format.h"
 
-#include <fcntl.h>
 #include <fmt/chrono.h>
 #include <sodium.h>
 #include <zstd.h>
@@ -13,7 +12,6 @@
 #include "base/ensure.h"
 #include "base/hex.h"
 #include "base/limits.h"
-#include "base/os/atomic_file.h"
 #include "base/text/format_size.h"
 
 namespace parley::backup {
@@ -282,24 +280,6 @@ std::expected<Contents, std::string> Unpacker::finish() {
     return damaged("its checksum does not match");
   }
   return *state_->contents;
-}
-
-std::expected<Contents, std::string> unpack_file(const std::string& path, Unpacker::Sink sink) {
-  const base::FileDescriptor file(path == "-" ? ::dup(STDIN_FILENO)
-                                              : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  Unpacker unpacker(std::move(sink));
-  std::string buffer(kBufferBytes, '\0');
-  ssize_t got = -1;
-  while (file.fd() >= 0 && (got = ::read(file.fd(), buffer.data(), buffer.size())) > 0) {
-    if (const auto consumed = unpacker.feed({buffer.data(), static_cast<std::size_t>(got)}); !consumed) {
-      return std::unexpected(path + ": " + consumed.error());
-    }
-  }
-  if (got < 0) {
-    return base::file_error("read", path);
-  }
-  const auto contents = unpacker.finish();
-  return contents ? contents : std::unexpected(path + ": " + contents.error());
 }
 
 }  // namespace parley::backup

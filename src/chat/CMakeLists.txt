@@ -37,7 +37,7 @@ parley_library(parley_chat
     tables/integrations/integration_setting_table.cc tables/integrations/send_budget_table.cc
     tables/integrations/subscription_table.cc
     model/change_journal.cc query/encoded_message_cache.cc integrity/change_recorder.cc tables/lane_cache.cc
-    commands/plain_send_codec.cc sqlite/wal_write_buffer.cc
+    commands/plain_send_codec.cc sqlite/wal_write_buffer.cc query/whole_chat_reader.cc
   DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
     PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.

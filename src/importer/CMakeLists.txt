@@ -7,7 +7,8 @@ parley_library(parley_importer
     history/text_splitting.cc
     mattermost/mattermost_export.cc mattermost/mattermost_post.cc
     model/report.cc
+    parley/parley_export.cc parley/parley_message.cc
     slack/slack_export.cc slack/slack_files.cc slack/slack_message.cc
   DEPENDS parley_base fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(parley_importer PRIVATE
-  parley_chat_text parley_webhooks PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite::SQLite3)
+  parley_chat_text parley_webhooks absl::time PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite::SQLite3)

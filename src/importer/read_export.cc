@@ -6,10 +6,12 @@
 #include <array>
 #include <filesystem>
 #include <map>
+#include <utility>
 
 #include "importer/archive/folder_archive.h"
 #include "importer/archive/zip_archive.h"
 #include "importer/mattermost/mattermost_export.h"
+#include "importer/parley/parley_export.h"
 #include "importer/slack/slack_export.h"
 
 namespace parley::importer {
@@ -37,8 +39,9 @@ bool is_mattermost_file(std::string_view path, const Archive::Entry& entry) {
          !start.starts_with("PK");
 }
 
-// Returns the format of each export in the archive, by its top folder (Slack) or its file (Mattermost). Only
-// the exports nearest to the top count, because a deeper one is a file that someone attached to a message.
+// Returns the format of each export in the archive, by its top folder (Slack and Parley) or its file
+// (Mattermost). Only the exports nearest to the top count, because a deeper one is a file that someone
+// attached to a message.
 std::map<std::string, Format> find_exports(const Archive& archive) {
   constexpr std::ptrdiff_t kMaxFolderDepth = 8;
   std::map<std::string, Format> exports;
@@ -47,7 +50,11 @@ std::map<std::string, Format> find_exports(const Archive& archive) {
       if (std::ranges::count(path, '/') != depth) {
         continue;
       }
-      if (is_slack_list(file_name_of(path))) {
+      // Test this first, because a line in one of Parley's files could resemble the start of a Mattermost
+      // file.
+      if (archive.entries().contains(fmt::format("{}{}", folder_of(path), kParleyManifest))) {
+        exports.emplace(folder_of(path), Format::parley);
+      } else if (is_slack_list(file_name_of(path))) {
         exports.emplace(folder_of(path), Format::slack);
       } else if (is_mattermost_file(path, entry)) {
         exports.emplace(path, Format::mattermost);
@@ -67,15 +74,17 @@ std::string explain_missing_export(const Archive& archive) {
           "found no export, and cannot look inside {}; unpack that file and pass the result instead", path);
     }
   }
-  return "found neither a Slack export, which has users.json and channels.json, nor a Mattermost export, "
-         "which has import.jsonl; pass the whole zip file or its top folder";
+  return "found neither a Slack export (users.json and channels.json), a Mattermost export (import.jsonl) "
+         "nor an export from `parley cluster export` (parley-export.json); pass the whole zip file or its "
+         "top folder";
 }
 
 Result<Archive> open_single_file(const std::filesystem::path& file) {
   const std::string name = file.filename().string();
-  if (is_slack_list(name)) {
+  if (is_slack_list(name) || name == kParleyManifest) {
     return std::unexpected(
-        "this is only one file of a Slack export; pass its folder or the zip file instead");
+        fmt::format("this is only one file of a {} export; pass its folder or the zip file instead",
+                    name == kParleyManifest ? "Parley" : "Slack"));
   }
   Archive archive;
   if (const Status added = add_file(archive, file, name); !added) {
@@ -101,6 +110,18 @@ Result<Archive> open_single_file(const std::filesystem::path& file) {
     }
   }
   return archive;
+}
+
+Status read_in_format(Format format, const Archive& archive, const std::string& path, History& history) {
+  switch (format) {
+    case Format::slack:
+      return read_slack_export(archive, path, history);
+    case Format::mattermost:
+      return read_mattermost_export(archive, path, history);
+    case Format::parley:
+      return read_parley_export(archive, path, history);
+  }
+  std::unreachable();
 }
 
 }  // namespace
@@ -134,8 +155,7 @@ Result<Format> read_export(const Archive& archive, History& history) {
     return std::unexpected(fmt::format("found several exports, such as ./{} and ./{}; pass only one of them",
                                        path, exports.rbegin()->first));
   }
-  const Status done = format == Format::slack ? read_slack_export(archive, path, history)
-                                              : read_mattermost_export(archive, path, history);
+  const Status done = read_in_format(format, archive, path, history);
   return done ? Result<Format>(format) : std::unexpected(done.error());
 }
 

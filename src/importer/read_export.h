@@ -10,7 +10,7 @@
 
 namespace parley::importer {
 
-enum class Format : std::uint8_t { slack, mattermost };
+enum class Format : std::uint8_t { slack, mattermost, parley };
 
 // `path` is a zip file, a folder, or the JSON Lines file of a Mattermost export.
 [[nodiscard]] Result<Archive> open_export(const std::string& path);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "chat/query/whole_chat_reader.h"
 #include "chat/search/search_index.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/delivery/delivery_setup.h"
@@ -525,6 +526,7 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   for (const Query& query : kQueries) {
     EXPECT_TRUE(query.run(reader, arguments)) << query.name;
   }
+  EXPECT_TRUE(WholeChatReader::open(harness.options()).value()->next_conversation({}));
   tracer.stop();
   std::set<std::string> run;
   for (const std::string& sql : tracer.statements) {

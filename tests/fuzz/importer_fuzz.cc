@@ -58,6 +58,11 @@ void fuzz_export(std::string_view bytes) {
                          {"channels.json", content},
                          {"a/2024-01-01.json", content},
                          {"__uploads/F/a", "a"}});
+  read_and_check_export({{"parley-export.json", R"({"version": 1})"},
+                         {"people.jsonl", content},
+                         {"conversations.jsonl", content},
+                         {"messages.jsonl", content},
+                         {"files/1", "a"}});
 }
 
 }  // namespace parley

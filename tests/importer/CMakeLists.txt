@@ -1,5 +1,5 @@
 parley_test(importer_test
-  SOURCES history_test.cc json_records_test.cc mattermost_test.cc slack_test.cc
+  SOURCES history_test.cc json_records_test.cc mattermost_test.cc parley_test.cc slack_test.cc
   DEPENDS parley_importer)
 
 add_custom_target(import_suite)

@@ -38,6 +38,7 @@ ALLOWED = {
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},
+    "exporter": {"base", "chat", "backup", "blobs"},
     "node": {"base", "raft", "wal", "chat", "backup", "blobs"},
     "service": {"base", "raft", "wal", "chat", "blobs", "node", "web_push", "webhooks"},
     "operations": {
@@ -54,7 +55,7 @@ ALLOWED = {
     "load": {"base", "client", "tls", "http_client"},
     "cli": {
         "base", "args", "backup", "client", "load", "tls", "http_client", "health", "outbound", "backup_repository",
-        "importer",
+        "importer", "exporter",
     },
 }
 

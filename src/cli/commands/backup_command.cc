@@ -4,10 +4,11 @@
 
 #include <memory>
 
-#include "backup/backup_format.h"
+#include "backup/backup_file.h"
 #include "base/hex.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
+#include "cli/cluster/backup_stream.h"
 #include "cli/cluster/backup_target.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
@@ -22,33 +23,10 @@ struct BackupArgs {
   bool require_majority = false;
 };
 
-base::Error bad_backup(const std::string& message) {
-  return base::refused(base::Code::data_loss, "BAD_BACKUP", message);
-}
-
-// Returns a sink that discards the unpacked bytes, updates the progress line and aborts on an interrupt.
-backup::Unpacker::Sink progress_sink(Progress& progress, std::string_view activity) {
-  return [&progress, activity](std::string_view, std::uint64_t offset_bytes,
-                               const backup::Contents& contents) {
-    const std::uint64_t size_bytes = std::max<std::uint64_t>(1, contents.state_bytes + contents.blob_bytes);
-    progress.set_text(
-        fmt::format("{}: {}% of {} MiB", activity, 100 * offset_bytes / size_bytes, size_bytes >> 20U));
-    return progress.interrupt_handler().stop_token().stop_requested() ? std::unexpected("interrupted")
-                                                                      : backup::Status();
-  };
-}
-
 void print_if_terminal(std::string_view line) {
   if (::isatty(STDERR_FILENO) == 1) {
     print_stderr(line);
   }
-}
-
-void warn_of_stale_backup(const CliContext& context) {
-  const std::string warning =
-      "this node cannot reach a majority, so the backup may lack the newest messages and files; "
-      "--require-majority makes this an error";
-  print_warning("STALE_BACKUP", warning, context.json());
 }
 
 // Prints the summary of a backup, or fails if the backup lacks blobs. `extra_json` holds additional fields
@@ -74,7 +52,8 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
 ExitCode verify_backup(CliContext& context, const BackupArgs& args) {
   Progress progress("checking");
   const std::stop_token stop = context.call_options(progress).stop;
-  const auto contents = backup::unpack_file(args.file, progress_sink(progress, "checking"));
+  const auto contents =
+      backup::unpack_file_until_stopped(args.file, progress_sink(progress, "checking"), stop);
   progress.end();
   if (stop.stop_requested()) {
     return ExitCode::unavailable;
@@ -108,22 +87,11 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
   if (const auto begun = target->begin(); !begun) {
     return context.fail_usage(begun.error());
   }
-  backup::Unpacker verifier(progress_sink(progress, "writing"));
-  bool is_stale = false;
-  const auto on_piece = [&](const v1::BackupResponse& piece) -> base::Result<void> {
-    is_stale = piece.stale();
-    if (is_stale && args.require_majority) {
-      return std::unexpected(base::refused(base::Code::unavailable, "STALE_BACKUP",
-                                           "this node cannot reach a majority, so no backup was made"));
-    }
-    if (const auto written = write_piece(*target, progress, piece.data()); !written) {
-      return std::unexpected(usage_error(written.error()));
-    }
-    const auto checked = verifier.feed(piece.data());
-    return checked ? base::Result<void>() : std::unexpected(bad_backup(checked.error()));
-  };
-  auto received =
-      admin->back_up({.timeout = context.timeout(), .stop = context.call_options(progress).stop}, on_piece);
+  auto received = receive_backup(
+      context, *admin, progress,
+      {.require_majority = args.require_majority,
+       .on_bytes = [&](std::string_view bytes) { return write_piece(*target, progress, bytes); },
+       .on_unpacked = progress_sink(progress, "writing")});
   progress.end();
   if (!received) {
     if (target->is_stream() && received.error().reason != "STALE_BACKUP" &&
@@ -133,21 +101,17 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
     }
     return context.interrupt_signal() != 0 ? ExitCode::unavailable : context.fail(received.error());
   }
-  const auto contents = verifier.finish();
-  if (!contents) {
-    return context.fail(bad_backup(contents.error()));
-  }
   if (const auto finished = target->finish(); !finished) {
     return context.fail_usage(finished.error());
   }
-  if (is_stale) {
-    warn_of_stale_backup(context);
+  if (received->is_stale) {
+    warn_of_stale_data(context, "backup");
   }
   // If the backup goes to standard output, the summary has to go to standard error. Cron mails whatever
   // appears there, so the summary is then printed only with --json or to a terminal.
   const auto print_summary = context.json() ? print_stderr : print_if_terminal;
-  return report_backup(context, target->is_standard_output() ? "-" : args.file, *contents,
-                       fmt::format(R"(,"stale":{})", is_stale),
+  return report_backup(context, target->is_standard_output() ? "-" : args.file, received->contents,
+                       fmt::format(R"(,"stale":{})", received->is_stale),
                        target->is_standard_output() ? print_summary : print_line);
 }
 

@@ -364,6 +364,7 @@ void add_cluster_commands(Command& program) {
   add_file_store_command(cluster);
   add_backup_command(cluster);
   add_scheduled_backup_commands(cluster);
+  add_cluster_export_command(cluster);
   add_tls_commands(cluster);
 }
 

@@ -1,4 +1,5 @@
-// The `import` command: reads a Slack or Mattermost export, and reports how its contents fit into Parley.
+// The `import` command: reads an export from Slack, Mattermost or Parley, and reports what an import would
+// do.
 #include <fmt/format.h>
 
 #include <memory>
@@ -80,9 +81,9 @@ ExitCode run_import(const CliContext& context, const ImportArgs& args) {
 
 void add_import_command(Command& program) {
   const auto args = std::make_shared<ImportArgs>();
-  Command& command =
-      add_command(program, "import", "Check a Slack or Mattermost export; this release cannot import it",
-                  "parley import --dry-run slack-export.zip\n  parley --json import --dry-run import.jsonl");
+  Command& command = add_command(
+      program, "import", "Check a Slack, Mattermost or Parley export; this release cannot import it",
+      "parley import --dry-run slack-export.zip\n  parley --json import --dry-run import.jsonl");
   command.arguments = {
       {.name = "FILE",
        .help = "A zip file, the folder into which it was unpacked, or Mattermost's .jsonl file",

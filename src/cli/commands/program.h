@@ -43,6 +43,7 @@ void add_file_store_command(Command& cluster);
 void add_may_restart_command(Command& cluster);
 void add_invite_command(Command& cluster);
 void add_backup_command(Command& cluster);
+void add_cluster_export_command(Command& cluster);
 void add_scheduled_backup_commands(Command& cluster);
 void add_tls_commands(Command& cluster);
 

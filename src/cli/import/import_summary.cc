@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "base/text/format_size.h"
@@ -12,6 +13,23 @@
 
 namespace parley::cli {
 namespace {
+
+struct FormatNames {
+  std::string_view label;
+  std::string_view json_value;
+};
+
+FormatNames names_of_format(importer::Format format) {
+  switch (format) {
+    case importer::Format::slack:
+      return {"Slack", "slack"};
+    case importer::Format::mattermost:
+      return {"Mattermost", "mattermost"};
+    case importer::Format::parley:
+      return {"Parley", "parley"};
+  }
+  std::unreachable();
+}
 
 struct ImportCountRow {
   std::string_view json_key;
@@ -126,7 +144,7 @@ void ImportCounts::add(const importer::Message& message) {
 std::string import_summary_text(importer::Format format, const ImportCounts& counts,
                                 const importer::Report& report) {
   std::string text = fmt::format("This is a {} export. In a new Parley cluster, an import would create:\n",
-                                 format == importer::Format::slack ? "Slack" : "Mattermost");
+                                 names_of_format(format).label);
   for (const ImportCountRow& row : import_count_rows(counts)) {
     const bool is_detail = row.label.starts_with(' ');
     if (!is_detail || row.value != 0) {
@@ -148,7 +166,7 @@ std::string import_summary_json(importer::Format format, const ImportCounts& cou
     members.push_back(fmt::format(R"("{}":{})", row.json_key, row.value));
   }
   return fmt::format(R"({{"format":"{}","dryRun":true,"counts":{{{}}},"changed":{},"skipped":{}}})",
-                     format == importer::Format::slack ? "slack" : "mattermost", fmt::join(members, ","),
+                     names_of_format(format).json_value, fmt::join(members, ","),
                      import_findings_json(report, importer::Effect::changed),
                      import_findings_json(report, importer::Effect::skipped));
 }

@@ -46,7 +46,7 @@ std::string_view syntax_error_cause(std::string_view what) {
 // JSON library. The size and the depth of a record are thus checked before the library allocates anything.
 class RecordSplitter {
  public:
-  explicit RecordSplitter(const RecordVisitor& visit) : visit_(visit) {}
+  RecordSplitter(const RecordVisitor& visit, EmptyFile empty_file) : visit_(visit), empty_file_(empty_file) {}
 
   Status feed(std::string_view bytes) {
     while (!bytes.empty()) {
@@ -63,7 +63,7 @@ class RecordSplitter {
       // quote.
       return parse_record();
     }
-    if (layout_ == Layout::unknown) {
+    if (layout_ == Layout::unknown && empty_file_ == EmptyFile::is_error) {
       return std::unexpected("the file is empty");
     }
     return layout_ == Layout::in_array ? Status(std::unexpected(kTruncated)) : Status();
@@ -156,6 +156,7 @@ class RecordSplitter {
   }
 
   const RecordVisitor& visit_;
+  const EmptyFile empty_file_;
   Layout layout_ = Layout::unknown;
   std::int64_t line_ = 1;  // While a record is being read, this is the line on which it starts.
   std::string record_;     // The text of the current record so far. It is empty between records.
@@ -166,12 +167,13 @@ class RecordSplitter {
 
 }  // namespace
 
-Status for_each_record(const Archive& archive, const std::string& path, const RecordVisitor& visit) {
+Status for_each_record(const Archive& archive, const std::string& path, const RecordVisitor& visit,
+                       EmptyFile empty_file) {
   auto read = archive.entries().at(path).open();
   if (!read) {
     return std::unexpected(fmt::format("{}: {}", path, read.error()));
   }
-  RecordSplitter splitter(visit);
+  RecordSplitter splitter(visit, empty_file);
   std::string buffer(kReadBufferBytes, '\0');
   for (bool is_start = true;; is_start = false) {
     const auto count = (*read)(buffer);

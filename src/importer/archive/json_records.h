@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -17,9 +18,12 @@ inline constexpr std::size_t kMaxRecordDepth = 64;
 
 using RecordVisitor = std::function<Status(const Json& record)>;
 
+// Says whether a file without any JSON counts as damaged, or as a list of no records.
+enum class EmptyFile : std::uint8_t { is_error, is_allowed };
+
 // Calls `visit` for each record of the file at `path`, which the archive must contain. Stops at the first
 // error, including one from `visit`, and returns that error with the path and the line number before it.
 [[nodiscard]] Status for_each_record(const Archive& archive, const std::string& path,
-                                     const RecordVisitor& visit);
+                                     const RecordVisitor& visit, EmptyFile empty_file = EmptyFile::is_error);
 
 }  // namespace parley::importer

@@ -59,6 +59,7 @@ void add_continuation(std::vector<Message>& parts) {
   parts.push_back({.conversation = first.conversation,
                    .key = fmt::format("{}+{}", first.key, parts.size()),
                    .author = first.author,
+                   .sequence = first.sequence,
                    .sent_at_unix_us = first.sent_at_unix_us,
                    .edited_at_unix_us = first.edited_at_unix_us,
                    .thread_key = first.thread_key,

@@ -26,8 +26,8 @@ PRAGMA journal_mode = OFF;
 PRAGMA cache_size = -8000;
 BEGIN;
 CREATE TABLE message (
-  conversation INTEGER, key TEXT, author INTEGER, sent_at_unix_us INTEGER, edited_at_unix_us INTEGER,
-  thread_key TEXT, text TEXT,
+  conversation INTEGER, key TEXT, author INTEGER, sequence INTEGER, sent_at_unix_us INTEGER,
+  edited_at_unix_us INTEGER, thread_key TEXT, text TEXT,
   is_also_in_conversation INTEGER, is_pinned INTEGER, reactions_json TEXT, files_json TEXT,
   UNIQUE (conversation, key)
 ) STRICT;
@@ -53,14 +53,15 @@ Message message_in(SQLite::Statement& row) {
   return {.conversation = ConversationId(row.getColumn(0).getUInt()),
           .key = row.getColumn(1).getString(),
           .author = PersonId(row.getColumn(2).getUInt()),
-          .sent_at_unix_us = row.getColumn(3).getInt64(),
-          .edited_at_unix_us = row.getColumn(4).getInt64(),
-          .text = row.getColumn(6).getString(),
-          .thread_key = row.getColumn(5).getString(),
-          .is_also_in_conversation = row.getColumn(7).getInt() != 0,
-          .is_pinned = row.getColumn(8).getInt() != 0,
-          .reactions = decode_collection<decltype(Message::reactions)>(row.getColumn(9).getString()),
-          .files = decode_collection<decltype(Message::files)>(row.getColumn(10).getString())};
+          .sequence = row.getColumn(3).getInt64(),
+          .sent_at_unix_us = row.getColumn(4).getInt64(),
+          .edited_at_unix_us = row.getColumn(5).getInt64(),
+          .text = row.getColumn(7).getString(),
+          .thread_key = row.getColumn(6).getString(),
+          .is_also_in_conversation = row.getColumn(8).getInt() != 0,
+          .is_pinned = row.getColumn(9).getInt() != 0,
+          .reactions = decode_collection<decltype(Message::reactions)>(row.getColumn(10).getString()),
+          .files = decode_collection<decltype(Message::files)>(row.getColumn(11).getString())};
 }
 
 }  // namespace
@@ -68,13 +69,13 @@ Message message_in(SQLite::Statement& row) {
 struct MessageSpool::Database {
   SQLite::Database connection = create_spool_database();
   SQLite::Statement insert{connection,
-                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
+                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
   SQLite::Statement find{connection, "SELECT * FROM message WHERE conversation = ? AND key = ?"};
   SQLite::Statement update{
       connection, "UPDATE message SET is_pinned = ?, reactions_json = ? WHERE conversation = ? AND key = ?"};
   SQLite::Statement find_thread_start{connection,
                                       "SELECT 1 FROM message WHERE conversation = ? AND key = ? AND "
-                                      "sent_at_unix_us <= ? AND thread_key = ''"};
+                                      "(sequence, sent_at_unix_us) <= (?, ?) AND thread_key = ''"};
 };
 
 MessageSpool::MessageSpool() = default;
@@ -98,8 +99,8 @@ Result<bool> MessageSpool::add(const Message& message) {
   return with_database<bool>([&](Database& database) {
     database.insert.reset();
     SQLite::bind(database.insert, message.conversation.value(), message.key, message.author.value(),
-                 message.sent_at_unix_us, message.edited_at_unix_us, message.thread_key, message.text,
-                 int{message.is_also_in_conversation}, int{message.is_pinned},
+                 message.sequence, message.sent_at_unix_us, message.edited_at_unix_us, message.thread_key,
+                 message.text, int{message.is_also_in_conversation}, int{message.is_pinned},
                  encode_collection(message.reactions), encode_collection(message.files));
     return database.insert.exec() == 1;
   });
@@ -127,7 +128,7 @@ Status MessageSpool::update_pin_and_reactions(const Message& message) {
 Result<bool> MessageSpool::has_thread_start(const Message& reply) {
   return with_database<bool>([&](Database& database) {
     database.find_thread_start.reset();
-    SQLite::bind(database.find_thread_start, reply.conversation.value(), reply.thread_key,
+    SQLite::bind(database.find_thread_start, reply.conversation.value(), reply.thread_key, reply.sequence,
                  reply.sent_at_unix_us);
     return database.find_thread_start.executeStep();
   });
@@ -137,9 +138,9 @@ Status MessageSpool::for_each(const MessageVisitor& visit) {
   return with_database<void>([&](Database& database) {
     // NOT INDEXED makes SQLite read the table sequentially and merge-sort it, instead of reading rows at
     // random.
-    SQLite::Statement rows(
-        database.connection,
-        "SELECT * FROM message NOT INDEXED ORDER BY conversation, sent_at_unix_us, thread_key != '', rowid");
+    SQLite::Statement rows(database.connection,
+                           "SELECT * FROM message NOT INDEXED "
+                           "ORDER BY conversation, sequence, sent_at_unix_us, thread_key != '', rowid");
     Status visited;
     while (visited && rows.executeStep()) {
       visited = visit(message_in(rows));

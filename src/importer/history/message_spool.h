@@ -28,8 +28,8 @@ class MessageSpool {
   [[nodiscard]] Status update_pin_and_reactions(const Message& message);
   // Whether the reply's `thread_key` names a message that is neither a reply nor newer than `reply`.
   [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
-  // Visits the messages by conversation, and then by time. Among messages with the same time, replies come
-  // last. `visit` may call has_thread_start().
+  // Visits the messages by conversation, then by `sequence`, and then by time. Among messages with the same
+  // time, replies come last. `visit` may call has_thread_start().
   [[nodiscard]] Status for_each(const MessageVisitor& visit);
 
  private:

@@ -1,0 +1,57 @@
+// A ChatExport converts one backup into an export of the whole chat. Pass the backup's pieces to
+// add_backup_piece(), and call finish() once the backup's checksum has been verified.
+//
+// The export is written in a temporary folder beside its destination, and is renamed when it is complete and
+// synced. So the destination never holds an unfinished export, and destroying an unfinished ChatExport leaves
+// nothing behind. Errors are messages for the operator. The calls block. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "backup/backup_format.h"
+#include "base/os/temporary_folder.h"
+#include "exporter/unpacked_backup.h"
+
+namespace parley::exporter {
+
+struct ExportSummary {
+  std::uint64_t people = 0;
+  std::uint64_t conversations = 0;
+  std::uint64_t messages = 0;
+  std::uint64_t files = 0;
+  std::uint64_t file_bytes = 0;
+  // The names of the files that the export refers to, but whose bytes were not in the backup.
+  std::vector<std::string> missing_files;
+};
+
+class ChatExport {
+ public:
+  // Is called after each message, with the message's position in the log.
+  using ProgressListener = std::function<void(base::Position position)>;
+
+  // Fails if `destination` exists.
+  [[nodiscard]] static Result<ChatExport> begin(const std::string& destination);
+
+  // The parameters are those of backup::Unpacker::Sink.
+  [[nodiscard]] Status add_backup_piece(std::string_view bytes, std::uint64_t offset_bytes,
+                                        const backup::Contents& contents);
+  // Writes the export, and moves it to its destination.
+  [[nodiscard]] Result<ExportSummary> finish(const backup::Contents& contents, const std::stop_token& stop,
+                                             const ProgressListener& on_progress) &&;
+
+ private:
+  ChatExport(std::string destination, base::TemporaryFolder folder, UnpackedBackup backup);
+  [[nodiscard]] Status move_to_destination();
+
+  std::string destination_;
+  base::TemporaryFolder folder_;
+  std::unique_ptr<UnpackedBackup> backup_;  // Its files are in `folder_`. finish() deletes them.
+};
+
+}  // namespace parley::exporter

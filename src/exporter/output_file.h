@@ -1,0 +1,35 @@
+// OutputFile writes a new file through a buffer. It does not sync the file, because ChatExport syncs all
+// files of an export at once. Errors are messages for the operator. Not thread-safe.
+#pragma once
+
+#include <expected>
+#include <fstream>
+#include <string>
+#include <string_view>
+
+namespace parley::exporter {
+
+template <class Value>
+using Result = std::expected<Value, std::string>;
+using Status = Result<void>;
+
+class OutputFile {
+ public:
+  [[nodiscard]] static Result<OutputFile> create(std::string path);
+
+  [[nodiscard]] Status write(std::string_view bytes);
+  // Writes the buffered bytes. Without this call, a failure to write them would go unnoticed.
+  [[nodiscard]] Status close();
+
+ private:
+  explicit OutputFile(std::string path);
+  [[nodiscard]] Status check_stream() const;
+
+  std::string path_;
+  std::ofstream stream_;
+};
+
+[[nodiscard]] Status write_whole_file(std::string path, std::string_view bytes);
+[[nodiscard]] Status make_folder(const std::string& path);
+
+}  // namespace parley::exporter

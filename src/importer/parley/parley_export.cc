@@ -1,0 +1,201 @@
+#include "importer/parley/parley_export.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "importer/archive/json_records.h"
+#include "importer/parley/parley_message.h"
+
+namespace parley::importer {
+namespace {
+
+Result<Json> read_parley_manifest(const Archive& archive, const std::string& path) {
+  Json manifest;
+  const Status done = for_each_record(archive, path, [&](const Json& record) {
+    manifest = record;
+    return Status();
+  });
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  if (const std::int64_t version = integer_member(manifest, "version"); version != 1) {
+    return std::unexpected(
+        version == 0 ? path + R"(: the key "version" is missing or is not a positive number)"
+                     : fmt::format("{}: the export has version {} of Parley's format, but this release reads "
+                                   "only version 1; use a newer version of parley",
+                                   path, version));
+  }
+  return manifest;
+}
+
+class ParleyExportReader {
+ public:
+  ParleyExportReader(const Archive& archive, const std::string& root, Json manifest, History& history)
+      : manifest_(std::move(manifest)), context_{.archive = archive, .root = root}, history_(history) {}
+
+  Status read() {
+    report_if(!text_member(manifest_, "chatName").empty(), "name of the chat");
+    // A deleted account's name may have been registered again. Add the deleted accounts last, so that it is
+    // they who get another name.
+    Status done = read_list("people", [this](const Json& person) { return add_person(person, false); });
+    if (done) {
+      done = read_list("people", [this](const Json& person) { return add_person(person, true); });
+    }
+    if (done) {
+      done = read_list("conversations", [this](const Json& record) { return add_conversation(record); });
+    }
+    if (done) {
+      done = read_list("messages", [this](const Json& message) {
+        return add_parley_message(message, context_, history_);
+      });
+    }
+    if (done) {
+      report_unattached_files();
+    }
+    return done;
+  }
+
+ private:
+  // Visits the records of the file `name`.jsonl. A file that was cut off at the end of a line is still valid
+  // JSON Lines, so this function also compares the number of records with the number in the manifest.
+  Status read_list(const char* name, const RecordVisitor& visit) {
+    const std::string path = fmt::format("{}{}.jsonl", context_.root, name);
+    if (!context_.archive.entries().contains(path)) {
+      return std::unexpected(path + " is missing");
+    }
+    std::int64_t count = 0;
+    const auto count_and_visit = [&](const Json& record) -> Status {
+      ++count;
+      return text_member(record, "id").empty() ? std::unexpected(R"(the record has no "id")") : visit(record);
+    };
+    if (Status done = for_each_record(context_.archive, path, count_and_visit, EmptyFile::is_allowed);
+        !done) {
+      return done;
+    }
+    if (!member(manifest_, name).is_null() && integer_member(manifest_, name) != count) {
+      return std::unexpected(
+          fmt::format(R"({}: the file has {} records, but {} says {}; get a complete copy of the export, or )"
+                      R"(correct "{}" in {} if you have edited the file)",
+                      path, count, kParleyManifest, text_member(manifest_, name), name, kParleyManifest));
+    }
+    return {};
+  }
+
+  // Adds the person only if the account's deletion matches `is_deleted`.
+  Status add_person(const Json& person, bool is_deleted) {
+    const std::string status = text_member(person, "status");
+    if (status != "active" && status != "disabled" && status != "deleted") {
+      return std::unexpected(R"("status" must be "active", "disabled" or "deleted")");
+    }
+    if ((status == "deleted") != is_deleted) {
+      return {};
+    }
+    Directory& directory = history_.directory();
+    const PersonId id = directory.add_person({.key = text_member(person, "id"),
+                                              .name = text_member(person, "name"),
+                                              .display_name = text_member(person, "displayName"),
+                                              .about = text_member(person, "about"),
+                                              .is_bot = flag_member(person, "bot"),
+                                              .is_disabled = status != "active"},
+                                             flag_member(person, "admin") ? Role::admin : Role::member);
+    if (is_deleted) {
+      history_.report().add(Reason::deleted_account_disabled, directory.at(id).name);
+    }
+    skip_picture(person, "profile picture");
+    return {};
+  }
+
+  Status add_conversation(const Json& record) {
+    if (Status checked = check_arrays(record, {"members", "createdFor"}); !checked) {
+      return checked;
+    }
+    const std::string kind = text_member(record, "kind");
+    ConversationId id;
+    if (kind == "public" || kind == "private") {
+      id = add_room(record, kind == "public");
+    } else if (kind == "group" || kind == "direct") {
+      id = add_conversation_of_people(record);
+    } else {
+      return std::unexpected(R"("kind" must be "public", "private", "group" or "direct")");
+    }
+    if (id.is_none()) {
+      return std::unexpected(R"(the conversation has no "members")");
+    }
+    context_.conversations.emplace(text_member(record, "id"), id);
+    return {};
+  }
+
+  ConversationId add_room(const Json& record, bool is_public) {
+    Directory& directory = history_.directory();
+    const ConversationId room = directory.add_room(
+        {.key = text_member(record, "id"),
+         .kind = is_public ? ConversationKind::public_room : ConversationKind::private_room,
+         .name = text_member(record, "name"),
+         .topic = text_member(record, "topic"),
+         .is_archived = flag_member(record, "archived")});
+    for (const Json& entry : list_member(record, "members")) {
+      directory.add_member(room, directory.find_or_add_person(text_member(entry, "personId")),
+                           flag_member(entry, "owner"));
+    }
+    if (flag_member(record, "hidesPast")) {
+      // An imported room shows its whole history to every member, so keep anyone else from joining it.
+      directory.make_private(room);
+      history_.report().add(Reason::past_shown, directory.title(room));
+    }
+    report_if(flag_member(record, "default"), "setting of a default room");
+    skip_picture(record, "picture of a room");
+    return room;
+  }
+
+  ConversationId add_conversation_of_people(const Json& record) {
+    std::vector<std::string> members;
+    for (const Json& entry : list_member(record, "members")) {
+      members.push_back(text_member(entry, "personId"));
+    }
+    // A group is identified by the people that it was created for, even if some of them have left.
+    std::vector<std::string> people = strings_member(record, "createdFor");
+    for (const std::string& person : people) {
+      report_if(std::ranges::find(members, person) == members.end(), "departure from a group");
+    }
+    return history_.directory().find_or_add_conversation_of(people.empty() ? members : people);
+  }
+
+  void skip_picture(const Json& record, std::string_view description) {
+    const Json& picture = member(record, "picture");
+    report_if(!picture.is_null(), description);
+    picture_paths_.insert(context_.root + text_member(picture, "path"));
+  }
+
+  void report_if(bool is_present, std::string_view unsupported_thing) {
+    history_.report().add(Reason::unsupported, unsupported_thing, is_present ? 1 : 0);
+  }
+
+  void report_unattached_files() {
+    for (const auto& [path, entry] : context_.archive.entries()) {
+      if (path.starts_with(context_.root + "files/") && !picture_paths_.contains(path)) {
+        history_.report_if_unattached(path, path.substr(context_.root.size()));
+      }
+    }
+  }
+
+  const Json manifest_;
+  ParleyMessageContext context_;
+  History& history_;
+  std::set<std::string> picture_paths_;
+};
+
+}  // namespace
+
+Status read_parley_export(const Archive& archive, const std::string& root, History& history) {
+  auto manifest = read_parley_manifest(archive, root + std::string(kParleyManifest));
+  if (!manifest) {
+    return std::unexpected(manifest.error());
+  }
+  return ParleyExportReader(archive, root, *std::move(manifest), history).read();
+}
+
+}  // namespace parley::importer

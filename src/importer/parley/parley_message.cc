@@ -1,0 +1,116 @@
+#include "importer/parley/parley_message.h"
+
+#include <absl/time/time.h>
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "importer/history/message_limits.h"
+
+namespace parley::importer {
+namespace {
+
+// Returns the RFC 3339 time in the member `name`, in microseconds.
+Result<std::int64_t> time_member(const Json& record, const char* name) {
+  absl::Time time;
+  const bool is_parsed = absl::ParseTime(absl::RFC3339_full, text_member(record, name), &time, nullptr);
+  if (!is_parsed || time < absl::UnixEpoch() || time >= absl::FromUnixSeconds(kEndOfUnixTime_s)) {
+    return std::unexpected(
+        fmt::format(R"("{}" must be a time from 1970 to 9999, such as 2026-01-31T09:30:00.000Z)", name));
+  }
+  return absl::ToUnixMicros(time);
+}
+
+Status add_parley_files(Message& message, const Json& record, const ParleyMessageContext& context,
+                        Report& report) {
+  for (const Json& file : list_member(record, "files")) {
+    const std::string name = text_member(file, "name");
+    const auto path = normalize_path(text_member(file, "path"));
+    if (!path) {
+      return std::unexpected(path.error());
+    }
+    const auto found = context.archive.entries().find(context.root + *path);
+    if (found == context.archive.entries().end()) {
+      note_skipped_file(message, name, Reason::missing_file, report);
+      continue;
+    }
+    const std::uint64_t size_bytes = found->second.size_bytes;
+    if (std::cmp_not_equal(integer_member(file, "sizeBytes"), size_bytes)) {
+      return std::unexpected(fmt::format("{} has {} bytes, but its record says {}", *path, size_bytes,
+                                         integer_member(file, "sizeBytes")));
+    }
+    message.files.push_back({.name = name, .size_bytes = size_bytes, .archive_path = found->first});
+  }
+  return {};
+}
+
+// Reports the parts of the record that a Message cannot hold.
+void report_unsupported_parts(const Json& record, std::string_view conversation, Report& report) {
+  report.add(Reason::unsupported, "earlier text of an edited message",
+             list_member(record, "earlierTexts").size());
+  if (!text_member(record, "quotedId").empty()) {
+    report.add(Reason::unsupported, "quote above a reply");
+  }
+  if (!text_member(record, "hiddenFrom").empty()) {
+    report.add(Reason::hidden_message_shown, conversation);
+  }
+}
+
+Result<Message> to_parley_message(const Json& record, ConversationId conversation, Directory& directory) {
+  const auto position = parse_digits(text_member(record, "id"));
+  if (!position) {
+    return std::unexpected(R"(a message's "id" must consist of decimal digits)");
+  }
+  const auto sent_at = time_member(record, "sentAt");
+  const auto edited_at =
+      member(record, "editedAt").is_null() ? Result<std::int64_t>(0) : time_member(record, "editedAt");
+  if (!sent_at || !edited_at) {
+    return std::unexpected(sent_at ? edited_at.error() : sent_at.error());
+  }
+  const std::string thread = text_member(record, "threadId");
+  Message message{.conversation = conversation,
+                  .key = text_member(record, "id"),
+                  .author = directory.find_or_add_person(text_member(record, "authorId")),
+                  .sequence = *position,
+                  .sent_at_unix_us = *sent_at,
+                  .edited_at_unix_us = *edited_at,
+                  .text = text_member(record, "text"),
+                  .thread_key = thread,
+                  .is_also_in_conversation = !thread.empty() && flag_member(record, "alsoInConversation"),
+                  .is_pinned = flag_member(record, "pinned")};
+  for (const Json& reaction : list_member(record, "reactions")) {
+    if (const Status checked = check_arrays(reaction, {"personIds"}); !checked) {
+      return std::unexpected(checked.error());
+    }
+    for (const std::string& person : strings_member(reaction, "personIds")) {
+      message.reactions[text_member(reaction, "emoji")].insert(directory.find_or_add_person(person));
+    }
+  }
+  return message;
+}
+
+}  // namespace
+
+Status add_parley_message(const Json& record, const ParleyMessageContext& context, History& history) {
+  if (Status checked = check_arrays(record, {"reactions", "files", "earlierTexts"}); !checked) {
+    return checked;
+  }
+  const std::string conversation_key = text_member(record, "conversationId");
+  const auto conversation = context.conversations.find(conversation_key);
+  if (conversation == context.conversations.end()) {
+    return std::unexpected(
+        fmt::format(R"(the conversation "{}" is not listed in conversations.jsonl)", conversation_key));
+  }
+  auto message = to_parley_message(record, conversation->second, history.directory());
+  if (!message) {
+    return std::unexpected(message.error());
+  }
+  if (Status attached = add_parley_files(*message, record, context, history.report()); !attached) {
+    return attached;
+  }
+  report_unsupported_parts(record, history.directory().title(conversation->second), history.report());
+  const auto added = history.add(*std::move(message));
+  return added ? Status() : std::unexpected(added.error());
+}
+
+}  // namespace parley::importer
