@@ -5,7 +5,7 @@ parley_library(node_test_cluster
   DEPENDS parley_node GTest::gtest SQLite::SQLite3)
 target_include_directories(node_test_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 
-parley_test(node_peer_codec_test SOURCES peer/peer_codec_test.cc DEPENDS parley_node)
+parley_test(node_peer_codec_test SOURCES peer/peer_codec_test.cc peer/peer_formats_test.cc DEPENDS parley_node)
 parley_test(node_unit_test
   SOURCES
     apply/search_purge_schedule_test.cc apply/state_verdict_test.cc

@@ -173,8 +173,8 @@ class Files(CliTest):
             self.assertLess(memory_mib(process.pid), 180)
 
     def test_upload_works_at_a_node_that_its_peers_dialled_during_the_bootstrap(self) -> None:
-        # Everything that the peers send to node 1 on their own connections arrives late. So their first Hellos, which
-        # have no cluster id, reach node 1 only after the cluster has been bootstrapped.
+        # Delay the connections that nodes 2 and 3 open to node 1. Their first Hellos, which have no cluster id, then
+        # reach node 1 only after the cluster has been bootstrapped.
         nodes = self.nodes
         port = nodes.peer[1]
         link = self.enterContext(DelayedLink(port, 0.3))

@@ -78,8 +78,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // Whether this attempt uses TLS. If this node allows plaintext, it uses TLS only when the peer requires it.
   bool uses_tls_;
   bool is_established_ = false;
-  // True if this node's Hello has changed since the handshake sent it. The peer keeps whichever Hello it
-  // receives last on any connection, so every connection must end up delivering the current one.
+  // True if this node's Hello has changed since the handshake sent it. The peer acts on the Hello that it
+  // receives last on any connection, so every connection must end up delivering the current Hello.
   bool is_sent_hello_outdated_ = false;
   Role role_ = Role::active;
   // The fingerprints of the CAs that issued this node's certificate and the peer's certificate. They are

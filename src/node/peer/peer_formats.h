@@ -20,16 +20,23 @@ class PeerFormats {
   // admission.
   void on_hello(const Hello& hello) {
     const std::scoped_lock lock(mutex_);
-    newest_commands_.erase(hello.self.id);
+    const PeerIdentity sender{.member = hello.self, .process_run_id = hello.process_run_id};
     if (hello.has_cluster_id()) {
-      newest_commands_[hello.self.id] = hello.newest_command;
+      peers_.insert_or_assign(hello.self.id, Peer{sender, hello.newest_command});
+      return;
+    }
+    // A process never loses its cluster id. If the same process has already sent a Hello with that id, this
+    // Hello is an older one, which was delayed on another connection.
+    if (const auto known = peers_.find(hello.self.id);
+        known != peers_.end() && known->second.identity != sender) {
+      peers_.erase(known);
     }
   }
   [[nodiscard]] std::set<base::NodeId> peers_supporting(chat::StateFormat format) const {
     const std::scoped_lock lock(mutex_);
     std::set<base::NodeId> peers;
-    for (const auto& [id, newest] : newest_commands_) {
-      if (newest >= chat::newest_command_of(format)) {
+    for (const auto& [id, peer] : peers_) {
+      if (peer.newest_command >= chat::newest_command_of(format)) {
         peers.insert(id);
       }
     }
@@ -39,14 +46,20 @@ class PeerFormats {
   // yet.
   [[nodiscard]] std::optional<bool> supports(base::NodeId peer, chat::StateFormat format) const {
     const std::scoped_lock lock(mutex_);
-    const auto found = newest_commands_.find(peer);
-    return found == newest_commands_.end() ? std::nullopt
-                                           : std::optional(found->second >= chat::newest_command_of(format));
+    const auto found = peers_.find(peer);
+    return found == peers_.end()
+               ? std::nullopt
+               : std::optional(found->second.newest_command >= chat::newest_command_of(format));
   }
 
  private:
+  struct Peer {
+    PeerIdentity identity;
+    std::uint32_t newest_command = 0;
+  };
+
   mutable std::mutex mutex_;
-  std::map<base::NodeId, std::uint32_t> newest_commands_;
+  std::map<base::NodeId, Peer> peers_;
 };
 
 }  // namespace parley::node

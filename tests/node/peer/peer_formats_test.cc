@@ -1,0 +1,34 @@
+// Tests which of a peer's Hellos determines the messages that this node may send to that peer.
+#include "node/peer/peer_formats.h"
+
+#include <gtest/gtest.h>
+
+namespace parley::node {
+namespace {
+
+constexpr base::NodeId kFormatsPeer(2);
+
+Hello hello_of_process(std::uint64_t process_run_id, bool has_cluster_id) {
+  Hello hello{.self = {kFormatsPeer, base::Incarnation(1)},
+              .process_run_id = process_run_id,
+              .newest_command = chat::kNewestCommand};
+  hello.cluster_id.bytes.fill(has_cluster_id ? 9 : 0);
+  return hello;
+}
+
+TEST(PeerFormats, EarlierHelloOfTheSameProcessIsIgnored) {
+  PeerFormats formats;
+  formats.on_hello(hello_of_process(11, /*has_cluster_id=*/true));
+  formats.on_hello(hello_of_process(11, /*has_cluster_id=*/false));
+  EXPECT_TRUE(formats.peers_supporting(chat::StateFormat::files).contains(kFormatsPeer));
+}
+
+TEST(PeerFormats, NewProcessWithoutAClusterIdIsUnknown) {
+  PeerFormats formats;
+  formats.on_hello(hello_of_process(11, /*has_cluster_id=*/true));
+  formats.on_hello(hello_of_process(13, /*has_cluster_id=*/false));
+  EXPECT_EQ(formats.supports(kFormatsPeer, chat::StateFormat::files), std::nullopt);
+}
+
+}  // namespace
+}  // namespace parley::node
