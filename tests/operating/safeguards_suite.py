@@ -135,11 +135,12 @@ class Safeguards(ProgramTest):
         cluster, _ = self.start_cluster_with_message(2)
         self.shell("parley cluster backup fresh --data n1 --require-majority")
         cluster.kill_node(2)
-        self.shell("parley cluster backup none --data n1 --require-majority", code=3)
-        self.assertEqual(list(self.folder.glob("none*")), [])
         self.assertIn("warning", self.shell("parley cluster backup text --data n1 >/dev/null"))
         warning = json.loads(self.shell("parley cluster backup json --data n1 --json >/dev/null"))["warning"]
         self.assertEqual(warning["reason"], "STALE_BACKUP")
+        # This comes last, because a node refuses further backups until it has noticed that the client has cancelled this one.
+        self.shell("parley cluster backup none --data n1 --require-majority", code=3)
+        self.assertEqual(list(self.folder.glob("none*")), [])
 
     def test_operator_commands_need_no_profile(self) -> None:
         self.start_cluster_with_message(1)
