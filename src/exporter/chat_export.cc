@@ -1,6 +1,7 @@
 #include "exporter/chat_export.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -103,8 +104,10 @@ Result<ExportSummary> write_export(const std::string& folder, UnpackedBackup& ba
   if (!chat_name) {
     return unreadable_state(chat_name.error());
   }
-  if (const Status made = make_folder(folder + "/" + kFilesFolder); !made) {
-    return std::unexpected(made.error());
+  for (const std::string& path : {folder, folder + "/" + kFilesFolder}) {
+    if (const Status made = make_private_folder(path); !made) {
+      return std::unexpected(made.error());
+    }
   }
   FileAssembler files(folder, backup, **reader, stop);
   RecordWriter writer(folder, files, stop);
@@ -123,17 +126,27 @@ Result<ExportSummary> write_export(const std::string& folder, UnpackedBackup& ba
                         .files = files.written_files(),
                         .file_bytes = files.written_bytes()};
   for (const auto& [id, name] : files.missing_files()) {
-    summary.missing_files.push_back(name);
+    summary.missing_files.push_back(fmt::format("{} (file {})", name, id.value()));
   }
   return summary;
 }
 
+Status sync_and_rename(const std::string& folder, const std::string& destination) {
+  const base::FileDescriptor opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // One syncfs() is much faster than an fsync() for each of many small files.
+  if (opened.fd() < 0 || ::syncfs(opened.fd()) != 0 || ::rename(folder.c_str(), destination.c_str()) != 0) {
+    return base::file_error("write", destination);
+  }
+  // Sync again, so that the rename is durable.
+  return ::syncfs(opened.fd()) == 0 ? Status() : base::file_error("sync", destination);
+}
+
 }  // namespace
 
-ChatExport::ChatExport(std::string destination, base::TemporaryFolder folder, UnpackedBackup backup)
+ChatExport::ChatExport(std::string destination, base::TemporaryFolder work_folder, UnpackedBackup backup)
     : destination_(std::move(destination)),
-      folder_(std::move(folder)),
-      backup_(std::make_unique<UnpackedBackup>(std::move(backup))) {}
+      work_folder_(std::move(work_folder)),
+      backup_(std::move(backup)) {}
 
 Result<ChatExport> ChatExport::begin(const std::string& destination) {
   std::filesystem::path path(destination);
@@ -156,31 +169,18 @@ Result<ChatExport> ChatExport::begin(const std::string& destination) {
 
 Status ChatExport::add_backup_piece(std::string_view bytes, std::uint64_t offset_bytes,
                                     const backup::Contents& contents) {
-  return backup_->add(bytes, offset_bytes, contents);
+  return backup_.add(bytes, offset_bytes, contents);
 }
 
 Result<ExportSummary> ChatExport::finish(const backup::Contents& contents, const std::stop_token& stop,
                                          const ProgressListener& on_progress) && {
-  auto summary = write_export(folder_.path(), *backup_, contents, stop, on_progress);
-  // The unpacked state contains password hashes, so it must not become part of the export.
-  backup_.reset();
+  const std::string folder = work_folder_.path() + "/export";
+  auto summary = write_export(folder, backup_, contents, stop, on_progress);
   if (!summary) {
     return summary;
   }
-  const Status moved = move_to_destination();
+  const Status moved = sync_and_rename(folder, destination_);
   return moved ? summary : std::unexpected(moved.error());
-}
-
-Status ChatExport::move_to_destination() {
-  const base::FileDescriptor folder(::open(folder_.path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // One syncfs() is much faster than an fsync() for each of many small files. The second call makes the
-  // rename durable.
-  if (folder.fd() < 0 || ::syncfs(folder.fd()) != 0 ||
-      ::rename(folder_.path().c_str(), destination_.c_str()) != 0) {
-    return base::file_error("write", destination_);
-  }
-  folder_.keep();
-  return ::syncfs(folder.fd()) == 0 ? Status() : base::file_error("sync", destination_);
 }
 
 }  // namespace parley::exporter

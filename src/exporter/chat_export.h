@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -26,7 +25,8 @@ struct ExportSummary {
   std::uint64_t messages = 0;
   std::uint64_t files = 0;
   std::uint64_t file_bytes = 0;
-  // The names of the files that the export refers to, but whose bytes were not in the backup.
+  // The files that the export refers to, but whose bytes were not in the backup. Each is described by its
+  // name and its id.
   std::vector<std::string> missing_files;
 };
 
@@ -46,12 +46,13 @@ class ChatExport {
                                              const ProgressListener& on_progress) &&;
 
  private:
-  ChatExport(std::string destination, base::TemporaryFolder folder, UnpackedBackup backup);
-  [[nodiscard]] Status move_to_destination();
+  ChatExport(std::string destination, base::TemporaryFolder work_folder, UnpackedBackup backup);
 
   std::string destination_;
-  base::TemporaryFolder folder_;
-  std::unique_ptr<UnpackedBackup> backup_;  // Its files are in `folder_`. finish() deletes them.
+  // Holds the unfinished export and the unpacked backup, each in a sub-folder of its own. The backup contains
+  // password hashes, so it must stay outside the sub-folder that becomes the export.
+  base::TemporaryFolder work_folder_;
+  UnpackedBackup backup_;
 };
 
 }  // namespace parley::exporter

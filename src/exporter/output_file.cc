@@ -39,8 +39,8 @@ Status write_whole_file(std::string path, std::string_view bytes) {
   return written ? file->close() : written;
 }
 
-Status make_folder(const std::string& path) {
-  return ::mkdir(path.c_str(), 0777) == 0 ? Status() : base::file_error("create", path);
+Status make_private_folder(const std::string& path) {
+  return ::mkdir(path.c_str(), 0700) == 0 ? Status() : base::file_error("create", path);
 }
 
 }  // namespace parley::exporter

@@ -30,6 +30,7 @@ class OutputFile {
 };
 
 [[nodiscard]] Status write_whole_file(std::string path, std::string_view bytes);
-[[nodiscard]] Status make_folder(const std::string& path);
+// Creates a folder that only its owner can open.
+[[nodiscard]] Status make_private_folder(const std::string& path);
 
 }  // namespace parley::exporter

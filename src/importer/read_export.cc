@@ -68,6 +68,12 @@ std::string explain_missing_export(const Archive& archive) {
   static constexpr auto kPackedSuffixes =
       std::to_array<std::string_view>({".zip", ".tar", ".gz", ".tgz", ".xz", ".7z", ".rar"});
   for (const auto& [path, entry] : archive.entries()) {
+    if (file_name_of(path) == "conversations.jsonl") {
+      return fmt::format("{}{} is missing, so this Parley export is incomplete", folder_of(path),
+                         kParleyManifest);
+    }
+  }
+  for (const auto& [path, entry] : archive.entries()) {
     if (std::ranges::any_of(kPackedSuffixes,
                             [&](std::string_view suffix) { return path.ends_with(suffix); })) {
       return fmt::format(

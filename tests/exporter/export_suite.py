@@ -172,11 +172,12 @@ class Contents(ExportTest):
         self.assertEqual(from_backup, from_node)
 
     def test_lost_file_is_reported_and_everything_else_is_exported(self):
-        self.chat.cluster.stop()  # A clean stop writes all blobs to files of their own.
+        # A clean stop empties the blob journal, from which the restart would otherwise restore the deleted blob.
+        self.chat.cluster.stop()
         lost = FILE_CONTENTS["face.gif"]
         next(path for path in (self.folder / "n1/blobs").rglob("*") if path.is_file() and path.read_bytes() == lost).unlink()
         self.chat.cluster.start()
-        self.assertIn("lacks 1 of the uploaded files, because no reachable node had them: face.gif", self.export(name="second", code=1))
+        self.assertIn(f"lacks 1 of the uploaded files: face.gif (file {self.ids['face.gif']})", self.export(name="second", code=1))
         self.assertNotIn("path", self.records("people", "second")[1]["picture"])
         self.assertEqual(self.records("messages", "second"), self.records("messages"))
         self.assertEqual(set(self.contents()) - set(self.contents("second")), {f"files/{self.ids['face.gif']}.gif"})
@@ -202,10 +203,11 @@ class Sources(ExportTest):
         send(cluster, token, ["kept"])
         inbox(cluster, token)
         cluster.kill_node(2)
-        self.assertIn("cannot reach a majority", self.export("--data", "n1", "--require-majority", code=3))
-        self.assert_nothing_was_left()
         self.assertTrue(json.loads(self.export("--json", "--data", "n1"))["stale"])
         self.assertEqual(self.records("messages")[0]["text"], "kept")
+        shutil.rmtree(self.folder / "out")
+        self.assertIn("cannot reach a majority, so nothing was exported", self.export("--data", "n1", "--require-majority", code=3))
+        self.assert_nothing_was_left()
 
     def test_empty_chat_is_exported_and_read_back(self):
         self.start_node()
@@ -242,6 +244,14 @@ class Failures(ExportTest):
             self.assertIn(cause, self.export(*options, name=name, code=2))
         self.assert_nothing_was_left()
 
+    def test_terminal_is_refused_as_the_source_of_a_backup(self):
+        controller, terminal = os.openpty()
+        self.addCleanup(os.close, controller)
+        self.addCleanup(os.close, terminal)
+        refused = subprocess.run([BUILD / "parley", "cluster", "export", "out", "--from-backup", "-"], cwd=self.folder,
+                                 stdin=terminal, capture_output=True, timeout=TIMEOUT_S)
+        self.assertIn(b"standard input is a terminal", refused.stderr)
+
     def test_damaged_backup_leaves_nothing(self):
         (self.folder / "file").write_bytes(self.BACKUP.read_bytes()[:-1])
         self.assertIn("it is truncated", self.export("--from-backup", "file", code=1))
@@ -251,14 +261,14 @@ class Failures(ExportTest):
         # With SIGXFSZ ignored, a write beyond the limit on file sizes fails as it would on a full disk.
         error = self.command("sh", "-c", 'trap "" XFSZ; ulimit -f 20; exec "$@"', "sh", BUILD / "parley", "--json", "cluster",
                              "export", "out", "--from-backup", self.BACKUP, code=2)
-        self.assertRegex(json.loads(error)["message"], "^cannot write .*: File too large$")
+        self.assertRegex(json.loads(error)["message"], "^the export failed, .*: cannot write .*: File too large$")
         self.assert_nothing_was_left()
 
     def start_export_from_fifo(self):
         """Returns the process of an export that is waiting for a writer to open the FIFO `pipe`."""
         os.mkfifo(self.folder / "pipe")
         process = self.enterContext(subprocess.Popen([BUILD / "parley", "cluster", "export", "out", "--from-backup", "pipe"],
-                                                     cwd=self.folder, stdout=subprocess.DEVNULL))
+                                                     cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
         self.addCleanup(process.kill)
         wait_until(lambda: list(self.folder.glob("out.part-*")), "the export has begun")
         return process

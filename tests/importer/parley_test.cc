@@ -42,12 +42,20 @@ TEST_F(ParleyFormat, MessagesKeepTheOrderOfTheirIdsIfTheClockWentBack) {
   EXPECT_EQ(messages_.at(1).sent_at_unix_us, 1'769'850'000'500'000);
 }
 
-TEST_F(ParleyFormat, MissingAndUnattachedFilesAreReported) {
-  ASSERT_EQ(read(parley_export_with(parley_record(
-                4, R"(, "files": [{"name": "lost"}, {"name": "removed", "path": "files/8"}])"))),
-            "");
-  EXPECT_EQ(reported(Reason::missing_file), (Subjects{{"lost", 1}, {"removed", 1}}));
+TEST_F(ParleyFormat, LostAndUnattachedFilesAreReported) {
+  ASSERT_EQ(read(parley_export_with(parley_record(4, R"(, "files": [{"name": "lost"}])"))), "");
+  EXPECT_EQ(reported(Reason::missing_file), (Subjects{{"lost", 1}}));
   EXPECT_EQ(reported(Reason::unattached_file), (Subjects{{"files/9.txt", 1}}));
+}
+
+TEST_F(ParleyFormat, RoomWithMembersKeepsANameThatAnAbandonedRoomAlsoHas) {
+  FileContents files = parley_export_with("");
+  files["parley-export.json"] = R"({"version": 1})";
+  files["conversations.jsonl"] = R"({"id": "3", "kind": "private", "name": "plans", "members": []}
+      {"id": "4", "kind": "private", "name": "plans", "members": [{"personId": "2"}]})";
+  ASSERT_EQ(read(files), "");
+  EXPECT_EQ(conversation("4").name, "plans");
+  EXPECT_EQ(conversation("3").name, "plans-2");
 }
 
 TEST_F(ParleyFormat, TextThatResemblesMattermostsFormatDoesNotConfuseTheDetection) {
@@ -65,6 +73,7 @@ TEST_F(ParleyFormat, DamagedMessageIsReportedWithItsLine) {
       {R"("sentAt": "yesterday")", R"("sentAt" must be a time)"},
       {R"("editedAt": "infinite-future")", R"("editedAt" must be a time)"},
       {R"("reactions": {})", R"("reactions" must be a JSON array)"},
+      {R"("files": [{"path": "files/8"}])", "files/8 is missing"},
       {R"("files": [{"path": "../secret"}])", "the path ../secret leads outside the export"},
       {R"("files": [{"path": "files/9.txt", "sizeBytes": 6}])",
        "files/9.txt has 5 bytes, but its record says 6"}};
@@ -89,6 +98,10 @@ TEST_F(ParleyFormat, IncompleteOrNewerExportIsRefused) {
   EXPECT_THAT(error_with("people.jsonl", ""), HasSubstr("people.jsonl: the file has 0 records"));
   EXPECT_EQ(error_with("conversations.jsonl", nullptr), "conversations.jsonl is missing");
   EXPECT_THAT(error_with("parley-export.json", R"({"version": 2})"), HasSubstr("use a newer version"));
+  EXPECT_THAT(error_with("parley-export.json", nullptr), HasSubstr("parley-export.json is missing"));
+  EXPECT_THAT(
+      error_with("people.jsonl", R"({"id": "2", "status": "active", "picture": {"path": "files/8"}})"),
+      HasSubstr("files/8 is missing"));
   // An unknown value must not turn into a default, which could open a private room or a closed account.
   EXPECT_THAT(error_with("conversations.jsonl", R"({"id": "3", "kind": "secret"})"),
               HasSubstr(R"("kind" must be)"));

@@ -20,8 +20,8 @@ struct ReceivedBackup {
 
 struct BackupStreamOptions {
   bool require_majority = false;  // Whether to fail with STALE_BACKUP instead of receiving a stale backup.
-  // Receives the backup's bytes as they arrive, before they are unpacked. May be empty. An error from this
-  // function is reported as a usage error.
+  // If set, this function is called with the backup's bytes before they are unpacked. An error that it
+  // returns is reported as a usage error.
   std::function<backup::Status(std::string_view bytes)> on_bytes;
   backup::Unpacker::Sink on_unpacked;
 };

@@ -2,6 +2,7 @@
 // backup, which the local node streams or the operator names.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -42,10 +43,17 @@ std::string check_cluster_export_args(const ClusterExportArgs& args) {
   if (args.folder == "-" || args.folder.ends_with(".zip")) {
     return "an export is a folder, not a single file; name a new folder, and pack it afterwards if you wish";
   }
+  if (args.backup_file == "-" && ::isatty(STDIN_FILENO) == 1) {
+    return "--from-backup - reads a backup from a pipe, but standard input is a terminal";
+  }
   if (std::error_code ignored; std::filesystem::is_directory(args.backup_file, ignored)) {
     return args.backup_file + " is a folder, but --from-backup needs a file from `parley cluster backup`";
   }
   return {};
+}
+
+base::Error export_failed(const std::string& cause) {
+  return usage_error("the export failed, and its unfinished files were deleted: " + cause);
 }
 
 // Unpacks the backup into `chat_export`. `admin` is null if the backup is a file.
@@ -69,7 +77,7 @@ base::Result<ReceivedBackup> unpack_for_export(CliContext& context, const Cluste
     received = std::unexpected(bad_backup(contents.error()));
   }
   // The unpacker passes on an error of its sink as its own. But a full disk does not mean a damaged backup.
-  return stored ? received : std::unexpected(usage_error(stored.error()));
+  return stored ? received : std::unexpected(export_failed(stored.error()));
 }
 
 base::Result<FinishedExport> write_chat_export(CliContext& context, const ClusterExportArgs& args,
@@ -81,7 +89,11 @@ base::Result<FinishedExport> write_chat_export(CliContext& context, const Cluste
   const std::stop_token stop = context.call_options(progress).stop;
   const auto source = unpack_for_export(context, args, admin, progress, *chat_export);
   if (!source) {
-    return std::unexpected(source.error());
+    base::Error error = source.error();
+    if (error.reason == "STALE_BACKUP") {
+      error.message = "this node cannot reach a majority, so nothing was exported";
+    }
+    return std::unexpected(std::move(error));
   }
   std::optional<std::uint64_t> shown_percent;
   const auto show_progress = [&](base::Position position) {
@@ -93,19 +105,22 @@ base::Result<FinishedExport> write_chat_export(CliContext& context, const Cluste
   };
   auto summary = std::move(*chat_export).finish(source->contents, stop, show_progress);
   if (!summary) {
-    return std::unexpected(usage_error(summary.error()));
+    return std::unexpected(export_failed(summary.error()));
   }
   return FinishedExport{*source, *std::move(summary)};
 }
 
-base::Error export_lacks_files(const std::string& folder, std::span<const std::string> names) {
-  constexpr std::size_t kShownNames = 5;
+base::Error export_lacks_files(const ClusterExportArgs& args, std::span<const std::string> files) {
+  constexpr std::size_t kShownFiles = 5;
+  const char* const advice = args.backup_file.empty()
+                                 ? "start any stopped nodes, run `parley cluster verify`, and export again"
+                                 : "the backup lacks them, so try another backup";
   return base::refused(
       base::Code::data_loss, "FILES_LACKING",
-      fmt::format("{} contains all messages, but lacks {} of the uploaded files, because no reachable node "
-                  "had them: {}{}; start any stopped nodes, run `parley cluster verify`, and export again",
-                  folder, names.size(), fmt::join(names.first(std::min(names.size(), kShownNames)), ", "),
-                  names.size() > kShownNames ? " and others" : ""));
+      fmt::format("{} was written and contains all messages, but lacks {} of the uploaded files: {}{}; {}",
+                  args.folder, files.size(),
+                  fmt::join(files.first(std::min(files.size(), kShownFiles)), ", "),
+                  files.size() > kShownFiles ? " and others" : "", advice));
 }
 
 void print_export_summary(const CliContext& context, const std::string& folder, const FinishedExport& done) {
@@ -153,7 +168,7 @@ ExitCode run_cluster_export(CliContext& context, const ClusterExportArgs& args) 
     warn_of_stale_data(context, "export");
   }
   if (!done->summary.missing_files.empty()) {
-    return context.fail(export_lacks_files(args.folder, done->summary.missing_files));
+    return context.fail(export_lacks_files(args, done->summary.missing_files));
   }
   print_export_summary(context, args.folder, *done);
   return ExitCode::done;

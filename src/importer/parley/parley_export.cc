@@ -32,6 +32,10 @@ Result<Json> read_parley_manifest(const Archive& archive, const std::string& pat
   return manifest;
 }
 
+bool is_deleted_person(const Json& person) { return text_member(person, "status") == "deleted"; }
+
+bool has_no_members(const Json& conversation) { return list_member(conversation, "members").empty(); }
+
 class ParleyExportReader {
  public:
   ParleyExportReader(const Archive& archive, const std::string& root, Json manifest, History& history)
@@ -39,14 +43,13 @@ class ParleyExportReader {
 
   Status read() {
     report_if(!text_member(manifest_, "chatName").empty(), "name of the chat");
-    // A deleted account's name may have been registered again. Add the deleted accounts last, so that it is
-    // they who get another name.
-    Status done = read_list("people", [this](const Json& person) { return add_person(person, false); });
+    // The name of a deleted account, or of a room that everyone has left, may be in use again. Add such
+    // records last, so that the current account or room keeps the name.
+    Status done = read_list_in_two_passes("people", is_deleted_person,
+                                          [this](const Json& person) { return add_person(person); });
     if (done) {
-      done = read_list("people", [this](const Json& person) { return add_person(person, true); });
-    }
-    if (done) {
-      done = read_list("conversations", [this](const Json& record) { return add_conversation(record); });
+      done = read_list_in_two_passes("conversations", has_no_members,
+                                     [this](const Json& record) { return add_conversation(record); });
     }
     if (done) {
       done = read_list("messages", [this](const Json& message) {
@@ -85,14 +88,22 @@ class ParleyExportReader {
     return {};
   }
 
-  // Adds the person only if the account's deletion matches `is_deleted`.
-  Status add_person(const Json& person, bool is_deleted) {
+  // Like read_list(), but visits the records for which `comes_last` is true after all others.
+  Status read_list_in_two_passes(const char* name, bool (*comes_last)(const Json&),
+                                 const RecordVisitor& visit) {
+    const auto read_pass = [&](bool is_last_pass) {
+      return read_list(name, [&](const Json& record) {
+        return comes_last(record) == is_last_pass ? visit(record) : Status();
+      });
+    };
+    const Status first = read_pass(false);
+    return first ? read_pass(true) : first;
+  }
+
+  Status add_person(const Json& person) {
     const std::string status = text_member(person, "status");
     if (status != "active" && status != "disabled" && status != "deleted") {
       return std::unexpected(R"("status" must be "active", "disabled" or "deleted")");
-    }
-    if ((status == "deleted") != is_deleted) {
-      return {};
     }
     Directory& directory = history_.directory();
     const PersonId id = directory.add_person({.key = text_member(person, "id"),
@@ -102,11 +113,10 @@ class ParleyExportReader {
                                               .is_bot = flag_member(person, "bot"),
                                               .is_disabled = status != "active"},
                                              flag_member(person, "admin") ? Role::admin : Role::member);
-    if (is_deleted) {
+    if (is_deleted_person(person)) {
       history_.report().add(Reason::deleted_account_disabled, directory.at(id).name);
     }
-    skip_picture(person, "profile picture");
-    return {};
+    return skip_picture(person, "profile picture");
   }
 
   Status add_conversation(const Json& record) {
@@ -126,7 +136,7 @@ class ParleyExportReader {
       return std::unexpected(R"(the conversation has no "members")");
     }
     context_.conversations.emplace(text_member(record, "id"), id);
-    return {};
+    return skip_picture(record, "picture of a room");
   }
 
   ConversationId add_room(const Json& record, bool is_public) {
@@ -147,7 +157,6 @@ class ParleyExportReader {
       history_.report().add(Reason::past_shown, directory.title(room));
     }
     report_if(flag_member(record, "default"), "setting of a default room");
-    skip_picture(record, "picture of a room");
     return room;
   }
 
@@ -164,10 +173,16 @@ class ParleyExportReader {
     return history_.directory().find_or_add_conversation_of(people.empty() ? members : people);
   }
 
-  void skip_picture(const Json& record, std::string_view description) {
+  // Checks the record's picture, if it has one, and reports that the picture is not imported.
+  Status skip_picture(const Json& record, std::string_view description) {
     const Json& picture = member(record, "picture");
+    const auto file = find_parley_file(picture, context_);
+    if (!file) {
+      return std::unexpected(file.error());
+    }
     report_if(!picture.is_null(), description);
-    picture_paths_.insert(context_.root + text_member(picture, "path"));
+    picture_paths_.insert(file->archive_path);
+    return {};
   }
 
   void report_if(bool is_present, std::string_view unsupported_thing) {

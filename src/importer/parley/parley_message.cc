@@ -24,22 +24,15 @@ Result<std::int64_t> time_member(const Json& record, const char* name) {
 Status add_parley_files(Message& message, const Json& record, const ParleyMessageContext& context,
                         Report& report) {
   for (const Json& file : list_member(record, "files")) {
-    const std::string name = text_member(file, "name");
-    const auto path = normalize_path(text_member(file, "path"));
-    if (!path) {
-      return std::unexpected(path.error());
+    auto found = find_parley_file(file, context);
+    if (!found) {
+      return std::unexpected(found.error());
     }
-    const auto found = context.archive.entries().find(context.root + *path);
-    if (found == context.archive.entries().end()) {
-      note_skipped_file(message, name, Reason::missing_file, report);
-      continue;
+    if (found->archive_path.empty()) {
+      note_skipped_file(message, found->name, Reason::missing_file, report);
+    } else {
+      message.files.push_back(*std::move(found));
     }
-    const std::uint64_t size_bytes = found->second.size_bytes;
-    if (std::cmp_not_equal(integer_member(file, "sizeBytes"), size_bytes)) {
-      return std::unexpected(fmt::format("{} has {} bytes, but its record says {}", *path, size_bytes,
-                                         integer_member(file, "sizeBytes")));
-    }
-    message.files.push_back({.name = name, .size_bytes = size_bytes, .archive_path = found->first});
   }
   return {};
 }
@@ -90,6 +83,29 @@ Result<Message> to_parley_message(const Json& record, ConversationId conversatio
 }
 
 }  // namespace
+
+Result<File> find_parley_file(const Json& file_object, const ParleyMessageContext& context) {
+  File file{.name = text_member(file_object, "name")};
+  const auto path = normalize_path(text_member(file_object, "path"));
+  if (!path) {
+    return std::unexpected(path.error());
+  }
+  if (path->empty()) {
+    return file;
+  }
+  const auto found = context.archive.entries().find(context.root + *path);
+  if (found == context.archive.entries().end()) {
+    return std::unexpected(*path + " is missing; get a complete copy of the export");
+  }
+  file.archive_path = found->first;
+  file.size_bytes = found->second.size_bytes;
+  if (const std::int64_t expected = integer_member(file_object, "sizeBytes");
+      std::cmp_not_equal(expected, file.size_bytes)) {
+    return std::unexpected(
+        fmt::format("{} has {} bytes, but its record says {}", *path, file.size_bytes, expected));
+  }
+  return file;
+}
 
 Status add_parley_message(const Json& record, const ParleyMessageContext& context, History& history) {
   if (Status checked = check_arrays(record, {"reactions", "files", "earlierTexts"}); !checked) {

@@ -1,4 +1,4 @@
-// Converts one record of the file messages.jsonl in an export in Parley's own format.
+// Converts the messages and the file objects of an export in Parley's own format.
 #pragma once
 
 #include <map>
@@ -15,6 +15,10 @@ struct ParleyMessageContext {
   std::string root;                                     // The export's folder in the archive.
   std::map<std::string, ConversationId> conversations;  // By their id in the export.
 };
+
+// Finds the file that a record refers to, and fails if it is missing or has the wrong size. If the record
+// gives no path, the file was already lost when the export was made, and the result has no `archive_path`.
+[[nodiscard]] Result<File> find_parley_file(const Json& file_object, const ParleyMessageContext& context);
 
 [[nodiscard]] Status add_parley_message(const Json& record, const ParleyMessageContext& context,
                                         History& history);
