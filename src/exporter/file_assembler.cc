@@ -34,7 +34,7 @@ FileAssembler::FileAssembler(std::string export_folder, UnpackedBackup& backup, 
     : export_folder_(std::move(export_folder)), backup_(backup), reader_(reader), stop_(std::move(stop)) {}
 
 Result<std::optional<std::string>> FileAssembler::assemble(const chat::File& file) {
-  const std::string relative_path = exported_path(file);
+  std::string relative_path = exported_path(file);
   const std::string path = export_folder_ + "/" + relative_path;
   if (missing_files_.contains(file.id)) {
     return std::nullopt;

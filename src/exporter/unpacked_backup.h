@@ -27,6 +27,7 @@ class UnpackedBackup {
   // Returns nullopt if the backup lacks the blob.
   [[nodiscard]] Result<std::optional<std::string>> read_blob(const base::BlobHash& hash) const;
   void delete_blob(const base::BlobHash& hash);
+  void delete_state();
 
  private:
   UnpackedBackup(base::TemporaryFolder folder, OutputFile state);
