@@ -319,6 +319,18 @@ class RequestBodyBudget : public Limits {
     return "POST /x HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: " +
            std::to_string(length) + "\r\n\r\n";
   }
+  // Sends all but the last byte of a body that takes most of the budget.
+  [[nodiscard]] std::unique_ptr<HttpConnection> send_unfinished_body() const {
+    auto connection = std::make_unique<HttpConnection>("127.0.0.1", port());
+    EXPECT_TRUE(connection->send(head(1'048'000)));
+    EXPECT_EQ(connection->read_reply().value_or(HttpReply{}).status, 100);
+    EXPECT_TRUE(connection->send(std::string(1'047'999, 'x')));
+    return connection;
+  }
+  static bool has_response(const HttpConnection& connection) {
+    char byte = 0;
+    return recv(connection.descriptor(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0;
+  }
   [[nodiscard]] int send_message(const User& from, std::size_t size_bytes) const {
     return post_json(kMessages + "SendMessage",
                      R"({"recipient":"alice","body":"hello","x":")" + std::string(size_bytes, 'x') + "\"}",
@@ -329,14 +341,18 @@ class RequestBodyBudget : public Limits {
 
 TEST_F(RequestBodyBudget, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
   const User alice = api_.create_account("alice");
-  {
-    auto first = connect();
-    ASSERT_TRUE(first.send(head(1'048'000)));
-    EXPECT_EQ(first.read_reply().value_or(HttpReply{}).status, 100);
-    ASSERT_TRUE(first.send(std::string(1'047'999, 'x')));
-    EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 503; }));
-    EXPECT_EQ(send_message(alice, 60'000), 200) << "small requests may exceed the total limit for large ones";
-  }
+  auto unfinished = send_unfinished_body();
+  EXPECT_TRUE(wait_until([&] {
+    // If the gateway is still reading the unfinished body when a message arrives, it can reject that body
+    // instead of the message. The test must then send the body again.
+    if (has_response(*unfinished)) {
+      unfinished = send_unfinished_body();
+      return false;
+    }
+    return send_message(alice, 100'000) == 503;
+  }));
+  EXPECT_EQ(send_message(alice, 60'000), 200) << "small requests may exceed the total limit for large ones";
+  unfinished.reset();
   EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 200; }));
 }
 
