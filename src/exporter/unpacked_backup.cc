@@ -54,9 +54,9 @@ Result<std::optional<std::string>> UnpackedBackup::read_blob(const base::BlobHas
   return std::unexpected(fmt::format("cannot read {}: {}", blob_path(hash), bytes.error().error.message()));
 }
 
-void UnpackedBackup::delete_blob(const base::BlobHash& hash) { ::unlink(blob_path(hash).c_str()); }
+void UnpackedBackup::delete_blob(const base::BlobHash& hash) const { ::unlink(blob_path(hash).c_str()); }
 
-void UnpackedBackup::delete_state() { ::unlink(state_path().c_str()); }
+void UnpackedBackup::delete_state() const { ::unlink(state_path().c_str()); }
 
 std::string UnpackedBackup::blob_path(const base::BlobHash& hash) const {
   return fmt::format("{}/{:02x}", folder_.path(), fmt::join(hash.bytes, ""));

@@ -26,8 +26,8 @@ class UnpackedBackup {
   [[nodiscard]] std::string state_path() const;
   // Returns nullopt if the backup lacks the blob.
   [[nodiscard]] Result<std::optional<std::string>> read_blob(const base::BlobHash& hash) const;
-  void delete_blob(const base::BlobHash& hash);
-  void delete_state();
+  void delete_blob(const base::BlobHash& hash) const;
+  void delete_state() const;
 
  private:
   UnpackedBackup(base::TemporaryFolder folder, OutputFile state);
