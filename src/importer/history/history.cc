@@ -80,9 +80,13 @@ Status History::merge_into_original(const Message& copy) {
   return spool_.update_pin_and_reactions(*original);
 }
 
-void History::report_if_unattached(const std::string& archive_path, std::string_view shown_path) {
-  if (!attached_paths_.contains(archive_path)) {
-    report_.add(Reason::unattached_file, shown_path);
+void History::report_unattached_files(const Archive& archive, std::string_view root,
+                                      const std::function<bool(const std::string& path)>& is_attachment) {
+  for (const auto& [path, entry] : archive.entries()) {
+    if (path.starts_with(root) && !attached_paths_.contains(path) &&
+        is_attachment(path.substr(root.size()))) {
+      report_.add(Reason::unattached_file, path.substr(root.size()));
+    }
   }
 }
 

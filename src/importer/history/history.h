@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "importer/archive/archive.h"
 #include "importer/history/directory.h"
 #include "importer/history/message_spool.h"
 #include "importer/model/report.h"
@@ -32,9 +33,10 @@ class History {
   // - If a different message has the same key, the new key gets a checksum of the content as a suffix.
   [[nodiscard]] Result<std::string> add(Message message);
 
-  // Reports the file at `archive_path` as skipped, unless it is attached to a message. Call this after all
-  // messages have been added.
-  void report_if_unattached(const std::string& archive_path, std::string_view shown_path);
+  // Reports each file below the folder `root` that is an attachment, but that no message has. `is_attachment`
+  // receives a path relative to `root`. Call this after all messages have been added.
+  void report_unattached_files(const Archive& archive, std::string_view root,
+                               const std::function<bool(const std::string& path)>& is_attachment);
 
   // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
   // limits, and a reply always comes after the first message of its thread. Call this only once.

@@ -83,14 +83,6 @@ class MattermostExportReader {
     }
   }
 
-  void report_unattached_files() {
-    for (const auto& [path, entry] : archive_.entries()) {
-      if (path.starts_with(root_ + "data/")) {
-        history_.report_if_unattached(path, path.substr(root_.size()));
-      }
-    }
-  }
-
  private:
   struct Team {
     bool is_open = false;  // Whether any user may join without an invitation.
@@ -198,7 +190,8 @@ Status read_mattermost_export(const Archive& archive, const std::string& path, H
     return std::unexpected(path + ": the file has no records");
   }
   reader.hide_rooms_of_closed_teams();
-  reader.report_unattached_files();
+  history.report_unattached_files(archive, folder_of(path),
+                                  [](const std::string& file) { return file.starts_with("data/"); });
   return done;
 }
 

@@ -57,7 +57,9 @@ class ParleyExportReader {
       });
     }
     if (done) {
-      report_unattached_files();
+      history_.report_unattached_files(context_.archive, context_.root, [this](const std::string& path) {
+        return path.starts_with("files/") && !picture_paths_.contains(context_.root + path);
+      });
     }
     return done;
   }
@@ -187,14 +189,6 @@ class ParleyExportReader {
 
   void report_if(bool is_present, std::string_view unsupported_thing) {
     history_.report().add(Reason::unsupported, unsupported_thing, is_present ? 1 : 0);
-  }
-
-  void report_unattached_files() {
-    for (const auto& [path, entry] : context_.archive.entries()) {
-      if (path.starts_with(context_.root + "files/") && !picture_paths_.contains(path)) {
-        history_.report_if_unattached(path, path.substr(context_.root.size()));
-      }
-    }
   }
 
   const Json manifest_;

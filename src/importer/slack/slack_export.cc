@@ -67,19 +67,11 @@ class SlackExportReader {
         return done;
       }
     }
-    report_unattached_files();
+    history_.report_unattached_files(archive_, root_, is_slack_attachment);
     return {};
   }
 
  private:
-  void report_unattached_files() {
-    for (const auto& [path, entry] : archive_.entries()) {
-      if (path.starts_with(root_) && is_slack_attachment(path.substr(root_.size()))) {
-        history_.report_if_unattached(path, path.substr(root_.size()));
-      }
-    }
-  }
-
   [[nodiscard]] bool has_list(std::string_view name) const {
     return archive_.entries().contains(root_ + std::string(name));
   }
