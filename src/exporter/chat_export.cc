@@ -179,8 +179,6 @@ Result<ExportSummary> ChatExport::finish(const backup::Contents& contents, const
   if (!summary) {
     return summary;
   }
-  // Delete the unpacked state first. The sync would write it to disk, and so delay a node on the same disk.
-  backup_.delete_state();
   const Status moved = sync_and_rename(folder, destination_);
   return moved ? summary : std::unexpected(moved.error());
 }

@@ -56,8 +56,6 @@ Result<std::optional<std::string>> UnpackedBackup::read_blob(const base::BlobHas
 
 void UnpackedBackup::delete_blob(const base::BlobHash& hash) const { ::unlink(blob_path(hash).c_str()); }
 
-void UnpackedBackup::delete_state() const { ::unlink(state_path().c_str()); }
-
 std::string UnpackedBackup::blob_path(const base::BlobHash& hash) const {
   return fmt::format("{}/{:02x}", folder_.path(), fmt::join(hash.bytes, ""));
 }

@@ -27,7 +27,6 @@ class UnpackedBackup {
   // Returns nullopt if the backup lacks the blob.
   [[nodiscard]] Result<std::optional<std::string>> read_blob(const base::BlobHash& hash) const;
   void delete_blob(const base::BlobHash& hash) const;
-  void delete_state() const;
 
  private:
   UnpackedBackup(base::TemporaryFolder folder, OutputFile state);
