@@ -29,8 +29,8 @@ class RecordWriter {
   RecordWriter(const std::string& folder, FileAssembler& files, std::stop_token stop)
       : folder_(folder), files_(files), stop_(std::move(stop)) {}
 
-  // Writes a record for each item that `next` returns, and sets `count` to their number. `next` takes the id
-  // of the previous item, like WholeChatReader::next_message().
+  // Writes one JSON Lines file, and adds the number of its records to `count`. `next(id)` must return the
+  // account, conversation or message that follows `id`, or nullopt after the last one.
   template <class Id>
   Status write_all(const char* file_name, std::uint64_t& count, auto next) {
     auto output = OutputFile::create(folder_ + "/" + file_name);

@@ -32,7 +32,8 @@ struct ExportSummary {
 
 class ChatExport {
  public:
-  // Is called after each message, with the message's position in the log.
+  // Receives the log position of the last message written. Dividing it by the backup's position gives an
+  // estimate of the progress.
   using ProgressListener = std::function<void(base::Position position)>;
 
   // Fails if `destination` exists.

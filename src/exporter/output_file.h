@@ -18,7 +18,7 @@ class OutputFile {
   [[nodiscard]] static Result<OutputFile> create(std::string path);
 
   [[nodiscard]] Status write(std::string_view bytes);
-  // Writes the buffered bytes. Without this call, a failure to write them would go unnoticed.
+  // Flushes and closes the file. The destructor does that too, but cannot report an error.
   [[nodiscard]] Status close();
 
  private:

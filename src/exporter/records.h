@@ -1,5 +1,5 @@
 // Converts people, conversations and messages to the JSON records that docs/export-format.md defines. Other
-// programs read these records, so a key must keep its meaning once it has been released. Thread-safe.
+// programs read these records, so a JSON key must keep its meaning once it has been released. Thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // WholeChatReader returns all accounts, conversations and messages of a state, for the export of the whole
-// chat. Unlike Reader, it checks no access rights. It returns neither credentials nor deleted content, even
-// if the rows of that content have not been erased yet.
+// chat. Unlike Reader, it checks no access rights. It returns no credentials, and no deleted messages or
+// files. A file that a background task is still going to delete is returned.
 //
 // The reader holds one read snapshot for its whole lifetime, so give it a copy of the state and not the file
 // of a running node. It supports every state format. Only one thread may use a reader at a time.
@@ -37,7 +37,8 @@ struct FullConversation {
 struct FullMessage {
   MessageId id;
   Message message;
-  // The message that the author chose to quote. In `message`, a reply in a thread always has a quote.
+  // The message that the author chose to quote, or none. The quote in `message` can differ, because for a
+  // reply in a thread it defaults to the thread's first message.
   MessageId quoted;
   // In a direct conversation, the account that has deleted the message from its own view, if any.
   AccountId hidden_from;
@@ -64,7 +65,8 @@ class WholeChatReader {
   [[nodiscard]] StateResult<std::optional<FullConversation>> next_conversation(ConversationId after);
   [[nodiscard]] StateResult<std::optional<FullMessage>> next_message(MessageId after);
 
-  // Returns the chunks of a completely uploaded file, in order and without the preview image.
+  // Returns the chunks of a completely uploaded file, in order. An image's thumbnail is stored as an extra
+  // chunk, which is left out.
   [[nodiscard]] StateResult<std::vector<FileChunk>> chunks(const File& file);
 
  private:

@@ -76,7 +76,7 @@ base::Result<ReceivedBackup> unpack_for_export(CliContext& context, const Cluste
   } else {
     received = std::unexpected(bad_backup(contents.error()));
   }
-  // The unpacker passes on an error of its sink as its own. But a full disk does not mean a damaged backup.
+  // If the sink failed, for example on a full disk, `received` wrongly says that the backup is damaged.
   return stored ? received : std::unexpected(export_failed(stored.error()));
 }
 

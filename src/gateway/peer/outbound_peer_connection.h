@@ -32,7 +32,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
   // arrived.
   void send_queued();
-  // Sends this node's changed Hello. During the handshake, it is sent once the peer's Hello has arrived.
+  // Sends this node's Hello again after a change. If the handshake is still in progress, sending is postponed
+  // until the peer's Hello has arrived.
   void send_hello();
   // Closes the connection without notifying the link.
   void cancel();

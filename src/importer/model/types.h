@@ -58,8 +58,8 @@ struct Message {
   ConversationId conversation;
   std::string key;  // Unique within the conversation.
   PersonId author;
-  // Orders the messages of a conversation ahead of their times. It is zero if the source chat orders its
-  // messages by time.
+  // Messages are sorted by this number first, and by their time second. It is zero if the source chat sorts
+  // only by time.
   std::int64_t sequence = 0;
   std::int64_t sent_at_unix_us = 0;
   std::int64_t edited_at_unix_us = 0;  // Zero if the message was never edited.

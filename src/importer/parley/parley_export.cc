@@ -90,7 +90,8 @@ class ParleyExportReader {
     return {};
   }
 
-  // Like read_list(), but visits the records for which `comes_last` is true after all others.
+  // Reads the file twice with read_list(). The first pass visits the records for which `comes_last` returns
+  // false, and the second pass visits the rest.
   Status read_list_in_two_passes(const char* name, bool (*comes_last)(const Json&),
                                  const RecordVisitor& visit) {
     const auto read_pass = [&](bool is_last_pass) {
