@@ -46,6 +46,11 @@ TEST(Mrkdwn, DecodesOnlyThreeEntitiesAndOnlyOnce) {
   EXPECT_EQ(converted("a &lt;!here&gt; &amp;lt; &quot; &"), "a <!here> &lt; &quot; &");
 }
 
+TEST(Mrkdwn, RestoresTextThatSlackTookForAPhoneNumber) {
+  EXPECT_EQ(converted("call <tel:5550100|555-0100> `<tel:5550100|555-0100>`"), "call 555-0100 `555-0100`");
+  EXPECT_EQ(converted("<tel:5550100|the desk>"), "the desk (tel:5550100)");
+}
+
 TEST(Mrkdwn, ConvertsCode) {
   EXPECT_EQ(converted("`*a* &lt; <!here>` `<http://a.org|a.org>`"), "`*a* < <!here>` `a.org`");
   EXPECT_EQ(converted("run ```make\n  all``` now"), "run \n```\nmake\n  all\n```\nnow");

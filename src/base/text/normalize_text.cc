@@ -58,13 +58,12 @@ std::optional<std::string> utf16_to_utf8(std::string_view bytes, bool is_big_end
 std::string normalize_line_endings(std::string_view text) {
   std::string out;
   out.reserve(text.size());
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '\r') {
-      out.push_back(text[at]);
-    } else if (at + 1 == text.size() || text[at + 1] != '\n') {
-      out.push_back('\n');
-    }
+  for (std::size_t at = text.find('\r'); at != std::string_view::npos; at = text.find('\r')) {
+    out += text.substr(0, at);
+    text.remove_prefix(at + 1);
+    out += text.starts_with('\n') ? "" : "\n";
   }
+  out += text;
   return out;
 }
 

@@ -203,6 +203,9 @@ std::string_view utf8_prefix(std::string_view text, std::size_t characters) {
 }
 
 std::string escape_invalid_utf8(std::string_view text) {
+  if (is_utf8(text)) {
+    return std::string(text);
+  }
   std::string out;
   while (!text.empty()) {
     const std::size_t length_bytes = decode_utf8(text).length_bytes;

@@ -87,9 +87,10 @@ ByteRange narrow_to_words(const MarkedLine& line, ByteRange run, bool follows_ma
 }
 
 void copy_bytes(const MarkedLine& from, ByteRange range, Style style, MarkedLine& to) {
+  const std::size_t offset = to.marks.size();
+  to.append(std::string_view(from.text).substr(range.start, range.end - range.start), {.style = style});
   for (std::size_t at = range.start; at < range.end; ++at) {
-    to.text += from.text[at];
-    to.marks.push_back({.is_literal = from.marks[at].is_literal, .style = style});
+    to.marks[offset + at - range.start].is_literal = from.marks[at].is_literal;
   }
 }
 

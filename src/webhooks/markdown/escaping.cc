@@ -34,6 +34,11 @@ class LiteralEscaper {
 
   [[nodiscard]] std::string escape() const {
     std::string escaped(looks_like_block(line_) ? kWordJoiner : "");
+    // Most lines have none of the characters that the loop below can escape.
+    if (std::ranges::none_of(std::string_view("`]@\\~*_"), [this](char c) { return text_.contains(c); })) {
+      escaped += text_;
+      return escaped;
+    }
     bool is_in_url = false;
     for (std::size_t at = 0; at < text_.size(); ++at) {
       const bool is_literal = line_.marks[at].is_literal;

@@ -55,6 +55,9 @@ std::optional<std::string_view> find_emoji(std::string_view name) {
 }
 
 std::string replace_shortcodes(std::string_view text) {
+  if (!text.contains(':')) {
+    return std::string(text);
+  }
   std::string replaced;
   bool may_start_shortcode = true;
   while (!text.empty()) {

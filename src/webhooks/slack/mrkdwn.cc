@@ -49,8 +49,9 @@ std::size_t name_length(std::string_view text) {
 std::string decode_code(std::string_view code) {
   std::string unwrapped;
   while (!code.empty()) {
-    const std::size_t length =
-        code.starts_with('<') && starts_with_link_scheme(code.substr(1)) ? bracketed_length(code) : 0;
+    const bool is_link =
+        code.starts_with('<') && (starts_with_link_scheme(code.substr(1)) || code.starts_with("<tel:"));
+    const std::size_t length = is_link ? bracketed_length(code) : 0;
     if (length == 0) {
       unwrapped += code.front();
     } else {
@@ -88,6 +89,10 @@ class LineScanner {
       : line_(line), options_(options), syntax_(line.size(), Syntax::none) {}
 
   std::vector<Syntax> scan() && {
+    // Most lines have none of the characters with which markup can begin.
+    if (std::ranges::none_of(std::string_view("<@`*_~"), [this](char c) { return line_.contains(c); })) {
+      return std::move(syntax_);
+    }
     for (std::size_t at = 0; at < line_.size();) {
       is_in_url_ = is_in_url_ ? !is_space(line_[at]) : starts_with_web_scheme(line_.substr(at));
       at += std::max<std::size_t>(scan_at(at), 1);

@@ -95,6 +95,11 @@ std::optional<Span> parse_special_reference(std::string_view command, const std:
   return label.empty() ? std::nullopt : std::optional(Span{.text = label});
 }
 
+std::string digits_of(std::string text) {
+  std::erase_if(text, [](char c) { return c < '0' || c > '9'; });
+  return text;
+}
+
 bool has_url_scheme(std::string_view target) {
   const std::string_view scheme(target.begin(), std::ranges::find_if_not(target, is_alphanumeric));
   return starts_with_link_scheme(target) || scheme == "tel" ||
@@ -164,6 +169,10 @@ std::optional<Span> parse_reference(std::string_view content, const IdResolver& 
   }
   if (target.starts_with('!')) {
     return parse_special_reference(id, label);
+  }
+  // Slack turns any text that looks like a phone number into a link. Restore the text.
+  if (target.starts_with("tel:") && !label.empty() && digits_of(label) == digits_of(target)) {
+    return Span{.text = label};
   }
   // Also accept a link without a URL, "<|label>". A sender's message template produces that if its variable
   // for the URL is not set.
