@@ -38,6 +38,8 @@ parley_library(parley_chat
     tables/integrations/subscription_table.cc
     model/change_journal.cc query/encoded_message_cache.cc integrity/change_recorder.cc tables/lane_cache.cc
     commands/plain_send_codec.cc sqlite/wal_write_buffer.cc query/whole_chat_reader.cc
+    apply/apply_imported_messages.cc apply/apply_imports.cc query/reader_imports.cc search/date_filter.cc
+    tables/imports/import_table.cc
   DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
     PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.

@@ -19,7 +19,7 @@ parley_library(parley_service
     markdown/chat_dialect.cc markdown/inline_markup.cc markdown/mentions.cc markdown/name_resolver.cc
     markdown/plain_text.cc
     sessions/call_origin.cc sessions/session_renewer.cc
-    handlers/chunk_reader.cc
+    handlers/chunk_reader.cc handlers/import_handlers.cc
     encoding/message_list_writer.cc
   DEPENDS parley_node parley_chat parley_proto parley_web_push parley_webhooks
     parley_base64 PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})

@@ -159,4 +159,12 @@ void get_integration_settings(
 void set_push_enabled(const CallPtr<v1::SetPushEnabledRequest, v1::SetPushEnabledResponse>& call);
 void set_rate_limits(const CallPtr<v1::SetRateLimitsRequest, v1::SetRateLimitsResponse>& call);
 
+// Defined in import_handlers.cc.
+void run_import_commands(const CallPtr<v1::RunImportCommandsRequest, v1::RunImportCommandsResponse>& call);
+void look_up_import_keys(const CallPtr<v1::LookUpImportKeysRequest, v1::LookUpImportKeysResponse>& call);
+void get_import_target(const CallPtr<v1::GetImportTargetRequest, v1::GetImportTargetResponse>& call);
+void list_import_locks(const CallPtr<v1::ListImportLocksRequest, v1::ListImportLocksResponse>& call);
+// Defined in upload_download_handlers.cc.
+void write_imported_file(const CallPtr<v1::WriteImportedFileRequest, v1::WriteImportedFileResponse>& call);
+
 }  // namespace parley::service

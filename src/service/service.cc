@@ -83,6 +83,7 @@ constexpr std::string_view kOperations = "parley.v1.OperationsService";
 constexpr std::string_view kPush = "parley.v1.PushService";
 constexpr std::string_view kHooks = "parley.v1.HookService";
 constexpr std::string_view kIntegrations = "parley.v1.IntegrationService";
+constexpr std::string_view kImports = "parley.v1.ImportService";
 
 template <auto Handler>
 constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
@@ -104,10 +105,11 @@ constexpr MethodEntry admin_operation(std::string_view name) {
   return entry;
 }
 
-// Builds the table row of a method of OperationsService that only the operator may call.
+// Builds the table row of a node-local method that only the operator may call.
 template <auto Handler>
-constexpr MethodEntry operator_only(std::string_view name, bool is_write) {
-  MethodEntry entry = unary<Handler>(kOperations, name, is_write);
+constexpr MethodEntry operator_only(std::string_view service, std::string_view name, bool is_write) {
+  MethodEntry entry = unary<Handler>(service, name, is_write);
+  entry.info.is_node_local = true;
   entry.info.is_admin_operation = true;
   return entry;
 }
@@ -208,13 +210,13 @@ constexpr std::array kMethodTable = {
     unary<&get_file_limits>(kFiles, "GetFileLimits", kReads),
     unary<&set_picture>(kFiles, "SetPicture", kWrites),
     unary<&get_health>(kOperations, "GetHealth", kReads),
-    operator_only<&check_restart>("CheckRestart", kReads),
-    operator_only<&reserve_node_id>("ReserveNodeId", kWrites),
-    operator_only<&start_ca_rotation>("StartCaRotation", kWrites),
-    operator_only<&get_ca_rotation>("GetCaRotation", kReads),
-    operator_only<&start_backup>("StartBackup", kWrites),
-    operator_only<&get_backup_status>("GetBackupStatus", kReads),
-    operator_only<&confirm_restore>("ConfirmRestore", kWrites),
+    operator_only<&check_restart>(kOperations, "CheckRestart", kReads),
+    operator_only<&reserve_node_id>(kOperations, "ReserveNodeId", kWrites),
+    operator_only<&start_ca_rotation>(kOperations, "StartCaRotation", kWrites),
+    operator_only<&get_ca_rotation>(kOperations, "GetCaRotation", kReads),
+    operator_only<&start_backup>(kOperations, "StartBackup", kWrites),
+    operator_only<&get_backup_status>(kOperations, "GetBackupStatus", kReads),
+    operator_only<&confirm_restore>(kOperations, "ConfirmRestore", kWrites),
     unary<&get_push_key>(kPush, "GetPushKey", kReads),
     unary<&subscribe_push>(kPush, "SubscribePush", kWrites),
     unary<&unsubscribe_push>(kPush, "UnsubscribePush", kWrites),
@@ -239,6 +241,11 @@ constexpr std::array kMethodTable = {
     unary<&get_integration_settings>(kIntegrations, "GetIntegrationSettings", kReads),
     unary<&set_push_enabled>(kIntegrations, "SetPushEnabled", kWrites),
     unary<&set_rate_limits>(kIntegrations, "SetRateLimits", kWrites),
+    operator_only<&run_import_commands>(kImports, "RunImportCommands", kWrites),
+    operator_only<&write_imported_file>(kImports, "WriteImportedFile", kWrites),
+    operator_only<&look_up_import_keys>(kImports, "LookUpImportKeys", kReads),
+    operator_only<&get_import_target>(kImports, "GetImportTarget", kReads),
+    operator_only<&list_import_locks>(kImports, "ListImportLocks", kReads),
 };
 
 constexpr auto kMethodInfos = [] {

@@ -116,6 +116,7 @@ TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
   EXPECT_EQ(newest_command_of(StateFormat::fifth), 44U);
   EXPECT_EQ(newest_command_of(StateFormat::sixth), 45U);
   EXPECT_EQ(newest_command_of(StateFormat::seventh), 59U);
+  EXPECT_EQ(newest_command_of(StateFormat::eighth), 68U);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "chat/search/search_index.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/delivery/delivery_setup.h"
+#include "tests/chat/imports/sql_workload.h"
 #include "tests/chat/integrations/sql_workload.h"
 #include "tests/chat/statement_explainer.h"
 #include "tests/chat/statement_tracer.h"
@@ -85,7 +86,8 @@ TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
   ChatHarness harness;
   harness.apply(RaiseFormat{});
   const User ada = harness.create_account("ada");
-  (void)harness.send(ada, ada);
+  (void)harness.send(ada, ada);  // Creates the conversation.
+  (void)harness.send(ada, ada);  // Fills the cache of import locks.
   ASSERT_TRUE(harness.machine().commit());
   tracer.start();
   for (int i = 0; i < 512; ++i) {
@@ -423,6 +425,7 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   exercise_activity(harness, ada, eve);
   exercise_settling_in(harness, ada, {eve.id, zoe.id});
   exercise_records(harness);
+  testing::exercise_imports(harness);
   testing::exercise_integrations(harness, ada);
   testing::exercise_delivery_queries(harness, ada, eve);
   for (int i = 0; i < 20; ++i) {

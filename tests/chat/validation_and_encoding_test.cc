@@ -244,6 +244,24 @@ std::vector<Command> samples_of_format_7(const RequestKey& key, const Principal&
   };
 }
 
+std::vector<Command> samples_of_format_8() {
+  const AccountId ann(5);
+  const ImportedDetails details{"thread",       true,           "quoted",   9, {{"old", 8}}, true, true, ann,
+                                {AccountId(6)}, {{"x", {ann}}}, {FileId(7)}};
+  return {
+      StartImport{},
+      ImportAccount{"key", 1, ann, "a-bot", {"A", "a"}, "about", true, true},
+      LockForImport{"key", 1, Position(2), {}, {"A", "a"}, "topic", true, true, true},
+      LockForImport{.key = "key", .accounts = {ann}},
+      ImportMessage{"key", 1, RoomId(2), "previous", RoomId(3), ann, 4, "body", details},
+      ImportMembers{RoomId(3), {{ann, true, MessageId(4)}}},
+      UnlockAfterImport{RoomId(3)},
+      ImportFile{ann, {"name", "type", 3}},
+      ImportChunk{FileId(6), ChunkNumber(2), 9, {{1, 2}}, true},
+      ImportPicture{RoomId(3), FileId(6)},
+  };
+}
+
 std::vector<Command> sample_commands() {
   const RequestKey key = some_key();
   const Principal principal{.account = AccountId(5), .session = some_session()};
@@ -306,6 +324,7 @@ std::vector<Command> sample_commands() {
   std::ranges::move(samples_of_format_5(key, principal, from), std::back_inserter(samples));
   samples.emplace_back(WriteRecord{key, "name", "value", Position(3)});
   std::ranges::move(samples_of_format_7(key, principal, from), std::back_inserter(samples));
+  std::ranges::move(samples_of_format_8(), std::back_inserter(samples));
   return samples;
 }
 
@@ -333,6 +352,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fifth]), 4285764627U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::sixth]), 1690178315U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::seventh]), 3416976210U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::eighth]), 1996667646U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
@@ -412,6 +432,9 @@ TEST(Codec, RejectsMalformedCommandsOfFormat7) {
            SubscribePush{key, principal},
            SubscribePush{key, principal, {long_url}},
            SetRateLimits{key, {}, {}, RateLimit{1, 0}},
+           ImportMessage{.key = "key", .sent_at_unix_ms = UINT64_MAX, .body = "body"},
+           ImportMessage{.key = "key", .body = "body", .details = ImportedDetails{.reactions = {{""}}}},
+           LockForImport{.key = "key"},
            SetRateLimits{key, {}, {}, {}, RateLimit{kMaxRateLimit + 1, 1}},
        }) {
     EXPECT_FALSE(check_well_formed(command)) << command.index();

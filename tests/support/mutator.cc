@@ -85,7 +85,11 @@ void Mutator::mutate(Message& message) {
     reflection->ClearField(&message, field);
     const auto count = below(2) == 0 ? below(4) : 1'001;
     for (std::uint64_t i = 0; i < count; ++i) {
-      reflection->AddUInt64(&message, field, random_number());
+      if (field->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
+        reflection->AddString(&message, field, i < 4 ? random_text() : "a");
+      } else {
+        reflection->AddUInt64(&message, field, random_number());
+      }
     }
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
     mutate(*reflection->MutableMessage(&message, field));

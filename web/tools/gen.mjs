@@ -17,6 +17,7 @@ const onDemandServices = [
   'PushService',
   'HookService',
   'IntegrationService',
+  'ImportService',
 ];
 
 const here = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));

@@ -27,6 +27,9 @@ CommandResult CommandExecutor::apply(const ChangeMessage& command) {
   if (const auto room = store_.rooms.find(message->location.conversation); room && room->is_archived) {
     return refuse(Verdict::room_archived);
   }
+  if (store_.imports.is_locked(message->location.conversation)) {
+    return refuse(Verdict::being_imported);
+  }
   ChangeResult changed;
   std::string emoji;
   switch (command.change) {

@@ -7,22 +7,21 @@
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
-namespace {
 
 // Returns a name such as "ann, bob, cat". Account names are lower-case ASCII, so the result is also its own
 // normalized form. The group's id is appended if the list is too long, or if the caller has another group
 // with the same list, which happens when a deleted account's name is registered again.
-std::string group_name(Store& store, const Room& group, AccountId caller) {
+std::string CommandExecutor::group_name(const Room& group, AccountId caller) {
   std::vector<std::string> names;
   for (const AccountId account : group.group_accounts) {
-    names.push_back(store.name_of(account));
+    names.push_back(store_.name_of(account));
   }
   std::ranges::sort(names);
   std::string list;
   for (const std::string& name : names) {
     list += (list.empty() ? "" : ", ") + name;
   }
-  if (list.size() <= base::kMaxDisplayNameChars && store.rooms.find_group_by_key(list, caller).is_none()) {
+  if (list.size() <= base::kMaxDisplayNameChars && store_.rooms.find_group_by_key(list, caller).is_none()) {
     return list;
   }
   const std::string suffix = " (" + std::to_string(group.id.value()) + ")";
@@ -30,8 +29,6 @@ std::string group_name(Store& store, const Room& group, AccountId caller) {
   list.erase(list.find_last_not_of(", ") + 1);
   return list + suffix;
 }
-
-}  // namespace
 
 CommandResult CommandExecutor::apply(const OpenGroup& command) {
   const AccountId caller = command.principal.account;
@@ -56,7 +53,7 @@ CommandResult CommandExecutor::apply(const OpenGroup& command) {
   // Name the group if it is new, or if all members had left it. In the second case the name must be stored
   // again, because remove_members() has cleared the key under which the group is found by name.
   if (room.member_count == 0) {
-    room.name = group_name(store_, room, caller);
+    room.name = group_name(room, caller);
     const std::string key = RoomTable::group_key(room.name);
     existing ? store_.rooms.update(room, key) : store_.rooms.insert(room, key);
   }

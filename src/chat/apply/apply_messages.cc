@@ -38,6 +38,9 @@ CommandResult CommandExecutor::apply(const SendMessage& command) {
   }
   const AccountPair pair = pair_of(sender, recipient->id);
   auto conversation = store_.conversations.find(pair);
+  if (conversation && store_.imports.is_locked(*conversation)) {
+    return refuse(Verdict::being_imported);
+  }
   const auto thread =
       conversation && !command.thread.is_none() ? find_thread_for(command, *conversation) : std::nullopt;
   if (!thread && !command.thread.is_none()) {
@@ -73,6 +76,9 @@ CommandResult CommandExecutor::send_to_room(const SendMessage& command) {
   if (room->is_archived) {
     return refuse(Verdict::room_archived);
   }
+  if (store_.imports.is_locked(room->id)) {
+    return refuse(Verdict::being_imported);
+  }
   const auto thread = command.thread.is_none() ? std::nullopt : find_thread_for(command, room->id);
   if (!thread && !command.thread.is_none()) {
     return refuse(Verdict::no_such_message);
@@ -94,7 +100,7 @@ Message CommandExecutor::insert_message(const SendMessage& command, Conversation
   if (!command.files.empty()) {
     // A message without text gets the file names as its body, because search, quotes and clients without
     // support for files use only the body.
-    const std::string names = attach_files(command, conversation);
+    const std::string names = attach_files(command.files, conversation);
     if (row.body.empty()) {
       row.body = names;
     } else {

@@ -30,6 +30,9 @@ CommandResult CommandExecutor::apply(const UpdateRoom& command) {
   if (!membership || !has_owner_rights(store_, *membership)) {
     return refuse(membership ? Verdict::not_owner : membership.error());
   }
+  if (store_.imports.is_locked(command.room)) {
+    return refuse(Verdict::being_imported);
+  }
   const auto before = store_.rooms.find(command.room);
   Room room = *before;
   if (command.name) {
@@ -63,6 +66,10 @@ CommandResult CommandExecutor::apply(const JoinOrLeave& command) {
   }
   if (membership.has_value() == command.joins) {
     return done(self.front());
+  }
+  // An import adds a room's members last. Anyone who joined before that would become the room's owner.
+  if (command.joins && store_.imports.is_locked(command.room)) {
+    return refuse(Verdict::being_imported);
   }
   const auto room = store_.rooms.find(command.room);
   // If an archived room has no member left who could own it, only an admin may join. Whoever joins first

@@ -15,18 +15,6 @@ constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one co
 // The cost of handling one room membership: its own row, its room, and the room's next owner.
 constexpr std::size_t kRowsPerMembership = 3;
 constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
-// The number of lanes of a direct conversation, without those of thread-only replies.
-constexpr Lane kDirectLaneCount = 16;
-
-std::vector<Lane> all_direct_lanes() {
-  std::vector<Lane> lanes;
-  for (const Lane first : {Lane{0}, kLaneThreadOnly}) {
-    for (Lane lane = first; lane < first + kDirectLaneCount; ++lane) {
-      lanes.push_back(lane);
-    }
-  }
-  return lanes;
-}
 
 bool is_result_expired(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
   return row.result_count > limits.max_results ||

@@ -4,6 +4,7 @@
 
 #include "chat/apply/command_executor.h"
 #include "chat/apply/thread_followers.h"
+#include "chat/model/byte_encoding.h"
 
 namespace parley::chat {
 
@@ -42,10 +43,20 @@ void CommandExecutor::add_to_thread(const MessageRow& first, const Addressees& r
   ThreadFollowers followers(store_, limits_, thread);
   const RoomMemberList members = store_.rooms.member_list(room);
   const MembershipKey sender = membership_key(room, *find_room_member(members, reply.sender));
-  if (const RoomMember* const author = find_room_member(members, first.sender);
-      is_first_reply && author != nullptr) {
-    followers.follow(sender, reply.message.id);
-    followers.follow_automatically(membership_key(room, *author), MessageId(reply.message.id.value() - 1));
+  std::vector<AccountId> new_followers;
+  if (is_first_reply) {
+    new_followers = {first.sender};
+  } else if (first.is_imported() && store_.threads.find(thread).follower_count == 0) {
+    // An imported thread has no followers. This new reply makes followers of the thread's recorded
+    // participants and of the author of its first message.
+    new_followers = decode_ids<AccountId>(store_.threads.find(thread).participants);
+    new_followers.push_back(first.sender);
+  }
+  for (const AccountId account : new_followers) {
+    if (const RoomMember* const member = find_room_member(members, account)) {
+      followers.follow(sender, reply.message.id);
+      followers.follow_automatically(membership_key(room, *member), MessageId(reply.message.id.value() - 1));
+    }
   }
   followers.on_reply(sender, reply.message.id);
 }

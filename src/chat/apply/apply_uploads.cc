@@ -15,6 +15,18 @@ CommandResult CommandExecutor::apply(const CreateFile& command) {
   if (space.account_used_bytes + charged_bytes(metadata) > space.limits.account_bytes) {
     return refuse(Verdict::account_quota_exceeded);
   }
+  return create_file(owner, metadata, space);
+}
+
+CommandResult CommandExecutor::apply(const ImportFile& command) {
+  if (!store_.accounts.find(command.owner)) {
+    return refuse(Verdict::no_such_account);
+  }
+  return create_file(command.owner, command.metadata, store_.files.space(command.owner));
+}
+
+CommandResult CommandExecutor::create_file(AccountId owner, const FileMetadata& metadata,
+                                           const FileSpace& space) {
   if (space.cluster_used_bytes + charged_bytes(metadata) > space.limits.cluster_bytes) {
     return refuse(Verdict::cluster_quota_exceeded);
   }
@@ -31,30 +43,41 @@ CommandResult CommandExecutor::apply(const NoteChunk& command) {
     return refuse(Verdict::session_ended);
   }
   auto row = find_own_file(command.file, command.principal.account);
-  if (!row) {
-    return refuse(row.error());
-  }
-  if (command.size_bytes == 0 || command.size_bytes != chunk_size_bytes(row->file.metadata, command.number)) {
+  return row ? record_chunk(*std::move(row), command.number,
+                            {command.hash, command.size_bytes, command.is_stored})
+             : refuse(row.error());
+}
+
+CommandResult CommandExecutor::apply(const ImportChunk& command) {
+  auto row = store_.files.find(command.file);
+  return row ? record_chunk(*std::move(row), command.number,
+                            {command.hash, command.size_bytes, command.is_stored})
+             : refuse(Verdict::no_such_file);
+}
+
+CommandResult CommandExecutor::record_chunk(FileRow row, ChunkNumber number,
+                                            const base::ReferencedBlob& blob) {
+  if (blob.size_bytes == 0 || blob.size_bytes != chunk_size_bytes(row.file.metadata, number)) {
     return refuse(Verdict::no_such_chunk);
   }
-  const auto recorded = store_.files.chunk(command.file, command.number);
-  if (recorded && recorded->hash != command.hash) {
+  const auto recorded = store_.files.chunk(row.file.id, number);
+  if (recorded && recorded->hash != blob.hash) {
     return refuse(Verdict::chunk_differs);
   }
   if (!recorded) {
-    if (command.is_stored) {
+    if (blob.is_stored) {
       // The command marks the chunk as stored, but no earlier command recorded the chunk's hash. The scrubber
       // may therefore have deleted the blob as unreferenced (rule 20).
       return refuse(Verdict::no_such_chunk);
     }
-    store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, false});
-  } else if (command.is_stored && !recorded->is_stored) {
-    store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, true});
-    row->unstored_bytes -= command.size_bytes;
-    row->expires_ms = upload_expiry_ms(row->unstored_bytes);
-    store_.files.update(*row);
+    store_.files.put_chunk(row.file.id, number, blob);
+  } else if (blob.is_stored && !recorded->is_stored) {
+    store_.files.put_chunk(row.file.id, number, blob);
+    row.unstored_bytes -= blob.size_bytes;
+    row.expires_ms = upload_expiry_ms(row.unstored_bytes);
+    store_.files.update(row);
   }
-  return done(row->owner);
+  return done(row.owner);
 }
 
 std::int64_t CommandExecutor::upload_expiry_ms(std::uint64_t unstored_bytes) const {
@@ -77,8 +100,7 @@ CommandResult CommandExecutor::apply(const SetPicture& command) {
   if (!row && !command.file.is_none()) {
     return refuse(row.error());
   }
-  if (row && (!is_picture_type(row->file.metadata.media_type) || row->file.metadata.size_bytes == 0 ||
-              row->file.metadata.size_bytes > base::kChunkBytes)) {
+  if (row && !can_be_picture(row->file.metadata)) {
     return refuse(Verdict::not_a_picture);
   }
   store_.files.release_uses(picture_holder, now_ms());
@@ -87,6 +109,32 @@ CommandResult CommandExecutor::apply(const SetPicture& command) {
   }
   return is_own ? done(command, EventRecord::ProfilePayload{})
                 : done(command, EventRecord::RoomPayload{command.room});
+}
+
+CommandResult CommandExecutor::apply(const ImportPicture& command) {
+  const AccountId owner = store_.files.find(command.file).value_or(FileRow()).owner;
+  const auto row = find_usable_file(command.file, owner);
+  if (!row || !can_be_picture(row->file.metadata)) {
+    return refuse(row ? Verdict::not_a_picture : row.error());
+  }
+  const bool is_profile = command.room.is_none();
+  if (is_profile ? !store_.is_alive(owner) : !store_.rooms.find(command.room)) {
+    return refuse(is_profile ? Verdict::no_such_account : Verdict::no_such_room);
+  }
+  const FileHolder picture_holder = is_profile ? holder(owner) : holder(command.room);
+  const ImportScope scope{ImportKeyKind::picture};
+  if (store_.imports.has_key(scope, import_key_of(picture_holder))) {
+    return done(owner);
+  }
+  store_.imports.insert_key(scope, import_key_of(picture_holder), {command.file.value()});
+  if (store_.files.picture_of(picture_holder).is_none()) {
+    store_.files.release_uses(picture_holder,
+                              now_ms());  // A picture whose file was deleted still has its row.
+    store_.files.add_use(picture_holder, 0, *row, {});
+    record_event(is_profile ? EventRecord{.author = owner, .payload = EventRecord::ProfilePayload{}}
+                            : EventRecord{.payload = EventRecord::RoomPayload{command.room}});
+  }
+  return done(owner);
 }
 
 CommandResult CommandExecutor::apply(const SetFileLimits& command) {
@@ -121,10 +169,10 @@ std::expected<FileRow, Verdict> CommandExecutor::find_usable_file(FileId id, Acc
   return row && row->uses >= base::kMaxFileUses ? std::unexpected(Verdict::too_many_uses) : row;
 }
 
-std::string CommandExecutor::attach_files(const SendMessage& command, ConversationId conversation) {
+std::string CommandExecutor::attach_files(const std::vector<FileId>& ids, ConversationId conversation) {
   std::vector<File> files;
-  for (std::size_t index = 0; index < command.files.size(); ++index) {
-    FileRow row = *store_.files.find(command.files[index]);
+  for (std::size_t index = 0; index < ids.size(); ++index) {
+    FileRow row = *store_.files.find(ids[index]);
     files.push_back(row.file);
     store_.files.add_use(holder(position_), index, std::move(row), conversation);
   }

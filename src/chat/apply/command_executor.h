@@ -204,6 +204,7 @@ class CommandExecutor {
 
   // Groups (chat/apply/apply_groups.cc).
   [[nodiscard]] CommandResult apply(const OpenGroup& command);
+  [[nodiscard]] std::string group_name(const Room& group, AccountId caller);
 
   // Default rooms and the rooms of invitations (chat/apply/apply_automatic_joins.cc).
   [[nodiscard]] CommandResult apply(const SetDefaultRoom& command);
@@ -222,12 +223,19 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const NoteChunk& command);
   [[nodiscard]] CommandResult apply(const SetPicture& command);
   [[nodiscard]] CommandResult apply(const SetFileLimits& command);
+  [[nodiscard]] CommandResult apply(const ImportFile& command);
+  [[nodiscard]] CommandResult apply(const ImportChunk& command);
+  [[nodiscard]] CommandResult apply(const ImportPicture& command);
+  // Creates the file unless it would exceed the cluster's limit on file space.
+  [[nodiscard]] CommandResult create_file(AccountId owner, const FileMetadata& metadata,
+                                          const FileSpace& space);
+  [[nodiscard]] CommandResult record_chunk(FileRow row, ChunkNumber number, const base::ReferencedBlob& blob);
   [[nodiscard]] std::expected<FileRow, Verdict> find_own_file(FileId id, AccountId account);
   // Like find_own_file(), but also requires that the upload is complete, and that fewer than
   // base::kMaxFileUses messages, accounts and rooms use the file.
   [[nodiscard]] std::expected<FileRow, Verdict> find_usable_file(FileId id, AccountId account);
-  // Attaches the command's files to the message being sent. Returns the list of their names.
-  [[nodiscard]] std::string attach_files(const SendMessage& command, ConversationId conversation);
+  // Attaches the files to the message being sent. Returns the list of their names.
+  [[nodiscard]] std::string attach_files(const std::vector<FileId>& ids, ConversationId conversation);
   // Returns the time at which a file expires, provided that no further chunk arrives and nothing uses the
   // file.
   [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
@@ -306,6 +314,19 @@ class CommandExecutor {
   // budget that the caller must store once the write has succeeded, or nullopt if there is no limit.
   [[nodiscard]] std::expected<std::optional<SendBudget>, Verdict> check_rate_limit(BudgetOwner owner,
                                                                                    const RateLimit& limit);
+
+  // Importing accounts and conversations (chat/apply/apply_imports.cc).
+  [[nodiscard]] CommandResult apply(const StartImport& command);
+  [[nodiscard]] CommandResult apply(const ImportAccount& command);
+  [[nodiscard]] CommandResult apply(const LockForImport& command);
+  [[nodiscard]] CommandResult apply(const ImportMembers& command);
+  [[nodiscard]] CommandResult apply(const UnlockAfterImport& command);
+  [[nodiscard]] Verdict create_imported_account(const ImportAccount& command);
+  [[nodiscard]] std::expected<ConversationId, Verdict> create_or_take_over(const LockForImport& command);
+
+  // Importing messages (chat/apply/apply_imported_messages.cc).
+  [[nodiscard]] CommandResult apply(const ImportMessage& command);
+  [[nodiscard]] Verdict check_imported_message(const ImportMessage& command);
 
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.

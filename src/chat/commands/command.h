@@ -27,6 +27,7 @@
 #include "chat/commands/common_fields.h"
 #include "chat/commands/file_commands.h"
 #include "chat/commands/hook_commands.h"
+#include "chat/commands/import_commands.h"
 #include "chat/commands/message_commands.h"
 #include "chat/commands/push_commands.h"
 #include "chat/commands/room_commands.h"
@@ -42,7 +43,8 @@ using Command = std::variant<
     RaiseFormat, DeleteAccountFiles, MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage,
     SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName, WriteRecord, CreateBot,
     UpdateBot, DeleteBot, SetBotRoom, SetBotToken, CreateHook, UpdateHook, DeleteHook, PostHookMessage,
-    SubscribePush, UnsubscribePush, EndReceiver, SetPushEnabled, SetRateLimits>;
+    SubscribePush, UnsubscribePush, EndReceiver, SetPushEnabled, SetRateLimits, StartImport, ImportAccount,
+    LockForImport, ImportMessage, ImportMembers, UnlockAfterImport, ImportFile, ImportChunk, ImportPicture>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only

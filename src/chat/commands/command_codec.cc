@@ -28,20 +28,34 @@ constexpr const char* kUnparsableCommand = "this version cannot parse the comman
 
 std::string to_byte_string(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
 
-// Sets field `number` of `out` by reflection. Aborts the process if `T` does not match the field's type in
+// A message with its descriptor and its reflection, which are too slow to look up again for each field.
+template <class Message>
+struct Reflected {
+  explicit Reflected(Message& of) : message(of) {}
+
+  Message& message;
+  const google::protobuf::Descriptor& descriptor = *message.GetDescriptor();
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+};
+
+void encode_struct(ProtoMessage& out, const HasFields auto& value);
+
+// Sets field `number` of `target` by reflection. Aborts the process if `T` does not match the field's type in
 // command.proto.
 template <class T>
-void encode_field(ProtoMessage& out, int number, const T& value) {
-  const ProtoField* const field = out.GetDescriptor()->FindFieldByNumber(number);
-  const auto& reflection = *out.GetReflection();
+void encode_field(const Reflected<ProtoMessage>& target, int number, const T& value) {
+  const auto& [out, descriptor, reflection] = target;
+  const ProtoField* const field = descriptor.FindFieldByNumber(number);
   if constexpr (IsOptional<T>) {
     if (value) {
-      encode_field(out, number, *value);
+      encode_field(target, number, *value);
     }
   } else if constexpr (HasFields<T>) {
-    ProtoMessage& inner = *reflection.MutableMessage(&out, field);
-    for_each_field(value,
-                   [&inner](int inner_number, const auto& part) { encode_field(inner, inner_number, part); });
+    encode_struct(*reflection.MutableMessage(&out, field), value);
+  } else if constexpr (IsStructList<T>) {
+    for (const auto& element : value) {
+      encode_struct(*reflection.AddMessage(&out, field), element);
+    }
   } else if constexpr (Is<T, std::vector<std::string>>) {
     for (const std::string& text : value) {
       reflection.AddString(&out, field, text);
@@ -51,9 +65,9 @@ void encode_field(ProtoMessage& out, int number, const T& value) {
       reflection.AddUInt64(&out, field, id.value());
     }
   } else if constexpr (IsId<T>) {
-    encode_field(out, number, value.value());
+    encode_field(target, number, value.value());
   } else if constexpr (IsBytes<T>) {
-    encode_field(out, number, to_byte_string(value));
+    encode_field(target, number, to_byte_string(value));
   } else if constexpr (Is<T, std::string>) {
     reflection.SetString(&out, field, value);
   } else if constexpr (Is<T, bool>) {
@@ -65,17 +79,23 @@ void encode_field(ProtoMessage& out, int number, const T& value) {
   }
 }
 
+void encode_struct(ProtoMessage& out, const HasFields auto& value) {
+  const Reflected target(out);
+  for_each_field(value, [&target](int number, const auto& part) { encode_field(target, number, part); });
+}
+
 // Converts a parsed protobuf message to a Command, and keeps the first error that occurs.
 class CommandDecoder {
  public:
   Command decode(const pb::Command& from) {
-    reject_unknown_fields(from);
+    const Source source(from);
+    reject_unknown_fields(source);
     Command command;
     if (const int number = from.command_case(); number == pb::Command::COMMAND_NOT_SET) {
       fail("the entry contains no command that this version supports");
     } else {
       boost::mp11::mp_with_index<kNewestCommand>(static_cast<std::size_t>(number - 1), [&](auto index) {
-        decode_field(from, number, command.emplace<index>());
+        decode_field(source, number, command.emplace<index>());
       });
     }
     return command;
@@ -83,18 +103,22 @@ class CommandDecoder {
   [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
+  using Source = Reflected<const ProtoMessage>;
+
   template <class T>
-  void decode_field(const ProtoMessage& from, int number, T& value) {
-    const ProtoField* const field = from.GetDescriptor()->FindFieldByNumber(number);
-    const auto& reflection = *from.GetReflection();
+  void decode_field(const Source& source, int number, T& value) {
+    const auto& [from, descriptor, reflection] = source;
+    const ProtoField* const field = descriptor.FindFieldByNumber(number);
     if constexpr (IsOptional<T>) {
       if (reflection.HasField(from, field)) {
-        decode_field(from, number, value.emplace());
+        decode_field(source, number, value.emplace());
       }
     } else if constexpr (HasFields<T>) {
-      const ProtoMessage& inner = reflection.GetMessage(from, field);
-      reject_unknown_fields(inner);
-      for_each_field(value, [&](int inner_number, auto& part) { decode_field(inner, inner_number, part); });
+      decode_struct(reflection.GetMessage(from, field), value);
+    } else if constexpr (IsStructList<T>) {
+      for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
+        decode_struct(reflection.GetRepeatedMessage(from, field, at), value.emplace_back());
+      }
     } else if constexpr (Is<T, std::vector<std::string>>) {
       for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
         value.push_back(reflection.GetRepeatedString(from, field, at));
@@ -105,7 +129,7 @@ class CommandDecoder {
       }
     } else if constexpr (IsId<T>) {
       typename T::rep plain{};
-      decode_field(from, number, plain);
+      decode_field(source, number, plain);
       value = T(plain);
     } else if constexpr (IsBytes<T>) {
       decode_bytes(reflection.GetString(from, field), value);
@@ -122,6 +146,11 @@ class CommandDecoder {
       }
     }
   }
+  void decode_struct(const ProtoMessage& from, HasFields auto& value) {
+    const Source source(from);
+    reject_unknown_fields(source);
+    for_each_field(value, [&](int number, auto& part) { decode_field(source, number, part); });
+  }
   void decode_bytes(const std::string& from, IsBytes auto& to) {
     if (from.size() != to.bytes.size()) {
       fail("an id or hash has " + std::to_string(from.size()) + " bytes instead of " +
@@ -132,8 +161,8 @@ class CommandDecoder {
   }
   // Rejects unknown fields. They come from a newer format, and ignoring them would change the command's
   // meaning.
-  void reject_unknown_fields(const ProtoMessage& from) {
-    if (!from.GetReflection()->GetUnknownFields(from).empty()) {
+  void reject_unknown_fields(const Source& source) {
+    if (!source.reflection.GetUnknownFields(source.message).empty()) {
       fail("the command has a field that this version does not support");
     }
   }
@@ -173,7 +202,9 @@ std::string encode(const Command& command) {
     return encode_plain_send(*send);
   }
   pb::Command out;
-  std::visit([&out]<class T>(const T& c) { encode_field(out, static_cast<int>(T::kNumber), c); }, command);
+  std::visit([&out]<class T>(
+                 const T& c) { encode_field(Reflected<ProtoMessage>(out), static_cast<int>(T::kNumber), c); },
+             command);
   return out.SerializeAsString();
 }
 

@@ -35,6 +35,10 @@ class FieldValidator : public CommandValidator {
       if (value) {
         walk(*value);
       }
+    } else if constexpr (IsStructList<T>) {
+      for (const auto& element : value) {
+        walk(element);
+      }
     } else {
       if constexpr (requires { &T::validate; }) {
         value.validate(*this);
@@ -143,6 +147,15 @@ void CommandValidator::require_password_hash(const std::string& hash) {
 void CommandValidator::require_line(const std::string& text) {
   require(is_valid_text(text, kMaxBytesPerChar * base::kMaxLineChars),
           "a topic or profile text is too long or not UTF-8");
+}
+
+void CommandValidator::require_import_key(const std::string& key) {
+  require(!key.empty() && key.size() <= kMaxImportKeyBytes, "an import key is empty or too long");
+}
+
+void CommandValidator::require_unix_ms(std::uint64_t unix_ms) {
+  constexpr std::uint64_t kStartOfYear10000_ms = 253'402'300'800'000;
+  require(unix_ms < kStartOfYear10000_ms, "a time is out of range");
 }
 
 std::expected<void, std::string> check_well_formed(const Command& command) {

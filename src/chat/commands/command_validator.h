@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace parley::chat {
@@ -23,6 +24,9 @@ class CommandValidator {
   void require_password_hash(const std::string& hash);
   // Requires that a short text, such as a room's topic, is valid UTF-8 and not too long.
   void require_line(const std::string& text);
+  void require_import_key(const std::string& key);
+  // Requires a time before the year 10000, because the API cannot represent later times.
+  void require_unix_ms(std::uint64_t unix_ms);
 
   // Returns nullptr if all requirements were met.
   [[nodiscard]] const char* problem() const { return problem_; }

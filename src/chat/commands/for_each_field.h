@@ -25,6 +25,8 @@ concept IsOptional = Is<T, std::optional<typename T::value_type>>;
 template <class T>
 concept IsList = Is<T, std::vector<typename T::value_type>>;
 template <class T>
+concept IsStructList = IsList<T> && HasFields<typename T::value_type>;
+template <class T>
 concept IsId = requires { typename T::rep; };
 template <class T>
 concept IsBytes = requires(T value) { value.bytes.data(); };

@@ -100,7 +100,13 @@ std::uint64_t content_digest(const Command& command) {
   CanonicalEncoding canonical;
   canonical.encoded.reserve(kTypicalBytes);
   canonical.encoded.push_back(static_cast<char>(command.index() + 1));
-  std::visit([&canonical](const auto& c) { canonical.add(c); }, command);
+  std::visit(
+      [&canonical](const auto& c) {
+        if constexpr (requires { c.request; }) {
+          canonical.add(c);
+        }
+      },
+      command);
   std::array<char, crypto_generichash_BYTES_MIN> digest{};
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
                                         reinterpret_cast<const unsigned char*>(canonical.encoded.data()),

@@ -39,6 +39,8 @@ bool is_irrelevant_to_caches(ReplicatedTable table) {
     case hook_key:
     case subscription:
     case send_budget:
+    case import_key:
+    case import_lock:
       return true;
     default:
       return false;

@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 57> kScannedTables = {{
+constexpr std::array<ScannedTable, 59> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -91,6 +91,9 @@ constexpr std::array<ScannedTable, 57> kScannedTables = {{
     {"hook_key", 1, "SELECT * FROM hook_key WHERE position > ? ORDER BY position LIMIT ?"},
     {"subscription", 1, "SELECT * FROM subscription WHERE id > ? ORDER BY id LIMIT ?"},
     {"send_budget", 1, "SELECT * FROM send_budget WHERE subject > ? ORDER BY subject LIMIT ?"},
+    {"import_key", 3,
+     "SELECT * FROM import_key WHERE (kind, scope, key) > (?, ?, ?) ORDER BY kind, scope, key LIMIT ?"},
+    {"import_lock", 1, "SELECT * FROM import_lock WHERE conversation > ? ORDER BY conversation LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

@@ -134,6 +134,9 @@ enum class AuditAction : std::uint8_t {
   enabled_push = 35,
   disabled_push = 36,
   set_rate_limits = 37,
+  started_import = 38,
+  // An import linked a person from another chat to an existing account. The audit entry names that account.
+  linked_imported_person = 39,
 };
 
 struct AuditEntry {

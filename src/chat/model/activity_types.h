@@ -78,6 +78,7 @@ enum class PersonalChangeKind : std::uint8_t {
   saved = 4,
   preferences = 5,
   late_activity = 6,  // A Sweep has applied a deferred change to the account's activity items.
+  history_imported = 7,
 };
 
 }  // namespace parley::chat

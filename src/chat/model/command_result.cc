@@ -162,6 +162,11 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::bot_may_not_start_conversation, Code::permission_denied, "NOT_FOR_BOTS", "recipient",
      "This bot may not start direct conversations. The recipient must write to the bot first, or an admin "
      "must allow the bot to start conversations."},
+    {Verdict::being_imported, Code::failed_precondition, "BEING_IMPORTED", "",
+     "This conversation is read-only while its history is being imported. Try again when the import has "
+     "finished."},
+    {Verdict::import_conflict, Code::aborted, "IMPORT_CONFLICT", "",
+     "A conversation changed while it was being imported. Check that no other import is running."},
 });
 
 }  // namespace

@@ -108,8 +108,12 @@ enum class Verdict : std::uint8_t {
   too_many_bot_rooms = 69,
   bot_added_as_person = 70,  // A ChangeMembers command tried to add a bot, which only SetBotRoom can do.
   bot_may_not_start_conversation = 71,
+  being_imported = 72,
+  // An import command does not fit the state, because the conversation has changed since the importer read
+  // it, or because an earlier command of the import is missing.
+  import_conflict = 73,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::bot_may_not_start_conversation;
+inline constexpr Verdict kNewestVerdict = Verdict::import_conflict;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;
@@ -126,8 +130,8 @@ struct CommandResult {
   // The server's time, normally the command's wall time. A request id contains the time of its creation, so a
   // client with a wrong clock uses this time for its next request id.
   std::int64_t server_time_unix_ms = 0;
-  RoomId room;  // The group that OpenGroup found or created.
-  // Whether unread items up to MarkActivityRead's `up_to` remain, because the command reached its limit.
+  RoomId room;  // The conversation that OpenGroup or LockForImport found or created.
+  // Whether MarkActivityRead or UnlockAfterImport reached its limit of rows, and must be repeated to finish.
   bool has_more = false;
   bool operator==(const CommandResult&) const = default;
 };

@@ -73,7 +73,7 @@ struct ProfileChanged {
 };
 
 // An account's activity, threads, saved messages or preferences have changed. Only that account receives the
-// event.
+// event. The exception is the kind `history_imported`, which all members of the conversation receive.
 struct PersonalChange {
   PersonalChangeKind kind{};
   ConversationId conversation;  // None if the change concerns no conversation, or several.

@@ -38,6 +38,11 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
          type == "image/avif";
 }
 
+// Whether the file can be the picture of an account or a room.
+[[nodiscard]] inline bool can_be_picture(const FileMetadata& file) {
+  return is_picture_type(file.media_type) && file.size_bytes > 0 && file.size_bytes <= base::kChunkBytes;
+}
+
 // The size limits for one file, for all files of an account, and for all files of the cluster. The defaults
 // apply until an admin sets other limits. They are part of the state format, and must not change.
 struct FileLimits {

@@ -39,6 +39,17 @@ enum class ThreadReplies : std::uint8_t { included, hidden, only };
   return hides_thread_replies ? std::vector{kRoomLane} : std::vector{kRoomLane, kThreadLane};
 }
 
+[[nodiscard]] inline std::vector<Lane> all_direct_lanes() {
+  constexpr Lane kCombinationsOfFourBits = 16;
+  std::vector<Lane> lanes;
+  for (const Lane first : {Lane{0}, kLaneThreadOnly}) {
+    for (Lane lane = first; lane < first + kCombinationsOfFourBits; ++lane) {
+      lanes.push_back(lane);
+    }
+  }
+  return lanes;
+}
+
 // A message's conversation and lane. They are enough to decide which accounts can see the message.
 struct MessageLocation {
   MessageId id;

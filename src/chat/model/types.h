@@ -20,7 +20,7 @@ using base::Position;
 
 // The position of the entry that created the account. An id is never reused.
 using AccountId = base::StrongId<struct AccountIdTag>;
-// The position of the conversation's first message.
+// The position of the conversation's first message, or of the entry with which an import created it.
 using ConversationId = base::StrongId<struct ConversationIdTag>;
 // A room is a kind of conversation. Its id is the position of the entry that created the room.
 using RoomId = ConversationId;
@@ -28,7 +28,8 @@ using RoomId = ConversationId;
 using MessageId = base::StrongId<struct MessageIdTag>;
 // The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
-// Is 1 for a new account, and increases with each change of the account's password.
+// Is 1 for an account's first password, and increases with each change. It is none for a bot, and for an
+// imported account that nobody has claimed.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
@@ -39,9 +40,10 @@ enum class StateFormat : std::uint8_t {
   fourth = 4,
   fifth = 5,
   sixth = 6,
-  seventh = 7
+  seventh = 7,
+  eighth = 8
 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::seventh;
+inline constexpr StateFormat kNewestStateFormat = StateFormat::eighth;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
 // itself is never stored. A bot's token has the same format, and its hash takes the place of a session.

@@ -53,8 +53,10 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
   }
   messages.reserve(sends.size());
   for (const DeliveryQueries::Send& send : sends) {
-    messages.push_back(
-        {.location = send.location, .sender = send.sender, .sent_at_unix_ms = send.sent_at_unix_ms});
+    messages.push_back({.location = send.location,
+                        .sender = send.sender,
+                        .sent_at_unix_ms = send.sent_at_unix_ms,
+                        .is_imported = send.is_imported});
   }
   // Returns nullptr for an erased message, whose other rows remain until a Sweep erases them.
   const auto find_message = [&](MessageId id) -> MessageFacts* {

@@ -28,6 +28,7 @@ struct MessageFacts {
   AccountId quoted;  // The author of the message that this message quotes, or none.
   StoredMentions mentions;
   bool is_retracted = false;
+  bool is_imported = false;
 
   [[nodiscard]] Position position() const { return Position(location.id.value()); }
   [[nodiscard]] bool is_in_room() const { return is_room_lane(location.lane); }

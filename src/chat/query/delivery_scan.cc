@@ -78,6 +78,9 @@ class NoticeCollector {
 
   // `message` must outlive the collector.
   void add_send(const MessageFacts& message) {
+    if (message.is_imported) {
+      return;
+    }
     if (collects_pushes_ && !message.is_retracted) {
       message.is_in_room() ? add_room_pushes(message) : add_direct_push(message);
     }
@@ -318,7 +321,8 @@ void collect_notices(Store& store, Position after, const ScanLimits& limits, Sca
   auto edit = edits.begin();
   while (send != sends.end() || edit != edits.end()) {
     const bool is_send = edit == edits.end() || (send != sends.end() && send->position() < edit->position);
-    const bool is_too_late = is_send && time_span.add(send->sent_at_unix_ms) > limits.max_time_span_ms;
+    const bool is_too_late =
+        is_send && !send->is_imported && time_span.add(send->sent_at_unix_ms) > limits.max_time_span_ms;
     if (result.message_count > 0 &&
         (is_too_late || result.message_count == max_messages || collector.pair_count() >= limits.max_pairs)) {
       result.through = Position((is_send ? send->position() : edit->position).value() - 1);

@@ -25,7 +25,7 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
     return cached->page_bytes;
   }
   MessageRow row = store.messages.find_listed(id);
-  const std::string request_id = base::to_string(row.request_id);
+  const std::string request_id = row.is_imported() ? "" : base::to_string(row.request_id);
   Message message = to_message(store, std::move(row), viewer);
   message.request_id.clear();
   const std::string encoded = writer.encode(message, viewer);

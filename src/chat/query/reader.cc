@@ -149,7 +149,7 @@ Account to_account(const AccountRow& row) {
 }
 
 std::optional<Credentials> credentials_of(Store& store, const std::optional<AccountRow>& row) {
-  if (!row || !row->alive || store.is_bot(row->id, row->name)) {
+  if (!row || !row->alive || row->password_version.is_none()) {
     return std::nullopt;
   }
   return Credentials{.account = to_account(*row),

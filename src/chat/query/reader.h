@@ -20,6 +20,7 @@
 #include "chat/model/delivery_types.h"
 #include "chat/model/event.h"
 #include "chat/model/format_limits.h"
+#include "chat/model/import_types.h"
 #include "chat/model/integration_types.h"
 #include "chat/model/session_token.h"
 #include "chat/model/state_types.h"
@@ -142,7 +143,8 @@ class Reader {
   // session() returns nullopt if the session is unknown or expired, or if its account is deleted. It also
   // accepts the hash of a bot's token, unless the bot is disabled.
   [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
-  // Both functions return nullopt if the account does not exist, or if it is a bot, which has no password.
+  // Both functions return nullopt if the account does not exist, or if it has no password because it is a bot
+  // or an unclaimed imported account.
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
   [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
@@ -245,6 +247,14 @@ class Reader {
   // Returns the account's push subscriptions whose sessions have not expired, oldest first.
   [[nodiscard]] base::Result<std::vector<PushDevice>> push_devices(AccountId account);
   [[nodiscard]] base::Result<IntegrationSettings> integration_settings();
+
+  // The queries of the importer. They check no access rights.
+  //
+  // Returns one item for each key, in the same order.
+  [[nodiscard]] base::Result<std::vector<ImportedItem>> imported_items(const ImportScope& scope,
+                                                                       const std::vector<std::string>& keys);
+  [[nodiscard]] base::Result<std::optional<ImportTarget>> import_target(const ConversationSelector& selector);
+  [[nodiscard]] base::Result<std::vector<ConversationId>> import_locks();
 
   // The queries with which the leader delivers pushes and calls hooks (docs/delivery.md).
   //

@@ -14,10 +14,11 @@ namespace {
 
 constexpr std::size_t kMaxRowsPerFetch = 1'000;
 
-// Builds the MessageSent event of a message. Returns null if no account can see the message any more.
+// Builds the MessageSent event of a message. Returns null if the message was imported, or if no account can
+// see it any more.
 SharedEvent make_sent_event(Store& store, const MessageRow& row) {
   Event event;
-  if (!set_event_audience(event, store, row.location)) {
+  if (row.is_imported() || !set_event_audience(event, store, row.location)) {
     return nullptr;
   }
   event.position = Position(row.location.id.value());
@@ -25,6 +26,12 @@ SharedEvent make_sent_event(Store& store, const MessageRow& row) {
   event.request_id = base::to_string(row.request_id);
   event.payload = MessageSent{to_message(store, row, AccountId())};
   return std::make_shared<const Event>(std::move(event));
+}
+
+// Returns an id up to which all messages of the conversation were imported.
+MessageId end_of_imported_history(Store& store, ConversationId conversation) {
+  const ImportLockRow lock = store.imports.find_lock(conversation).value_or(ImportLockRow());
+  return MessageId((lock.is_locked ? store.state_row.applied : lock.version).value());
 }
 
 // Iterates, in position order, over the events in the event table that are addressed to one account.
@@ -130,11 +137,19 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_aft
       return std::nullopt;
     }
     LaneMerge messages(store.messages, false, MessageId(after.value()));
+    // Imported messages have no events. Skip them without reading their rows, of which there can be a
+    // million.
+    const bool has_imports = store.imports.end_of_imports(store.state_row.applied) > after;
+    const auto skipped_through = [&](ConversationId conversation) {
+      return has_imports ? end_of_imported_history(store, conversation) : MessageId();
+    };
     for (const DirectConversationRow& member : store.conversations.of_account(account, {}, kNoRowLimit)) {
-      messages.add(member.conversation, visible_lanes(store, account, member));
+      messages.add(member.conversation, visible_lanes(store, account, member),
+                   skipped_through(member.conversation));
     }
     for (const RoomMembership& membership : store.rooms.memberships_of(account, {}, kNoRowLimit)) {
-      messages.add(membership.room, room_lanes(), MessageId(membership.joined_at.value()));
+      messages.add(membership.room, room_lanes(),
+                   std::max(MessageId(membership.joined_at.value()), skipped_through(membership.room)));
     }
     AccountEventCursor records(store, account, after);
     std::vector<SharedEvent> found;

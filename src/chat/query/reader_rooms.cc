@@ -41,7 +41,9 @@ RoomView Reader::State::room_view(RoomId id, AccountId viewer, const RoomOptions
   for (const Lane lane : room_lanes(options.hide_thread_replies)) {
     const MessageId last = store.messages.last_below(id, lane, kMaxMessageId).value_or(MessageId());
     newest = std::max(newest, last);
-    if (last > membership.read_up_to) {
+    // The messages of a running import do not count as unread. The import advances the read position when it
+    // ends.
+    if (last > membership.read_up_to && !store.imports.is_locked(id)) {
       UnreadCounter& counter = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
       (lane == kThreadLane ? in_threads : in_room) = counter.unread(store.messages, membership, last);
       view.mention_count += store.mentions.count_unread(membership, lane);

@@ -17,6 +17,7 @@
 #include "chat/model/text_normalization.h"
 #include "chat/query/lane_merge.h"
 #include "chat/query/reader_state.h"
+#include "chat/search/date_filter.h"
 #include "chat/search/search_shards.h"
 #include "chat/search/search_terms.h"
 #include "chat/search/search_words.h"
@@ -191,22 +192,6 @@ base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const Sear
     queries.unscoped = std::move(match);
   }
   return queries;
-}
-
-// Finds, by binary search, the id of the last message that was sent before `unix_ms`. The result is exact
-// only if the send times never went backwards.
-MessageId last_sent_before(Store& store, std::int64_t unix_ms) {
-  std::uint64_t low = 0;
-  for (std::uint64_t high = store.state_row.applied.value(); low < high;) {
-    const std::uint64_t middle = low + (high - low) / 2;
-    const auto next = store.messages.between(Position(middle), Position(high), 1);
-    if (!next.empty() && next.front().sent_at_unix_ms < unix_ms) {
-      low = next.front().location.id.value();
-    } else {
-      high = middle;
-    }
-  }
-  return MessageId(low);
 }
 
 // Returns the message just before or after `place` in its conversation, among those that the caller can see.
@@ -562,10 +547,8 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   if (!match || !last) {
     return std::unexpected(match ? bad_page_token() : match.error());
   }
-  const MessageId above = query.since_unix_ms ? last_sent_before(store, *query.since_unix_ms) : MessageId();
-  MessageId below =
-      query.before_unix_ms ? last_sent_before(store, *query.before_unix_ms).next() : kMaxMessageId;
-  below = *last == 0 ? below : std::min(below, MessageId(*last));
+  const DateFilter dates(store, query);
+  MessageId below = *last == 0 ? dates.below() : std::min(dates.below(), MessageId(*last));
   const std::int32_t max_hits = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
   Page<SearchHit> hits;
   DeletedFileCounts with_deleted_files;
@@ -592,8 +575,8 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
     const auto check_candidate = [&](MessageId id) {
       const auto row = store.messages.find(id);
       const bool is_visible = row && can_see(store, caller, row->location);
-      if (is_visible && !has_matching_text(*row)) {
-        return continue_below(id);  // A text mismatch does not count towards `max_rows`.
+      if (is_visible && !(dates.matches(*row) && has_matching_text(*row))) {
+        return continue_below(id);  // A wrong date or text does not count towards `max_rows`.
       }
       if (max_rows-- == 0 || (is_visible && std::ssize(hits.items) == max_hits)) {
         below = id.next();
@@ -606,7 +589,7 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
       }
       return continue_below(id);
     };
-    file_->shards().for_each_match(fts_query, above, below, check_candidate, continue_below);
+    file_->shards().for_each_match(fts_query, dates.above(), below, check_candidate, continue_below);
     return has_more;
   };
   // Only the exact query may produce a page token. A token from the unscoped query would reveal that there

@@ -17,6 +17,7 @@ constexpr std::uint8_t kKindMemberState = 6;
 constexpr std::uint8_t kKindProfile = 7;
 constexpr std::uint8_t kKindPersonal = 8;
 constexpr std::uint8_t kKindLateActivity = 9;
+constexpr std::uint8_t kKindImport = 10;
 
 struct PayloadEncoder {
   std::string out;
@@ -67,6 +68,10 @@ struct PayloadEncoder {
     base::append_le(out, late.room.value());
     append_ids(out, late.accounts);
   }
+  void operator()(const EventRecord::ImportPayload& imported) {
+    out.push_back(static_cast<char>(kKindImport));
+    base::append_le(out, imported.conversation.value());
+  }
 };
 
 EventRecord::ReadPayload decode_read_payload(ByteReader& in) {
@@ -115,6 +120,9 @@ void decode_payload(EventRecord& record, std::string_view details) {
     case kKindLateActivity:
       record.payload =
           EventRecord::LateActivityPayload{RoomId(in.take<std::uint64_t>()), in.take_ids<AccountId>()};
+      break;
+    case kKindImport:
+      record.payload = EventRecord::ImportPayload{ConversationId(in.take<std::uint64_t>())};
       break;
     default:
       throw_damaged("a stored event has an unknown kind");

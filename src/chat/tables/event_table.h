@@ -53,12 +53,16 @@ struct EventRecord {
     RoomId room;  // None if the changes were in several rooms.
     std::vector<AccountId> accounts;
   };
+  // An import has finished adding messages to the conversation. From format 8 on.
+  struct ImportPayload {
+    ConversationId conversation;
+  };
 
   Position position;
   AccountId author;  // The account that caused the event, or the account that was deleted.
   base::RequestId request_id;
   std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,
-               MemberStateChanged, ProfilePayload, PersonalChange, LateActivityPayload>
+               MemberStateChanged, ProfilePayload, PersonalChange, LateActivityPayload, ImportPayload>
       payload;
 };
 

@@ -70,6 +70,9 @@ struct MessageRow {
   base::RequestId request_id;
   std::string body;
 
+  // Only imported messages have no request id.
+  [[nodiscard]] bool is_imported() const { return request_id.is_none(); }
+
   [[nodiscard]] auto columns() const {
     return std::make_tuple(location.id, location.conversation, location.lane, sender, sent_at_unix_ms,
                            to_sql_blob(request_id.bytes), std::cref(body));

@@ -67,6 +67,10 @@ RoomId RoomTable::find_by_key(const std::string& key) {
   return sql_.first<RoomId>("SELECT id FROM room WHERE key = ?", key).value_or(RoomId());
 }
 
+bool RoomTable::is_abandoned(RoomId room) {
+  return sql_.first<std::string>("SELECT key FROM room WHERE id = ?", room) == "";
+}
+
 RoomId RoomTable::find_group_by_key(const std::string& key, AccountId member) {
   return sql_
       .first<RoomId>(
@@ -89,8 +93,8 @@ std::vector<RoomId> RoomTable::visible_to(AccountId account, RoomId after, std::
 }
 
 void RoomTable::insert(const Room& room, const std::string& key) {
-  sql_.execute("INSERT INTO room VALUES (?, ?, ?, ?, ?, 0, 0, ?)", room.id, room.name, room.topic,
-               room.by_invitation, room.hides_past, key);
+  sql_.execute("INSERT INTO room VALUES (?, ?, ?, ?, ?, ?, 0, ?)", room.id, room.name, room.topic,
+               room.by_invitation, room.hides_past, room.is_archived, key);
   if (room.is_group()) {
     extras_.execute("INSERT INTO room_group VALUES (?, ?)", room.id,
                     SqlBlob{encode_ids(room.group_accounts)});
@@ -191,6 +195,11 @@ void RoomTable::update_membership(const RoomMembership& membership) {
   sql_.execute("UPDATE seat SET read_up_to = ?, owner = ?, muted = ? WHERE room = ? AND account = ?",
                membership.read_up_to, membership.is_owner, membership.is_muted, membership.room,
                membership.account);
+}
+
+std::vector<RoomMembership> RoomTable::memberships_behind(RoomId room, MessageId message, std::size_t limit) {
+  return sql_.all<RoomMembership>(
+      "SELECT * FROM seat WHERE room = ? AND read_up_to < ? ORDER BY account LIMIT ?", room, message, limit);
 }
 
 void RoomTable::insert_addition(AccountId account, RoomId room, AccountId added_by) {

@@ -31,6 +31,8 @@ class RoomTable {
   [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
   [[nodiscard]] RoomId find_by_key(const std::string& key);
+  // Whether the room is private and its last member has left, which has freed the room's name.
+  [[nodiscard]] bool is_abandoned(RoomId room);
   // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain,
   // so a name conflict with a room cannot reveal that the group exists. Several groups may have the same key.
   [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
@@ -63,6 +65,9 @@ class RoomTable {
   void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);
   void erase_memberships(RoomId room, std::vector<AccountId> accounts);
   void update_membership(const RoomMembership& membership);
+  // Returns up to `limit` memberships whose read position is below `message`, in order of account id.
+  [[nodiscard]] std::vector<RoomMembership> memberships_behind(RoomId room, MessageId message,
+                                                               std::size_t limit);
 
   // An addition records that another member put `account` into a room. Additions are counted to limit how
   // many rooms one member can add an account to. The record is kept until the account reads, mutes or leaves

@@ -76,6 +76,8 @@ enum class ReplicatedTable : std::uint8_t {
   hook_key = 54,
   subscription = 55,
   send_budget = 56,
+  import_key = 57,
+  import_lock = 58,
 };
 
 class RowHash {

@@ -527,10 +527,29 @@ CREATE TABLE send_budget (
 CREATE INDEX preference_for_all ON preference (conversation) WHERE level = 1;
 )sql";
 
+// The tables of state format 8, which chat/tables/imports/import_table.h describes.
+constexpr const char* kFormat8Tables = R"sql(
+CREATE TABLE import_key (
+  kind INTEGER NOT NULL,
+  scope INTEGER NOT NULL,
+  key BLOB NOT NULL,
+  id INTEGER NOT NULL,
+  fingerprint INTEGER NOT NULL,
+  PRIMARY KEY (kind, scope, key)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE import_lock (
+  conversation INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  locked INTEGER NOT NULL
+) STRICT;
+CREATE INDEX import_lock_by_version ON import_lock (locked, version);
+)sql";
+
 // The SQL that each state format adds to the previous format.
 constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {
     kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables,
-    kFormat5Tables, kFormat6Tables, kFormat7Tables};
+    kFormat5Tables, kFormat6Tables, kFormat7Tables, kFormat8Tables};
 
 int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

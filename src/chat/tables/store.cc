@@ -40,6 +40,35 @@ std::size_t Store::count_people(std::size_t limit) {
   return count;
 }
 
+std::optional<ImportTarget> Store::import_target(const ConversationSelector& selector) {
+  ConversationId id = selector.id;
+  if (!selector.room_key.empty()) {
+    id = rooms.find_by_key(selector.room_key);
+  } else if (selector.accounts.size() > 2) {
+    id = rooms.find_group(selector.accounts);
+  } else if (!selector.accounts.empty()) {
+    id = conversations.find(pair_of(selector.accounts.front(), selector.accounts.back())).value_or(id);
+  }
+  const auto room = rooms.find(id);
+  if (!room && !conversations.members(id)) {
+    return std::nullopt;
+  }
+  MessageId newest_id;
+  for (const Lane lane : room ? room_lanes() : all_direct_lanes()) {
+    newest_id = std::max(newest_id, messages.last_below(id, lane, kMaxMessageId).value_or(MessageId()));
+  }
+  // Imported messages always precede the others, so the newest message shows whether there are any others.
+  const auto newest = messages.find(newest_id);
+  const ImportLockRow lock = imports.find_lock(id).value_or(ImportLockRow());
+  return ImportTarget{.id = id,
+                      .is_public = room && !room->by_invitation,
+                      .hides_past = room && room->hides_past,
+                      .is_in_use = (newest && !newest->is_imported()) || rooms.is_abandoned(id),
+                      .newest_message_unix_ms = newest ? newest->sent_at_unix_ms : 0,
+                      .lock_version = lock.version,
+                      .is_locked = lock.is_locked};
+}
+
 std::int64_t server_time_unix_ms(const StateRow& row) {
   // Return a time at least one millisecond after that of the highest forgotten request id. A new request id
   // from the same millisecond could sort before that id, and would then count as forgotten too.

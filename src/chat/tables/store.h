@@ -18,6 +18,7 @@
 #include "chat/tables/audit_table.h"
 #include "chat/tables/event_table.h"
 #include "chat/tables/file_table.h"
+#include "chat/tables/imports/import_table.h"
 #include "chat/tables/integrations/bot_table.h"
 #include "chat/tables/integrations/delivery_queries.h"
 #include "chat/tables/integrations/hook_table.h"
@@ -70,7 +71,8 @@ struct Store {
         subscriptions(db, format),
         send_budgets(db, format),
         integration_settings(db, format),
-        delivery(db, format) {}
+        delivery(db, format),
+        imports(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback.
   void reload() {
@@ -100,6 +102,7 @@ struct Store {
     threads.clear_cache();
     bots.clear_cache();
     integration_settings.clear_cache();
+    imports.clear_cache();
     state_row = state_row_table.load();
     format = state_row_table.load_format();
   }
@@ -143,6 +146,8 @@ struct Store {
   [[nodiscard]] std::optional<AccountRow> find(const AccountRef& target);
   // Like find(), but also returns a deleted account if `target` has its id.
   [[nodiscard]] std::optional<AccountRow> find_including_deleted(const AccountRef& target);
+  // Returns nullopt if the selected conversation does not exist.
+  [[nodiscard]] std::optional<ImportTarget> import_target(const ConversationSelector& selector);
   [[nodiscard]] LoginLimitStatus login_limit_status(LoginNameKey name, AccountId account,
                                                     const Origin& from) {
     return failed_logins.limit_status(name, account, from.network, state_row.timestamp);
@@ -179,6 +184,7 @@ struct Store {
   SendBudgetTable send_budgets;
   IntegrationSettingTable integration_settings;
   DeliveryQueries delivery;
+  ImportTable imports;
   StateRow state_row;
 };
 

@@ -138,6 +138,14 @@ class EventExpander {
   void operator()(const EventRecord::LateActivityPayload& late) {
     add(late.accounts, PersonalChange{PersonalChangeKind::late_activity, late.room});
   }
+  void operator()(const EventRecord::ImportPayload& imported) {
+    const PersonalChange change{PersonalChangeKind::history_imported, imported.conversation};
+    if (const auto pair = store_.conversations.members(imported.conversation)) {
+      add(pair->is_self() ? std::vector{pair->low} : std::vector{pair->low, pair->high}, change);
+    } else if (only_.is_none() || store_.rooms.find_membership(imported.conversation, only_)) {
+      add({}, change, store_.rooms.member_list(imported.conversation));
+    }
+  }
   void operator()(const EventRecord::ProfilePayload&) {
     add({}, ProfileChanged{profile_of(store_, record_.author)});
   }
@@ -255,7 +263,7 @@ Message to_message_without_details(Store& store, MessageRow row, AccountId viewe
     message.recipient = recipient_in(accounts_of(store, row.location), row.location.lane);
     message.recipient_name = store.name_of(message.recipient);
   }
-  if (viewer.is_none() || viewer == row.sender) {
+  if ((viewer.is_none() || viewer == row.sender) && !row.is_imported()) {
     message.request_id = base::to_string(row.request_id);
   }
   return message;

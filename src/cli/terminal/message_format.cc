@@ -64,6 +64,8 @@ std::string format_change(const v1::PersonalChange& change) {
       return fmt::format("you followed, unfollowed or read thread [{}]", change.message_id());
     case v1::PERSONAL_CHANGE_KIND_SAVED:
       return fmt::format("you saved [{}], or removed it from your saved messages", change.message_id());
+    case v1::PERSONAL_CHANGE_KIND_HISTORY_IMPORTED:
+      return fmt::format("history was imported into conversation {}", change.conversation_id());
     default:
       return "you changed your preferences";
   }

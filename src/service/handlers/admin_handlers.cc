@@ -52,13 +52,15 @@ void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& c
     for (const chat::Account& account : page->items) {
       const auto standing = reader.standing(account.id);
       const auto is_bot = reader.is_bot(account.id);
-      if (fail_if_error(*call, standing, is_bot)) {
+      const auto credentials = reader.credentials(account.id);
+      if (fail_if_error(*call, standing, is_bot, credentials)) {
         return;
       }
       v1::Person& person = *call->response().add_people();
       convert(account, *person.mutable_account());
       person.set_standing(static_cast<v1::Standing>(*standing));
       person.set_bot(*is_bot);
+      person.set_unclaimed(!*is_bot && !*credentials);
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);

@@ -12,6 +12,10 @@ namespace {
 
 constexpr std::uint32_t kInvitationDays = 7;
 
+base::Result<void> check_link_days(std::uint32_t days) {
+  return check_field(days <= base::kMaxLinkDays, "days", "at most " + std::to_string(base::kMaxLinkDays));
+}
+
 void fill_link(const chat::Link& link, v1::Link& out) {
   out.set_id(link.id.value());
   out.set_resets(link.reset_account_name);
@@ -67,7 +71,7 @@ void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvi
   if (!fail_if_error(
           *call, rooms,
           check_field(uses <= base::kMaxLinkUses, "uses", "at most " + std::to_string(base::kMaxLinkUses)),
-          check_field(days <= base::kMaxLinkDays, "days", "at most " + std::to_string(base::kMaxLinkDays)))) {
+          check_link_days(days))) {
     create_link(call, {.uses = uses == 0 ? 1 : uses,
                        .days = days == 0 ? kInvitationDays : days,
                        .rooms = *std::move(rooms)});
@@ -75,9 +79,10 @@ void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvi
 }
 
 void create_reset_link(const CallPtr<v1::CreateResetLinkRequest, v1::CreateResetLinkResponse>& call) {
+  const std::uint32_t days = call->request().days();
   if (const auto target = check_account_reference(call->request().name(), call->request().account_id());
-      !fail_if_error(*call, target)) {
-    create_link(call, {.reset_account = *target});
+      !fail_if_error(*call, target, check_link_days(days))) {
+    create_link(call, {.reset_account = *target, .days = days == 0 ? 1 : days});
   }
 }
 

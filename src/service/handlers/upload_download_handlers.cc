@@ -1,4 +1,5 @@
-// The handlers of WriteFile, ReadFile and VerifyFiles, which use both the state and the blob store.
+// The handlers of WriteFile, WriteImportedFile, ReadFile and VerifyFiles, which use both the state and the
+// blob store.
 #include <algorithm>
 #include <vector>
 
@@ -15,6 +16,7 @@ constexpr std::chrono::milliseconds kSurveyTimeout{1'500};
 constexpr std::size_t kMaxLostFiles = 1'000;  // Per VerifyFiles response.
 
 using WriteFileCall = CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>;
+using WriteImportedFileCall = CallPtr<v1::WriteImportedFileRequest, v1::WriteImportedFileResponse>;
 using VerifyFilesCall = CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>;
 
 chat::ChunkNumber requested_chunk(const auto& request) {
@@ -42,9 +44,23 @@ void record_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is
   write_as_session(call, make_command, std::move(then));
 }
 
+void record_chunk(const WriteImportedFileCall& call, const base::BlobHash& hash, bool is_stored,
+                  WriteCallback then) {
+  const auto& request = call->request();
+  write_command(call,
+                chat::ImportChunk{chat::FileId(request.file_id()), chat::chunk_at(request.offset_bytes()),
+                                  static_cast<std::uint32_t>(request.data().size()), hash, is_stored},
+                std::move(then));
+}
+
+bool has_chunk_shape(const auto& request) {
+  return request.offset_bytes() % base::kChunkBytes == 0 && !request.data().empty() &&
+         request.data().size() <= base::kChunkBytes;
+}
+
 // Replicates the blob to a majority of the voters, and records that in the log. If the voters have changed in
 // the meantime, repeats both steps before acknowledging the upload (rule 20).
-void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
+void store_chunk(const auto& call, const blobs::Blob& blob) {
   auto on_recorded = [call, blob,
                       voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
     if (node::voters_of(call->node().status()) == voters) {
@@ -64,7 +80,7 @@ void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
 
 // Uploads a chunk in the three steps of rule 20: record its hash in the log, store its blob on a majority of
 // the voters, and record in the log that it is stored.
-void write_chunk(const WriteFileCall& call) {
+void write_chunk(const auto& call) {
   const blobs::Blob blob = blobs::make_blob(call->request().data());
   record_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
 }
@@ -130,12 +146,19 @@ void survey_files(const VerifyFilesCall& call) {
 
 void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call) {
   const auto& request = call->request();
-  if (request.offset_bytes() % base::kChunkBytes != 0 || (request.preview() && request.offset_bytes() != 0) ||
-      request.data().empty() || request.data().size() > base::kChunkBytes) {
+  if (!has_chunk_shape(request) || (request.preview() && request.offset_bytes() != 0)) {
     call->fail(chat::error_of(chat::Verdict::no_such_chunk));
   } else if (!fail_if_error(*call, check_id("file_id", request.file_id()),
                             session_from_token(call->node(), call->authorization()))) {
     require_format(call, chat::StateFormat::files, [call] { write_chunk(call); });
+  }
+}
+
+void write_imported_file(const WriteImportedFileCall& call) {
+  if (!has_chunk_shape(call->request())) {
+    call->fail(chat::error_of(chat::Verdict::no_such_chunk));
+  } else if (!fail_if_error(*call, check_id("file_id", call->request().file_id()))) {
+    require_format(call, chat::ImportChunk::kSinceFormat, [call] { write_chunk(call); });
   }
 }
 

@@ -5,7 +5,12 @@ import { batch, computed, effect } from '@preact/signals';
 import { pause, type FailoverCaller } from '../api/failover_caller';
 import { CallError } from '../api/errors';
 import type { TypingNotice } from '../api/watch';
-import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
+import {
+  PersonalChangeKind,
+  type GetStatusResponse,
+  type Message,
+  type WatchResponse,
+} from '../gen/parley/v1/api_pb';
 import { Profiles } from './accounts/profiles_and_presence';
 import { ActivityModel } from './activity/activity_model';
 import { StoredPreferences } from './activity/preferences';
@@ -38,6 +43,7 @@ import type { Store } from './storage/store';
 const kFirstPause_ms = 200;
 const kMaxPause_ms = 2_000;
 const kBatchDelay_ms = 30;
+const kImportDelay_ms = 1_000;
 
 type List = 'conversations' | 'unread' | 'rooms';
 
@@ -73,7 +79,7 @@ export class AccountModel implements FeedHandler {
   private readonly notifier: Notifier;
   private readonly timelines = new Set<ConversationTimeline>();
   private readonly lifetime = new AbortController();
-  private readonly timers = new Map<List, ReturnType<typeof setTimeout>>();
+  private readonly timers = new Map<List | 'all', ReturnType<typeof setTimeout>>();
   private readonly toRefresh = new Set<List>();
   private reloads = 0;
 
@@ -317,6 +323,8 @@ export class AccountModel implements FeedHandler {
       for (const timeline of this.timelines) timeline.apply(event);
       const { case: kind, value } = event.event;
       if (kind === 'message') this.typing.onMessage(value);
+      if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED)
+        this.#reloadAfterImport();
       if (kind === 'messageChanged' && value.message && changesText(value))
         this.drafts.onTextChanged(value.message);
     });
@@ -374,6 +382,17 @@ export class AccountModel implements FeedHandler {
         await pause(Math.min(kFirstPause_ms * 2 ** failures, kMaxPause_ms), this.lifetime.signal);
       }
     })();
+  }
+
+  // Imported messages have no events of their own, so everything must be reloaded. The delay combines the reloads for
+  // the many conversations that an import can finish within a second.
+  #reloadAfterImport(): void {
+    if (this.timers.has('all')) return;
+    const timer = setTimeout(() => {
+      this.timers.delete('all');
+      this.reload(0n);
+    }, kImportDelay_ms);
+    this.timers.set('all', timer);
   }
 
   // Reloads a list after a short delay, so that a burst of events causes only one reload.

@@ -20,8 +20,8 @@ std::vector<Hook> DeliveryQueries::calling_hooks(std::size_t limit) {
 
 std::vector<DeliveryQueries::Send> DeliveryQueries::sends(Position after, Position until, std::size_t limit) {
   return sql_.all<Send>(
-      "SELECT id, conversation, lane, sender, sent_at_unix_ms FROM message WHERE id > ? AND id <= ? "
-      "ORDER BY id LIMIT ?",
+      "SELECT id, conversation, lane, sender, sent_at_unix_ms, request_id = zeroblob(16) FROM message "
+      "WHERE id > ? AND id <= ? ORDER BY id LIMIT ?",
       after, until, limit);
 }
 

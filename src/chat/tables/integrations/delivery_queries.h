@@ -33,6 +33,7 @@ class DeliveryQueries {
     MessageLocation location;
     AccountId sender;
     std::int64_t sent_at_unix_ms = 0;
+    bool is_imported = false;
   };
   struct Edit {
     Position position;

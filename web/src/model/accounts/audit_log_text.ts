@@ -1,7 +1,7 @@
 // Describes an audit log entry in a sentence.
 import { Action, type AuditEntry } from '../../gen/parley/v1/on_demand_pb';
 
-// Describes the actions on bots, hooks, push and rate limits. Returns undefined for any other action.
+// Describes the actions on bots, hooks, push, rate limits and imports. Returns undefined for any other action.
 function describeIntegrationEntry(
   { action, subject, objectId, room }: AuditEntry,
   who: string,
@@ -40,6 +40,10 @@ function describeIntegrationEntry(
       return `${who} turned off push notifications.`;
     case Action.SET_RATE_LIMITS:
       return `${who} changed the rate limits.`;
+    case Action.STARTED_IMPORT:
+      return `${who} started an import.`;
+    case Action.LINKED_IMPORTED_PERSON:
+      return `${who} gave an imported person's history to ${subject}.`;
     default:
       return undefined;
   }

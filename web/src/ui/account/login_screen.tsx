@@ -131,7 +131,7 @@ function LoginOrRegister({ chat, ...form }: FormProps) {
 
 function introFor(link: Link | undefined, chat: ChatInfo): string {
   if (link?.resetsAccount)
-    return `For ${link.resetsAccount}. Saving a new password logs you out on all other devices.`;
+    return `For ${link.resetsAccount}. If you're logged in on other devices, saving logs you out there.`;
   if (chat.hasNoAccounts) return kFirstAccountIntro;
   const inviter = link?.createdBy ? `${link.createdBy} invited you` : "You've been invited";
   const rooms = link?.rooms?.map((name) => `#${name}`).join(', ');

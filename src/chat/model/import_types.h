@@ -1,0 +1,77 @@
+// Value types for importing the history of another chat (docs/import-design.md). The enumerators' numbers are
+// also used in the log, in the state and in the API, so they must not change.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// An *import key* is a text that identifies something in the source chat. The state keeps the key of
+// everything that was imported, so that nothing is imported twice.
+inline constexpr std::size_t kMaxImportKeyBytes = 256;
+
+enum class ImportKeyKind : std::uint8_t {
+  account = 1,
+  conversation = 2,
+  message = 3,
+  member = 4,
+  picture = 5
+};
+
+// The set of keys within which an import key is unique.
+struct ImportScope {
+  ImportKeyKind kind{};
+  // One source conversation can be imported into several conversations. For a message's key, this is the
+  // first of them. For a member's key, it is the room. For other keys, it is none.
+  ConversationId conversation;
+  bool operator==(const ImportScope&) const = default;
+};
+
+// Members and pictures use ids from this chat as their import keys. A member's key is the account id, and a
+// picture's key is the id of its account or room.
+[[nodiscard]] std::string import_key_of(auto id) { return std::to_string(id.value()); }
+
+// What an earlier import has stored under one key.
+struct ImportedItem {
+  std::uint64_t id = 0;  // The id of the account, conversation, message or file. Zero if the key is unknown.
+  // A checksum that the importer chose. It lets a later import notice changes in the source chat.
+  std::uint32_t fingerprint = 0;
+  std::string account_name;     // Set for an account.
+  ConversationId conversation;  // Set for a message, unless the message has been erased since.
+};
+
+// Selects a conversation by exactly one of the three fields.
+struct ConversationSelector {
+  ConversationId id;
+  std::string room_key;             // The normalized name of a room.
+  std::vector<AccountId> accounts;  // The accounts of a direct conversation or a group, in id order.
+};
+
+// The facts by which the importer decides whether it can add history to a conversation.
+struct ImportTarget {
+  ConversationId id;
+  bool is_public = false;
+  bool hides_past = false;
+  // True if the conversation has a message that was not imported, or is a private room that everyone has
+  // left.
+  bool is_in_use = false;
+  std::int64_t newest_message_unix_ms = 0;
+  // The position at which an import last locked or unlocked the conversation. None if no import ever did.
+  Position lock_version;
+  bool is_locked = false;
+
+  // Whether an import may use this conversation instead of creating one. Rooms are matched only by name, so
+  // the source room and this room must both be public, and neither may hide its past. Otherwise the wrong
+  // people could read the history.
+  [[nodiscard]] bool can_be_taken_over(bool is_room, bool is_history_public) const {
+    return !is_in_use && lock_version.is_none() &&
+           (!is_room || (is_history_public && is_public && !hides_past));
+  }
+};
+
+}  // namespace parley::chat

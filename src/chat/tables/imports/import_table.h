@@ -1,0 +1,56 @@
+// ImportTable holds the import key of everything that was imported, and a lock for each conversation that an
+// import has written to. A key stays when its message or account is deleted, so that a later import does not
+// bring the deleted content back.
+//
+// The tables exist from state format 8 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/import_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+struct ImportKeyRow {
+  std::uint64_t id = 0;
+  std::uint32_t fingerprint = 0;
+};
+
+struct ImportLockRow {
+  ConversationId conversation;
+  Position version;  // The position at which the conversation was last locked or unlocked.
+  bool is_locked = false;
+};
+
+class ImportTable {
+ public:
+  ImportTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::eighth) {}
+  void clear_cache();
+
+  [[nodiscard]] std::optional<ImportKeyRow> find_key(const ImportScope& scope, const std::string& key);
+  // Whether the key is stored. The last inserted key is cached, because the next ImportMessage usually checks
+  // it as its `previous_key`.
+  [[nodiscard]] bool has_key(const ImportScope& scope, const std::string& key);
+  void insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row);
+
+  [[nodiscard]] std::optional<ImportLockRow> find_lock(ConversationId conversation);
+  void put_lock(const ImportLockRow& row);
+  // The results of the next two functions are cached, because every send checks for a lock.
+  [[nodiscard]] const std::vector<ConversationId>& locked_conversations();
+  [[nodiscard]] bool is_locked(ConversationId conversation);
+  // Returns a position after which no message of any conversation was imported, or none if there never was an
+  // import. `applied` is the state's position.
+  [[nodiscard]] Position end_of_imports(Position applied);
+
+ private:
+  Statements sql_;
+  ImportScope last_scope_;
+  std::string last_key_;
+  std::optional<std::vector<ConversationId>> locked_;
+};
+
+}  // namespace parley::chat
