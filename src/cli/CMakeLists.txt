@@ -38,7 +38,8 @@ parley_library(parley_cli
     setup/invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
     setup/node_service.cc setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc
     setup/undo_log.cc
-    commands/import_command.cc import/import_summary.cc
+    commands/import_command.cc import/import_summary.cc import/node_destination.cc import/run_import.cc
+    commands/claim_links_command.cc
     cluster/backup_stream.cc commands/cluster_export_command.cc
-  DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_exporter parley_health_probe parley_importer parley_launcher parley_load_engine parley_time_zone fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
+  DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_exporter parley_health_probe parley_import_writer parley_launcher parley_load_engine parley_time_zone fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

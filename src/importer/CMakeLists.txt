@@ -12,3 +12,11 @@ parley_library(parley_importer
   DEPENDS parley_base fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(parley_importer PRIVATE
   parley_chat_text parley_webhooks absl::time PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite::SQLite3)
+
+# The writer is a library of its own, so that programs that only read exports need not link the state machine.
+parley_library(parley_import_writer
+  SOURCES
+    destination/destination.cc destination/dry_run.cc
+    writer/accounts.cc writer/file_copier.cc writer/member_writer.cc writer/message_writer.cc writer/placement.cc
+    writer/write_history.cc
+  DEPENDS parley_importer parley_chat parley_outbound PkgConfig::sodium)

@@ -151,6 +151,18 @@ Result<Archive> open_export(const std::string& path) {
   return archive;
 }
 
+std::string default_source_name(const Archive& archive) {
+  const std::map<std::string, Format> exports = find_exports(archive);
+  if (exports.empty()) {
+    return "";
+  }
+  const auto& [path, format] = *exports.begin();
+  if (format == Format::parley) {
+    return "parley-" + parley_cluster_id(archive, path);
+  }
+  return format == Format::slack ? "slack" : "mattermost";
+}
+
 Result<Format> read_export(const Archive& archive, History& history) {
   const std::map<std::string, Format> exports = find_exports(archive);
   if (exports.empty()) {

@@ -15,6 +15,11 @@ enum class Format : std::uint8_t { slack, mattermost, parley };
 // `path` is a zip file, a folder, or the JSON Lines file of a Mattermost export.
 [[nodiscard]] Result<Archive> open_export(const std::string& path);
 
+// Returns the name under which an import stores the export's keys, unless the operator chooses another:
+// "slack", "mattermost", or "parley-" and the id of the exported cluster. Returns an empty string if the
+// archive has no export.
+[[nodiscard]] std::string default_source_name(const Archive& archive);
+
 // The export may be in any folder of the archive, but the archive must hold only one export.
 [[nodiscard]] Result<Format> read_export(const Archive& archive, History& history);
 

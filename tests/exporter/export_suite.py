@@ -148,15 +148,13 @@ class Contents(ExportTest):
         report = self.read_back()
         self.assertEqual(report["format"], "parley")
         self.assertEqual(report["counts"], {
-            "people": 5, "disabledPeople": 2, "bots": 1, "publicRooms": 1, "privateRooms": 2, "archivedRooms": 1, "groups": 1,
-            "directConversations": 3, "messages": 13, "replies": 2, "editedMessages": 1, "pins": 1, "reactions": 2, "files": 4,
-            "filesToDownload": 0, "largestFileBytes": len(FILE_CONTENTS["Küche: plan?.PDF"]),
-            "fileBytes": 2 * len(FILE_CONTENTS["Küche: plan?.PDF"]) + len(FILE_CONTENTS["._start"])})
+            "people": 5, "disabledPeople": 2, "linkedPeople": 0, "bots": 1, "publicRooms": 2, "privateRooms": 1, "archivedRooms": 1,
+            "groups": 1, "directConversations": 3, "messages": 13, "replies": 2, "editedMessages": 1, "pins": 1, "reactions": 2,
+            "files": 6, "filesToDownload": 0, "largestFileBytes": len(FILE_CONTENTS["Küche: plan?.PDF"]),
+            "fileBytes": len(FILE_CONTENTS["Küche: plan?.PDF"]) + sum(map(len, FILE_CONTENTS.values()))})
         self.assertEqual({finding["reason"]: set(finding["subjects"]) for finding in report["changed"] + report["skipped"]}, {
             "ACCOUNT_RENAMED": {"dee -> dee-2"}, "DELETED_ACCOUNT_DISABLED": {"dee-2"}, "ADMIN_DEMOTED": {"ann"},
-            "ROOM_MADE_PRIVATE": {"#news"}, "PAST_SHOWN": {"#news"}, "HIDDEN_MESSAGE_SHOWN": {"ann + bob"},
-            "UNSUPPORTED": {"name of the chat", "profile picture", "picture of a room", "setting of a default room",
-                            "departure from a group", "earlier text of an edited message", "quote above a reply"}})
+            "UNSUPPORTED": {"name of the chat", "setting of a default room"}})
 
         self.assertEqual(self.read_back(shutil.make_archive(self.folder / "packed", "zip", self.folder, "out")), report)
         for path in (self.folder / "out").glob("*.json*"):

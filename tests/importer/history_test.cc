@@ -89,7 +89,7 @@ TEST_F(HistoryTest, ReplyStaysInItsThreadOnlyIfTheFirstMessagePrecedesIt) {
     threads.push_back(message.key + ">" + message.thread_key);
   }
   EXPECT_EQ(threads, Texts({"1>", "2>", "3>2", "4>", "5>"}));
-  EXPECT_EQ(reported(Reason::reply_without_thread), Subjects({{"#general", 3}}));
+  EXPECT_EQ(std::ranges::count(messages_, "", &Message::absent_thread_key), 2);
 }
 
 TEST_F(HistoryTest, NewestPinsAreKept) {

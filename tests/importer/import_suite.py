@@ -124,8 +124,8 @@ class ImportSuite(ProgramTest):
             export = self.zipped(SLACK | {"groups.json": json.dumps([{"id": "G1", "name": name}])})
             self.assertIn("\\x1b[2J", self.parley("import", "--dry-run", export, code=code))
 
-    def test_command_without_dry_run_says_that_nothing_can_be_imported(self):
-        self.assertIn("cannot import it; add --dry-run", self.parley("import", self.zipped(SLACK), code=2))
+    def test_import_without_a_node_says_where_to_run_it(self):
+        self.assertIn("run this command on a node's machine", self.parley("import", self.zipped(SLACK), code=2))
 
 
 if __name__ == "__main__":

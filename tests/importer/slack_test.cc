@@ -132,7 +132,7 @@ TEST_F(SlackTest, EveryMessageGetsAnAuthor) {
       {"ts": "6", "text": "f", "bot_id": "B2"})"),
             "");
   EXPECT_EQ(transcript(),
-            Texts({"bo: a", "build-bot: b", "ann-2: c", "slackbot: d", "unknown: e", "gitea: f"}));
+            Texts({"bo: a", "build-bot: b", "ann-2: c", "slackbot-bot: d", "unknown: e", "gitea-bot: f"}));
   EXPECT_TRUE(person("B1").is_bot && !person("U9").is_bot && person("U9").is_disabled);
 }
 

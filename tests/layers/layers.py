@@ -34,7 +34,7 @@ ALLOWED = {
     "web_push": {"base", "tls", "outbound"},
     "health": {"base", "http_client"},
     "webhooks": {"base", "outbound"},
-    "importer": {"base", "chat", "webhooks"},
+    "importer": {"base", "chat", "outbound", "webhooks"},
     "backup": {"base"},
     "backup_repository": {"base", "backup", "outbound"},
     "blobs": {"base", "wal"},

@@ -143,9 +143,10 @@ ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
   v1::ListPeopleRequest request;
   request.set_pattern(args.pattern);
   return rpc.list(request, &v1::ListPeopleResponse::people, [](const v1::Person& person) {
-    return fmt::format("{:<16}  {:<8}  since {}{}", base::escape_line(person.account().name()),
+    return fmt::format("{:<16}  {:<8}  since {}{}{}", base::escape_line(person.account().name()),
                        enumerator_to_words(v1::Standing_Name(person.standing())),
-                       local_time(person.account().created_at()), person.bot() ? " (bot)" : "");
+                       local_time(person.account().created_at()), person.bot() ? " (bot)" : "",
+                       person.unclaimed() ? " (unclaimed)" : "");
   });
 }
 
@@ -269,6 +270,7 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
                   "parley admin reset bob");
   resetting.arguments = {account_argument(args)};
   set_handler(resetting, with_rpc_helper(args, create_reset_link));
+  add_claim_links_command(admin, args->data);
   set_handler(add_command(admin, "links", "List the invitation and reset links that are still valid",
                           "parley admin links"),
               with_rpc_helper(args, list_links));

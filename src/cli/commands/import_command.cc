@@ -1,98 +1,198 @@
-// The `import` command: reads an export from Slack, Mattermost or Parley, and reports what an import would
-// do.
+// The `import` command: adds the history in an export from Slack, Mattermost or Parley to the chat.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+#include <cctype>
+#include <cstdlib>
 #include <memory>
+#include <optional>
 
-#include "base/text/terminal_escaping.h"
+#include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
-#include "cli/import/import_summary.h"
-#include "importer/read_export.h"
+#include "cli/context/admin_socket.h"
+#include "cli/import/run_import.h"
 
 namespace parley::cli {
 namespace {
 
 struct ImportArgs {
-  std::string file;
-  bool dry_run = false;
+  ImportOptions options;
+  std::string data;
+  std::string downloads = "required";
+  bool abandons = false;
 };
 
-importer::Status verify_attached_files(const importer::Archive& archive, const importer::Message& message) {
-  for (const importer::File& file : message.files) {
-    if (auto intact = file.archive_path.empty() ? importer::Status() : archive.verify(file.archive_path);
-        !intact) {
-      return intact;
+ValueParser account_link_into(importer::AccountLinks& links) {
+  return [&links](const std::string& value) -> ParseStatus {
+    const auto clean = [](std::string_view name) {
+      name = base::trimmed(name);
+      return chat::fold_name(name.substr(name.starts_with('@') ? 1 : 0));
+    };
+    const std::size_t equals = value.rfind('=');
+    const std::string user = clean(value.substr(0, equals));
+    const std::string account =
+        equals == std::string::npos ? importer::to_account_characters(user) : clean(value.substr(equals + 1));
+    if (user.empty() || account.empty()) {
+      return std::unexpected("expected a user name, or a user name and an account as in robert=bob");
     }
-  }
-  return {};
-}
-
-// Reads and converts the whole export, and returns the summary to print.
-importer::Result<std::string> check_export(const std::string& path, bool as_json) {
-  Progress progress("listing the export's files");
-  // A dry run leaves nothing to clean up, so an interrupt ends the process at once. print_above() does that
-  // after erasing the status line.
-  const std::stop_callback on_interrupt(progress.interrupt_handler().stop_token(),
-                                        [&progress] { progress.print_above([] {}); });
-  const auto show_progress = [&progress](std::string_view activity, std::uint64_t messages) {
-    if (messages % 1'000 == 1) {
-      progress.set_text(fmt::format("{} message {}", activity, fmt::group_digits(messages)));
+    if (links.emplace(user, account).first->second != account) {
+      return std::unexpected("a user can be linked to only one account");
     }
+    return {};
   };
-  const auto archive = importer::open_export(path);
-  if (!archive) {
-    return std::unexpected(archive.error());
-  }
-  importer::History history([&](std::uint64_t messages) { show_progress("reading", messages); });
-  const auto format = importer::read_export(*archive, history);
-  if (!format) {
-    return std::unexpected(format.error());
-  }
-  progress.set_text("sorting the messages");
-  ImportCounts counts(history.directory());
-  const importer::Status counted = history.take_messages([&](const importer::Message& message) {
-    counts.add(message);
-    show_progress("checking", counts.messages);
-    return verify_attached_files(*archive, message);
-  });
-  if (!counted) {
-    return std::unexpected(counted.error());
-  }
-  return (as_json ? import_summary_json : import_summary_text)(*format, counts, history.report());
 }
 
-ExitCode run_import(const CliContext& context, const ImportArgs& args) {
-  if (!args.dry_run) {
-    return context.fail_usage(
-        "this release can check an export, but cannot import it; add --dry-run to check it");
+// Connects to the local node. A plain dry run also works without a node, and then the result is nullopt.
+std::expected<std::optional<NodeDestination>, ExitCode> connect_for_import(const CliContext& context,
+                                                                           const ImportArgs& args,
+                                                                           Progress& progress) {
+  const std::string folder = local_data_folder(args.data);
+  if (args.options.files.is_dry_run && args.data.empty() && args.options.links.empty() &&
+      !client::AdminClient::connect(folder)) {
+    return std::nullopt;
   }
-  const auto summary = check_export(args.file, context.json());
-  if (!summary) {
-    return context.fail(base::refused(
-        base::Code::invalid_argument, "BAD_EXPORT",
-        base::escape_invalid_utf8(fmt::format("cannot read {}: {}", args.file, summary.error()))));
+  auto admin = connect_to_local_node(context, args.data);
+  if (!admin) {
+    return std::unexpected(admin.error());
   }
-  print_line(*summary);
+  return NodeDestination(
+      *std::move(admin),
+      {.data_folder = folder,
+       .patience = context.is_timeout_given() ? context.timeout() : std::chrono::minutes(1),
+       .on_retry = [&progress] { progress.set_text("waiting for the cluster"); }});
+}
+
+ExitCode abandon_import(const CliContext& context, NodeDestination& node, Progress& progress) {
+  const auto locked = node.locked_conversations();
+  importer::Status done = locked ? importer::Status() : std::unexpected(locked.error());
+  for (std::size_t index = 0; done && index < locked->size(); ++index) {
+    done = node.unlock(locked->at(index));
+  }
+  progress.end();
+  if (!done) {
+    return context.fail(base::refused(base::Code::unavailable, "UNAVAILABLE", done.error()));
+  }
+  if (context.json()) {
+    print_line(fmt::format(R"({{"unlocked":{}}})", locked->size()));
+  } else {
+    print_line(locked->empty() ? "no conversation was read-only because of an import"
+                               : "the partly imported conversation is no longer read-only; if it is a new "
+                                 "room, it has no members until you finish the import");
+  }
   return ExitCode::done;
+}
+
+std::string quote_for_shell(const std::string& word) {
+  const bool is_plain = std::ranges::all_of(word, [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("/._-").contains(static_cast<char>(c));
+  });
+  return is_plain ? word : "'" + boost::replace_all_copy(word, "'", R"('\'')") + "'";
+}
+
+std::string resume_advice(const ImportArgs& args) {
+  return fmt::format(
+      "the import is incomplete; run the command again to continue. Until then, one conversation may be "
+      "read-only, unless you run: parley import --abandon --data {}",
+      quote_for_shell(local_data_folder(args.data)));
+}
+
+ImportOptions complete_import_options(const ImportArgs& args) {
+  ImportOptions options = args.options;
+  if (args.downloads != "required") {
+    options.files.downloads =
+        args.downloads == "none" ? importer::Downloads::none : importer::Downloads::optional;
+  }
+  if (const char* const token = std::getenv("SLACK_TOKEN")) {
+    options.files.slack_token = base::trimmed(token);
+  }
+  options.source = chat::fold_name(base::trimmed(options.source));
+  options.admin_command =
+      fmt::format("parley admin --data {}", quote_for_shell(local_data_folder(args.data)));
+  return options;
+}
+
+ExitCode import_or_abandon(const CliContext& context, const ImportArgs& args) {
+  if (args.abandons != args.options.file.empty()) {
+    return context.fail_usage(args.abandons ? "--abandon takes no FILE"
+                                            : "FILE is required; name the export to import");
+  }
+  Progress progress(args.abandons ? "waiting for a response" : "listing the export's files");
+  // An import can be resumed from any point, so an interrupt ends the process at once. print_above() does
+  // that after erasing the status line.
+  const std::stop_callback on_interrupt(progress.interrupt_handler().stop_token(), [&] {
+    if (!args.options.files.is_dry_run && !args.abandons && !context.json()) {
+      progress.print_notice(resume_advice(args));
+    }
+    progress.print_above([] {});
+  });
+  auto node = connect_for_import(context, args, progress);
+  if (!node) {
+    return node.error();
+  }
+  if (args.abandons) {
+    return abandon_import(context, **node, progress);
+  }
+  const auto summary = run_import(complete_import_options(args), *node ? &**node : nullptr, progress);
+  progress.end();
+  if (summary) {
+    print_line(context.json() ? import_summary_json(*summary) : import_summary_text(*summary));
+    return ExitCode::done;
+  }
+  const ExitCode code = context.fail(summary.error());
+  if (summary.error().outcome == base::Outcome::refused) {
+    return code;
+  }
+  if (!context.json()) {
+    print_diagnostic(resume_advice(args));
+  }
+  return ExitCode::unknown;
 }
 
 }  // namespace
 
 void add_import_command(Command& program) {
   const auto args = std::make_shared<ImportArgs>();
+  ImportOptions& options = args->options;
   Command& command = add_command(
-      program, "import", "Check a Slack, Mattermost or Parley export; this release cannot import it",
-      "parley import --dry-run slack-export.zip\n  parley --json import --dry-run import.jsonl");
+      program, "import", "Import people, conversations and files from Slack, Mattermost or Parley",
+      "parley import --dry-run slack-export.zip\n  parley import slack-export.zip --link alice");
   command.arguments = {
       {.name = "FILE",
+       .arity = Arity::optional,
        .help = "A zip file, the folder into which it was unpacked, or Mattermost's .jsonl file",
-       .parse = path_into(args->file)}};
+       .parse = path_into(options.file)}};
   command.options = {
       {.name = "--dry-run",
-       .help = "Report what an import would create, change and skip; no node is needed (required)",
-       .parse = flag_into(args->dry_run)}};
-  set_handler(command, [args](CliContext& context) { return run_import(context, *args); });
+       .help = "Only report what the import would add, change and skip; works without a node too",
+       .parse = flag_into(options.files.is_dry_run)},
+      {.name = "--link",
+       .value_name = "USER[=ACCOUNT]",
+       .help = "Give the messages and rooms of a user in the export to an existing account; can be repeated",
+       .parse = args::list_of(account_link_into(options.links)),
+       .is_repeatable = true},
+      {.name = "--rename-taken",
+       .help = "Create an account such as alice-2 for each unlinked user whose name is taken",
+       .parse = flag_into(options.renames_taken)},
+      {.name = "--source",
+       .value_name = "NAME",
+       .help = "A name for the source chat; needed to keep two Mattermost servers apart",
+       .parse = text_into(options.source)},
+      {.name = "--downloads",
+       .value_name = "MODE",
+       .help = "For the files that only Slack has: required (default), optional (skip failures) or none",
+       .parse = args::choice_into(args->downloads, {"required", "optional", "none"})},
+      {.name = "--proxy",
+       .value_name = "URL",
+       .help = "Download the files through this HTTP proxy",
+       .parse = text_into(options.proxy)},
+      {.name = "--abandon",
+       .help = "Give up an interrupted import, so that people can write in its last conversation",
+       .parse = flag_into(args->abandons),
+       .excludes = "--dry-run"},
+      data_option(args->data)};
+  set_handler(command, [args](CliContext& context) { return import_or_abandon(context, *args); });
 }
 
 }  // namespace parley::cli

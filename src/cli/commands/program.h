@@ -33,6 +33,7 @@ void add_bench_command(Command& program);
 void add_demo_command(Command& program);
 // Each of these functions adds a subcommand to `parley admin`. `data` is the variable that receives the value
 // of `admin --data`, and must stay alive as long as `admin`.
+void add_claim_links_command(Command& admin, const std::string& data);
 void add_bot_commands(Command& admin, const std::string& data);
 void add_hook_commands(Command& admin, const std::string& data);
 void add_admin_push_command(Command& admin, const std::string& data);

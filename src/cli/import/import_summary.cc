@@ -38,13 +38,14 @@ struct ImportCountRow {
   bool is_size = false;
 };
 
-std::vector<ImportCountRow> import_count_rows(const ImportCounts& counts) {
+std::vector<ImportCountRow> import_count_rows(const importer::Counts& counts) {
   return {{"people", "People", counts.people},
           {"disabledPeople", "  with a disabled account", counts.disabled_people},
+          {"linkedPeople", "Linked to existing accounts", counts.linked_people},
           {"bots", "Bots", counts.bots},
           {"publicRooms", "Public rooms", counts.public_rooms},
           {"privateRooms", "Private rooms", counts.private_rooms},
-          {"archivedRooms", "  archived, of all rooms", counts.archived_rooms},
+          {"archivedRooms", "Rooms that are archived", counts.archived_rooms},
           {"groups", "Group conversations", counts.groups},
           {"directConversations", "Direct conversations", counts.direct_conversations},
           {"messages", "Messages", counts.messages},
@@ -53,9 +54,27 @@ std::vector<ImportCountRow> import_count_rows(const ImportCounts& counts) {
           {"pins", "  pinned", counts.pins},
           {"reactions", "Reactions", counts.reactions},
           {"files", "Files", counts.files},
-          {"filesToDownload", "  to download from Slack", counts.files_to_download},
+          {"filesToDownload", "  downloaded from Slack", counts.files_to_download},
           {"fileBytes", "  total size", counts.file_bytes, true},
           {"largestFileBytes", "  largest", counts.largest_file_bytes, true}};
+}
+
+std::string import_counts_text(const importer::Counts& counts) {
+  const std::vector<ImportCountRow> rows = import_count_rows(counts);
+  if (std::ranges::all_of(rows, [](const ImportCountRow& row) { return row.value == 0; })) {
+    return "  No new people, conversations or messages\n";
+  }
+  std::string text;
+  for (const ImportCountRow& row : rows) {
+    const bool is_detail =
+        row.label.starts_with(' ') || row.json_key == "linkedPeople" || row.json_key == "archivedRooms";
+    if (!is_detail || row.value != 0) {
+      text += fmt::format(
+          "  {:<28}{:>11}\n", row.label,
+          row.is_size ? base::format_size(row.value) : fmt::format("{}", fmt::group_digits(row.value)));
+    }
+  }
+  return text;
 }
 
 // Returns one line for the finding, and one for each of its most frequent subjects.
@@ -108,67 +127,47 @@ std::string import_findings_json(const importer::Report& report, importer::Effec
 
 }  // namespace
 
-ImportCounts::ImportCounts(const importer::Directory& directory) {
-  for (const importer::Person& person : directory.people()) {
-    ++(person.is_bot ? bots : people);
-    disabled_people += !person.is_bot && person.is_disabled ? 1U : 0U;
+std::string import_summary_text(const ImportSummary& summary) {
+  const char* const prediction =
+      summary.has_node ? "An import would add" : "In a new Parley cluster, an import would add";
+  std::string text = fmt::format("This is a {} export. {}:\n", names_of_format(summary.format).label,
+                                 summary.is_dry_run ? prediction : "The import has added");
+  const importer::Counts& counts = summary.counts;
+  text += import_counts_text(counts);
+  if (counts.known_people + counts.known_messages != 0) {
+    text += fmt::format(
+        "\nEarlier imports from the source \"{}\" have already added {} of the export's accounts and {} of "
+        "its messages.\n",
+        base::escape_line(summary.source), fmt::group_digits(counts.known_people),
+        fmt::group_digits(counts.known_messages));
   }
-  const auto count_of = [&](importer::ConversationKind kind) {
-    return static_cast<std::uint64_t>(
-        std::ranges::count(directory.conversations(), kind, &importer::Conversation::kind));
-  };
-  public_rooms = count_of(importer::ConversationKind::public_room);
-  private_rooms = count_of(importer::ConversationKind::private_room);
-  archived_rooms = static_cast<std::uint64_t>(
-      std::ranges::count(directory.conversations(), true, &importer::Conversation::is_archived));
-  groups = count_of(importer::ConversationKind::group);
-  direct_conversations = count_of(importer::ConversationKind::direct);
+  text += fmt::format("\n{}:\n{}\n{}:\n{}", summary.is_dry_run ? "It would change" : "Changed",
+                      import_findings_text(summary.report, importer::Effect::changed),
+                      summary.is_dry_run ? "It would skip" : "Skipped",
+                      import_findings_text(summary.report, importer::Effect::skipped));
+  text += summary.is_dry_run ? "\nThis was a dry run, so nothing was imported." : "\nThe import is complete.";
+  for (const std::string& step : summary.next_steps) {
+    text += "\n" + base::escape_line(step);
+  }
+  return text;
 }
 
-void ImportCounts::add(const importer::Message& message) {
-  ++messages;
-  replies += message.thread_key.empty() ? 0U : 1U;
-  edited_messages += message.edited_at_unix_us == 0 ? 0U : 1U;
-  pins += message.is_pinned ? 1U : 0U;
-  for (const auto& [emoji, reacting_people] : message.reactions) {
-    reactions += reacting_people.size();
-  }
-  for (const importer::File& file : message.files) {
-    ++files;
-    files_to_download += file.download_url.empty() ? 0U : 1U;
-    file_bytes += file.size_bytes;
-    largest_file_bytes = std::max(largest_file_bytes, file.size_bytes);
-  }
-}
-
-std::string import_summary_text(importer::Format format, const ImportCounts& counts,
-                                const importer::Report& report) {
-  std::string text = fmt::format("This is a {} export. In a new Parley cluster, an import would create:\n",
-                                 names_of_format(format).label);
-  for (const ImportCountRow& row : import_count_rows(counts)) {
-    const bool is_detail = row.label.starts_with(' ');
-    if (!is_detail || row.value != 0) {
-      text += fmt::format(
-          "  {:<28}{:>11}\n", row.label,
-          row.is_size ? base::format_size(row.value) : fmt::format("{}", fmt::group_digits(row.value)));
-    }
-  }
-  return fmt::format(
-      "{}\nIt would change:\n{}\nIt would skip:\n{}\nThis was a dry run, so nothing was imported.", text,
-      import_findings_text(report, importer::Effect::changed),
-      import_findings_text(report, importer::Effect::skipped));
-}
-
-std::string import_summary_json(importer::Format format, const ImportCounts& counts,
-                                const importer::Report& report) {
+std::string import_summary_json(const ImportSummary& summary) {
   std::vector<std::string> members;
-  for (const ImportCountRow& row : import_count_rows(counts)) {
+  for (const ImportCountRow& row : import_count_rows(summary.counts)) {
     members.push_back(fmt::format(R"("{}":{})", row.json_key, row.value));
   }
-  return fmt::format(R"({{"format":"{}","dryRun":true,"counts":{{{}}},"changed":{},"skipped":{}}})",
-                     names_of_format(format).json_value, fmt::join(members, ","),
-                     import_findings_json(report, importer::Effect::changed),
-                     import_findings_json(report, importer::Effect::skipped));
+  std::vector<std::string> steps;
+  for (const std::string& step : summary.next_steps) {
+    steps.push_back(json_string(step));
+  }
+  return fmt::format(
+      R"({{"format":"{}","source":{},"dryRun":{},"counts":{{{}}},)"
+      R"("alreadyImported":{{"people":{},"messages":{}}},"changed":{},"skipped":{},"nextSteps":[{}]}})",
+      names_of_format(summary.format).json_value, json_string(summary.source), summary.is_dry_run,
+      fmt::join(members, ","), summary.counts.known_people, summary.counts.known_messages,
+      import_findings_json(summary.report, importer::Effect::changed),
+      import_findings_json(summary.report, importer::Effect::skipped), fmt::join(steps, ","));
 }
 
 }  // namespace parley::cli

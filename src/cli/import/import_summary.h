@@ -1,41 +1,26 @@
-// Counts what an export contains, and formats those counts and the report for `parley import`. Not
-// thread-safe.
+// Formats the result of `parley import`. Thread-safe.
 #pragma once
 
-#include <cstdint>
 #include <string>
+#include <vector>
 
+#include "importer/model/counts.h"
 #include "importer/read_export.h"
 
 namespace parley::cli {
 
-struct ImportCounts {
-  explicit ImportCounts(const importer::Directory& directory);
-  void add(const importer::Message& message);
-
-  std::uint64_t people = 0;
-  std::uint64_t disabled_people = 0;
-  std::uint64_t bots = 0;
-  std::uint64_t public_rooms = 0;
-  std::uint64_t private_rooms = 0;
-  std::uint64_t archived_rooms = 0;
-  std::uint64_t groups = 0;
-  std::uint64_t direct_conversations = 0;
-  std::uint64_t messages = 0;  // Includes the replies.
-  std::uint64_t replies = 0;
-  std::uint64_t edited_messages = 0;
-  std::uint64_t pins = 0;
-  std::uint64_t reactions = 0;
-  std::uint64_t files = 0;
-  std::uint64_t files_to_download = 0;
-  std::uint64_t file_bytes = 0;
-  std::uint64_t largest_file_bytes = 0;
+struct ImportSummary {
+  importer::Format format{};
+  std::string source;
+  bool is_dry_run = false;
+  bool has_node = false;  // False for a dry run that assumed an empty chat.
+  importer::Counts counts;
+  importer::Report report;
+  std::vector<std::string> next_steps;  // What the operator should do now.
 };
 
 // Both results are safe to print on a terminal.
-[[nodiscard]] std::string import_summary_text(importer::Format format, const ImportCounts& counts,
-                                              const importer::Report& report);
-[[nodiscard]] std::string import_summary_json(importer::Format format, const ImportCounts& counts,
-                                              const importer::Report& report);
+[[nodiscard]] std::string import_summary_text(const ImportSummary& summary);
+[[nodiscard]] std::string import_summary_json(const ImportSummary& summary);
 
 }  // namespace parley::cli

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/text/terminal_escaping.h"
 #include "chat/model/account_names.h"
@@ -20,12 +22,43 @@ Directory::Directory(Report& report)
   account_names_.take("here");
 }
 
+void Directory::use_existing_accounts(const std::vector<std::string>& taken_names,
+                                      AccountFinder find_account) {
+  for (const std::string& name : taken_names) {
+    if (!account_names_.is_taken(name)) {
+      account_names_.take(name);
+    }
+  }
+  find_account_ = std::move(find_account);
+}
+
 PersonId Directory::add_person(Person person, Role role) {
   if (const PersonId known = find_person(person.key); !known.is_none()) {
     return known;
   }
-  const std::string original = person.name.empty() ? person.key : person.name;
-  person.name = account_names_.take(to_account_characters(original));
+  person.name = person.name.empty() ? person.key : person.name;
+  person.fingerprint = base::crc32c(
+      fmt::format("{}\n{}\n{}\n{}", person.name, person.display_name, person.about, person.is_disabled));
+  if (auto name = find_account_ ? find_account_(person, role) : std::nullopt) {
+    person.name = *std::move(name);
+    person.is_disabled = person.is_disabled || role == Role::guest || role == Role::unlisted;
+  } else {
+    prepare_new_account(person, role);
+  }
+  const PersonId id(static_cast<PersonId::rep>(people_.size() + 1));
+  people_by_key_.emplace(person.key, id);
+  people_.push_back(std::move(person));
+  return id;
+}
+
+void Directory::prepare_new_account(Person& person, Role role) {
+  const std::string original = person.name;
+  const std::string ending(person.is_bot ? chat::kBotSuffix : "");
+  std::string stem = to_account_characters(original);
+  if (stem.ends_with(ending)) {
+    stem.resize(stem.size() - ending.size());
+  }
+  person.name = account_names_.take(stem, ending);
   if (person.name != chat::fold_name(original)) {
     report_.add(Reason::account_renamed, fmt::format("{} -> {}", original, person.name));
     person.display_name = person.display_name.empty() ? original : person.display_name;
@@ -38,10 +71,6 @@ PersonId Directory::add_person(Person person, Role role) {
     person.is_disabled = true;
     report_.add(role == Role::guest ? Reason::guest_disabled : Reason::unlisted_person, person.name);
   }
-  const PersonId id(static_cast<PersonId::rep>(people_.size() + 1));
-  people_by_key_.emplace(person.key, id);
-  people_.push_back(std::move(person));
-  return id;
 }
 
 PersonId Directory::find_or_add_person(const std::string& key) {
@@ -77,17 +106,40 @@ ConversationId Directory::find_or_add_conversation_of(const std::vector<std::str
   for (const std::string& person_key : sorted_keys) {
     members.insert(find_or_add_person(person_key));
   }
-  if (members.size() <= 1 + chat::kMaxGroupPeers) {
+  const bool has_bot = std::ranges::any_of(members, [this](PersonId person) { return at(person).is_bot; });
+  if (members.size() <= (has_bot ? 2 : 1 + chat::kMaxGroupPeers)) {
     const auto kind = members.size() <= 2 ? ConversationKind::direct : ConversationKind::group;
-    return insert({.key = key, .kind = kind, .members = std::move(members)});
+    return insert({.key = key, .kind = kind, .members = std::move(members), .is_identified_by_people = true});
   }
-  const ConversationId room = insert(
-      {.key = key, .kind = ConversationKind::private_room, .name = room_names_.take(join_names(members))});
-  for (const PersonId person : members) {
-    add_member(room, person, /*is_owner=*/true);
-  }
+  const ConversationId room = insert_room_owned_by(members, key, room_names_.take(join_names(members)));
   report_.add(Reason::group_made_room, title(room));
   return room;
+}
+
+ConversationId Directory::find_or_add_room_for_outsiders(ConversationId direct) {
+  const std::string key = "outsiders:" + at(direct).key;
+  if (const ConversationId known = find_conversation(key); !known.is_none()) {
+    return known;
+  }
+  const std::set<PersonId> members =
+      at(direct).members;  // A copy, because adding a room moves the conversations.
+  return insert_room_owned_by(members, key, room_names_.take(title(direct), " (other authors)"));
+}
+
+ConversationId Directory::insert_room_owned_by(const std::set<PersonId>& owners, std::string key,
+                                               std::string name) {
+  const ConversationId room = insert({.key = std::move(key),
+                                      .kind = ConversationKind::private_room,
+                                      .name = std::move(name),
+                                      .is_identified_by_people = true});
+  for (const PersonId person : owners) {
+    add_member(room, person, /*is_owner=*/true);
+  }
+  return room;
+}
+
+void Directory::mark_departed(ConversationId group, PersonId member) {
+  conversations_.at(group.value() - 1).departed.insert(member);
 }
 
 void Directory::add_member(ConversationId room, PersonId member, bool is_owner) {

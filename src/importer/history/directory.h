@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,6 +25,13 @@ class Directory {
  public:
   explicit Directory(Report& report);
 
+  // Returns the name of the person's existing account in the destination chat, if any. `person.name` is still
+  // the user name from the export.
+  using AccountFinder = std::function<std::optional<std::string>(const Person& person, Role role)>;
+  // Makes new accounts avoid `taken_names`. Call this before the first person is added, because the texts of
+  // messages must mention people by their final names.
+  void use_existing_accounts(const std::vector<std::string>& taken_names, AccountFinder find_account);
+
   // If a person or a room with the same key exists, add_person() and add_room() return its id instead of
   // adding another.
   PersonId add_person(Person person, Role role);
@@ -36,6 +45,15 @@ class Directory {
   ConversationId find_or_add_conversation_of(const std::vector<std::string>& person_keys);
   void add_member(ConversationId room, PersonId member, bool is_owner);
   void make_private(ConversationId room);
+  void mark_departed(ConversationId group, PersonId member);
+  // Returns the private room for the messages that third parties, such as bots, wrote into a direct
+  // conversation.
+  ConversationId find_or_add_room_for_outsiders(ConversationId direct);
+
+  // Declares that the key of each message has the form "TIME:AUTHOR", where AUTHOR is the key of a person.
+  // The History may append a suffix that starts with "#" or "+".
+  void set_message_keys_name_authors() { message_keys_name_authors_ = true; }
+  [[nodiscard]] bool message_keys_name_authors() const { return message_keys_name_authors_; }
 
   // These return no id if the key is unknown.
   [[nodiscard]] PersonId find_person(std::string_view key) const;
@@ -50,11 +68,15 @@ class Directory {
 
  private:
   ConversationId insert(Conversation conversation);
+  ConversationId insert_room_owned_by(const std::set<PersonId>& owners, std::string key, std::string name);
+  void prepare_new_account(Person& person, Role role);
   [[nodiscard]] std::string join_names(const std::set<PersonId>& people) const;
   // Returns `text` as one line of at most `max_chars` characters. `subject` names it in the report.
   std::string fit_line(std::string_view text, std::size_t max_chars, std::string_view subject);
 
   Report& report_;
+  AccountFinder find_account_;
+  bool message_keys_name_authors_ = false;
   std::vector<Person> people_;
   std::vector<Conversation> conversations_;
   std::map<std::string, PersonId, std::less<>> people_by_key_;

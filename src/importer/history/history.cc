@@ -18,6 +18,11 @@ Result<std::string> History::add(Message message) {
     report_.add(Reason::empty_message, directory_.title(message.conversation));
     return message.key;
   }
+  if (const Conversation& conversation = directory_.at(message.conversation);
+      conversation.kind == ConversationKind::direct && !conversation.members.contains(message.author)) {
+    message.conversation = directory_.find_or_add_room_for_outsiders(message.conversation);
+    report_.add(Reason::outside_author, directory_.title(message.conversation));
+  }
   const auto is_new = store_unless_copy(message);
   if (!is_new) {
     return std::unexpected(is_new.error());
@@ -90,10 +95,24 @@ void History::report_unattached_files(const Archive& archive, std::string_view r
   }
 }
 
+Status History::verify_attached_files(const Archive& archive) const {
+  for (const std::string& path : attached_paths_) {
+    if (!path.empty() && archive.entries().at(path).size_bytes <= base::kMaxFileBytes) {
+      if (Status intact = archive.verify(path); !intact) {
+        return intact;
+      }
+    }
+  }
+  return {};
+}
+
 Status History::take_messages(const MessageVisitor& visit) {
   return spool_.for_each([&](Message message) -> Status {
     const std::string title = directory_.title(message.conversation);
     if (Status checked = detach_if_thread_is_missing(message); !checked) {
+      return checked;
+    }
+    if (Status checked = drop_quote_if_missing(message); !checked) {
       return checked;
     }
     if (message.is_pinned && remaining_pins_[message.conversation]-- > base::kMaxPins) {
@@ -109,6 +128,21 @@ Status History::take_messages(const MessageVisitor& visit) {
   });
 }
 
+Status History::drop_quote_if_missing(Message& message) {
+  if (message.extras.quoted_key.empty()) {
+    return {};
+  }
+  const auto has_quoted = spool_.has_quoted_message(message);
+  if (!has_quoted) {
+    return std::unexpected(has_quoted.error());
+  }
+  if (!*has_quoted) {
+    message.extras.quoted_key.clear();
+    report_.add(Reason::missing_quote, directory_.title(message.conversation));
+  }
+  return {};
+}
+
 Status History::detach_if_thread_is_missing(Message& reply) {
   if (reply.thread_key.empty()) {
     return {};
@@ -118,9 +152,7 @@ Status History::detach_if_thread_is_missing(Message& reply) {
     return std::unexpected(has_start.error());
   }
   if (!*has_start) {
-    reply.thread_key.clear();
-    reply.is_also_in_conversation = false;
-    report_.add(Reason::reply_without_thread, directory_.title(reply.conversation));
+    reply.absent_thread_key = std::exchange(reply.thread_key, {});
   }
   return {};
 }

@@ -27,7 +27,9 @@ class History {
   // The report is complete only after take_messages().
   [[nodiscard]] Report& report() { return report_; }
 
-  // Adds a message, and returns the key that replies must refer to. There are three special cases:
+  // Adds a message, and returns the key that replies must refer to. There are four special cases:
+  // - A direct message from a third party moves to a private room, because only two people can write in a
+  // direct conversation.
   // - An empty message is skipped.
   // - A copy of an earlier message only adds its reactions and its pin to that message.
   // - If a different message has the same key, the new key gets a checksum of the content as a suffix.
@@ -38,6 +40,11 @@ class History {
   void report_unattached_files(const Archive& archive, std::string_view root,
                                const std::function<bool(const std::string& path)>& is_attachment);
 
+  // Reads every attached file to its end, which finds damage in a zip file.
+  [[nodiscard]] Status verify_attached_files(const Archive& archive) const;
+
+  [[nodiscard]] std::uint64_t message_count() const { return added_messages_; }
+
   // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
   // limits, and a reply always comes after the first message of its thread. Call this only once.
   [[nodiscard]] Status take_messages(const MessageVisitor& visit);
@@ -47,6 +54,7 @@ class History {
   [[nodiscard]] Result<bool> store_unless_copy(Message& message);
   [[nodiscard]] Status merge_into_original(const Message& copy);
   [[nodiscard]] Status detach_if_thread_is_missing(Message& reply);
+  [[nodiscard]] Status drop_quote_if_missing(Message& message);
 
   ProgressListener on_progress_;
   Report report_;

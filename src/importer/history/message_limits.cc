@@ -63,7 +63,9 @@ void add_continuation(std::vector<Message>& parts) {
                    .sent_at_unix_us = first.sent_at_unix_us,
                    .edited_at_unix_us = first.edited_at_unix_us,
                    .thread_key = first.thread_key,
-                   .is_also_in_conversation = first.is_also_in_conversation});
+                   .is_also_in_conversation = first.is_also_in_conversation,
+                   .extras = {.hidden_from = first.extras.hidden_from},
+                   .absent_thread_key = first.absent_thread_key});
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 template <class Tag, class Rep>
 struct nlohmann::adl_serializer<parley::base::StrongId<Tag, Rep>> {
   using Id = parley::base::StrongId<Tag, Rep>;
@@ -15,7 +17,9 @@ struct nlohmann::adl_serializer<parley::base::StrongId<Tag, Rep>> {
 
 namespace parley::importer {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(File, name, size_bytes, archive_path, download_url)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(File, name, size_bytes, archive_path, download_url, media_type)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EarlierText, text, written_at_unix_us)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MessageExtras, quoted_key, earlier_texts, is_retracted, hidden_from)
 
 namespace {
 
@@ -28,9 +32,10 @@ BEGIN;
 CREATE TABLE message (
   conversation INTEGER, key TEXT, author INTEGER, sequence INTEGER, sent_at_unix_us INTEGER,
   edited_at_unix_us INTEGER, thread_key TEXT, text TEXT,
-  is_also_in_conversation INTEGER, is_pinned INTEGER, reactions_json TEXT, files_json TEXT,
+  is_also_in_conversation INTEGER, is_pinned INTEGER, reactions_json TEXT, files_json TEXT, extras_json TEXT,
   UNIQUE (conversation, key)
 ) STRICT;
+CREATE TABLE last_activity (conversation INTEGER PRIMARY KEY, unix_us INTEGER) STRICT;
 )sql";
 
 SQLite::Database create_spool_database() {
@@ -61,7 +66,8 @@ Message message_in(SQLite::Statement& row) {
           .is_also_in_conversation = row.getColumn(8).getInt() != 0,
           .is_pinned = row.getColumn(9).getInt() != 0,
           .reactions = decode_collection<decltype(Message::reactions)>(row.getColumn(10).getString()),
-          .files = decode_collection<decltype(Message::files)>(row.getColumn(11).getString())};
+          .files = decode_collection<decltype(Message::files)>(row.getColumn(11).getString()),
+          .extras = decode_collection<MessageExtras>(row.getColumn(12).getString())};
 }
 
 }  // namespace
@@ -69,7 +75,7 @@ Message message_in(SQLite::Statement& row) {
 struct MessageSpool::Database {
   SQLite::Database connection = create_spool_database();
   SQLite::Statement insert{connection,
-                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
+                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
   SQLite::Statement find{connection, "SELECT * FROM message WHERE conversation = ? AND key = ?"};
   SQLite::Statement update{
       connection, "UPDATE message SET is_pinned = ?, reactions_json = ? WHERE conversation = ? AND key = ?"};
@@ -101,7 +107,10 @@ Result<bool> MessageSpool::add(const Message& message) {
     SQLite::bind(database.insert, message.conversation.value(), message.key, message.author.value(),
                  message.sequence, message.sent_at_unix_us, message.edited_at_unix_us, message.thread_key,
                  message.text, int{message.is_also_in_conversation}, int{message.is_pinned},
-                 encode_collection(message.reactions), encode_collection(message.files));
+                 encode_collection(message.reactions), encode_collection(message.files),
+                 encode_collection(message.extras));
+    std::int64_t& last_unix_us = last_activity_unix_us_[message.conversation];
+    last_unix_us = std::max(last_unix_us, message.sent_at_unix_us);
     return database.insert.exec() == 1;
   });
 }
@@ -134,13 +143,29 @@ Result<bool> MessageSpool::has_thread_start(const Message& reply) {
   });
 }
 
+Result<bool> MessageSpool::has_quoted_message(const Message& message) {
+  return with_database<bool>([&](Database& database) {
+    database.find.reset();
+    SQLite::bind(database.find, message.conversation.value(), message.extras.quoted_key);
+    return database.find.executeStep() && message_in(database.find).sequence < message.sequence;
+  });
+}
+
 Status MessageSpool::for_each(const MessageVisitor& visit) {
   return with_database<void>([&](Database& database) {
+    SQLite::Statement insert(database.connection, "INSERT OR REPLACE INTO last_activity VALUES (?, ?)");
+    for (const auto& [conversation, unix_us] : last_activity_unix_us_) {
+      insert.reset();
+      SQLite::bind(insert, conversation.value(), unix_us);
+      insert.exec();
+    }
     // NOT INDEXED makes SQLite read the table sequentially and merge-sort it, instead of reading rows at
     // random.
-    SQLite::Statement rows(database.connection,
-                           "SELECT * FROM message NOT INDEXED "
-                           "ORDER BY conversation, sequence, sent_at_unix_us, thread_key != '', rowid");
+    SQLite::Statement rows(
+        database.connection,
+        "SELECT * FROM message NOT INDEXED "
+        "ORDER BY (SELECT unix_us FROM last_activity WHERE conversation = message.conversation), "
+        "conversation, sequence, sent_at_unix_us, thread_key != '', rowid");
     Status visited;
     while (visited && rows.executeStep()) {
       visited = visit(message_in(rows));

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -28,8 +29,13 @@ class MessageSpool {
   [[nodiscard]] Status update_pin_and_reactions(const Message& message);
   // Whether the reply's `thread_key` names a message that is neither a reply nor newer than `reply`.
   [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
+  // Whether the message's `quoted_key` names an earlier message of its conversation.
+  [[nodiscard]] Result<bool> has_quoted_message(const Message& message);
   // Visits the messages by conversation, then by `sequence`, and then by time. Among messages with the same
-  // time, replies come last. `visit` may call has_thread_start().
+  // time, replies come last. `visit` may call the two functions above.
+  //
+  // The conversation with the newest message comes last. Parley sorts conversations by the id of their last
+  // message, so they then appear in the same order as in the source chat.
   [[nodiscard]] Status for_each(const MessageVisitor& visit);
 
  private:
@@ -39,6 +45,7 @@ class MessageSpool {
   Result<Value> with_database(const std::function<Result<Value>(Database&)>& action);
 
   std::unique_ptr<Database> database_;
+  std::map<ConversationId, std::int64_t> last_activity_unix_us_;
 };
 
 }  // namespace parley::importer

@@ -85,13 +85,16 @@ bool UniqueNames::is_taken(std::string_view name) const {
   return last_suffixes_.contains(to_valid_name(name, max_chars_, fallback_).key);
 }
 
-std::string UniqueNames::take(std::string_view wanted) {
-  const chat::NormalizedName plain = to_valid_name(wanted, max_chars_, fallback_);
+std::string UniqueNames::take(std::string_view wanted, const std::string& ending) {
+  const std::string stem = to_valid_name(wanted, max_chars_, fallback_).shown;
+  const auto with_suffix = [&](const std::string& suffix) {
+    return to_valid_name(std::string(base::utf8_prefix(stem, max_chars_ - suffix.size())) + suffix,
+                         max_chars_, fallback_);
+  };
+  const chat::NormalizedName plain = with_suffix(ending);
   chat::NormalizedName name = plain;
   while (!last_suffixes_.try_emplace(name.key, 1).second) {
-    const std::string suffix = fmt::format("-{}", ++last_suffixes_.at(plain.key));
-    const std::string stem(base::utf8_prefix(plain.shown, max_chars_ - suffix.size()));
-    name = to_valid_name(stem + suffix, max_chars_, fallback_);
+    name = with_suffix(fmt::format("-{}{}", ++last_suffixes_.at(plain.key), ending));
   }
   return name.shown;
 }

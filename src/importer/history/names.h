@@ -29,8 +29,9 @@ class UniqueNames {
   UniqueNames(std::size_t max_chars, std::string fallback);
 
   [[nodiscard]] bool is_taken(std::string_view name) const;
-  // Returns `wanted`, shortened if it is too long, and with a suffix such as "-2" if it is taken.
-  std::string take(std::string_view wanted);
+  // Reserves and returns a unique name: `wanted` (shortened to fit), then a number such as "-2" if needed,
+  // and then `ending`, which must be ASCII.
+  std::string take(std::string_view wanted, const std::string& ending = "");
 
  private:
   std::size_t max_chars_;

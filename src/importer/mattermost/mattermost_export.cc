@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "chat/model/account_names.h"
 #include "importer/archive/json_records.h"
 #include "importer/mattermost/mattermost_post.h"
 #include "webhooks/slack/emoji.h"
@@ -109,6 +110,13 @@ class MattermostExportReader {
     return {};
   }
 
+  // An export has no user ids, and a user name can change or pass to another person. The email address is
+  // more stable. If an edited export repeats an address, only the first user is identified by it.
+  std::string identity_of(const Json& user) {
+    std::string email = chat::fold_name(text_member(user, "email"));
+    return emails_.insert(email).second ? email : "";
+  }
+
   Status add_user(const Json& user, bool is_bot) {
     const std::string name = text_member(user, "username");
     if (name.empty()) {
@@ -124,7 +132,8 @@ class MattermostExportReader {
              first_of({full_name, text_member(user, "display_name"), text_member(user, "nickname")}),
          .about = first_of({text_member(user, "position"), text_member(user, "description")}),
          .is_bot = is_bot,
-         .is_disabled = integer_member(user, "delete_at") != 0},
+         .is_disabled = integer_member(user, "delete_at") != 0,
+         .identity = identity_of(user)},
         mattermost_role_of(user));
     if (!text_member(user, "profile_image").empty()) {
       history_.report().add(Reason::unsupported, "profile picture");
@@ -178,12 +187,14 @@ class MattermostExportReader {
   const std::string root_;
   History& history_;
   bool has_records_ = false;
+  std::set<std::string> emails_;
   std::map<std::string, Team> teams_;  // By name.
 };
 
 }  // namespace
 
 Status read_mattermost_export(const Archive& archive, const std::string& path, History& history) {
+  history.directory().set_message_keys_name_authors();
   MattermostExportReader reader(archive, folder_of(path), history);
   Status done = for_each_record(archive, path, [&](const Json& record) { return reader.add_record(record); });
   if (done && !reader.has_records()) {

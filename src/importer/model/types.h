@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,6 +23,18 @@ using ConversationId = base::StrongId<struct ConversationTag, std::uint32_t>;
 // times.
 inline constexpr std::int64_t kEndOfUnixTime_s = 253'402'300'800;
 
+struct File {
+  std::string name;
+  std::uint64_t size_bytes = 0;
+  // Either `archive_path` or `download_url` is set. The URL may contain an access token, so never print it or
+  // write it to the Raft log.
+  std::string archive_path;
+  std::string download_url;
+  std::string media_type;  // If empty, the node derives the type from the name.
+
+  bool operator==(const File&) const = default;
+};
+
 struct Person {
   std::string key;
   std::string name;  // The account name.
@@ -29,6 +42,10 @@ struct Person {
   std::string about;
   bool is_bot = false;
   bool is_disabled = false;
+  std::optional<File> picture;
+  // If not empty, this text identifies the person across exports, because `key` is a name that can change.
+  std::string identity;
+  std::uint32_t fingerprint = 0;  // A checksum of the profile as the export has it, which the Directory sets.
 };
 
 enum class ConversationKind : std::uint8_t { public_room, private_room, group, direct };
@@ -40,18 +57,36 @@ struct Conversation {
   std::string topic;
   bool is_archived = false;
   std::set<PersonId> members;
-  std::set<PersonId> owners;  // A subset of `members`.
+  std::set<PersonId> owners;    // A subset of `members`.
+  std::set<PersonId> departed;  // The `members` of a group who have left it.
+  bool hides_past = false;
+  // In a room that hides its past, each listed member sees only the messages with a higher Message::sequence.
+  std::map<PersonId, std::int64_t> visible_after;
+  std::optional<File> picture;
+  // True if the source chat identifies the conversation only by its people. `key` then consists of a word, a
+  // colon and the keys of those people.
+  bool is_identified_by_people = false;
+
+  [[nodiscard]] bool is_room() const {
+    return kind == ConversationKind::public_room || kind == ConversationKind::private_room;
+  }
 };
 
-struct File {
-  std::string name;
-  std::uint64_t size_bytes = 0;
-  // Either `archive_path` or `download_url` is set. The URL may contain an access token, so never print it or
-  // write it to the Raft log.
-  std::string archive_path;
-  std::string download_url;
+struct EarlierText {
+  std::string text;
+  std::int64_t written_at_unix_us = 0;
+};
 
-  bool operator==(const File&) const = default;
+// The parts of a message that only Parley's own exports have.
+struct MessageExtras {
+  std::string quoted_key;
+  std::vector<EarlierText> earlier_texts;
+  bool is_retracted = false;
+  PersonId hidden_from;  // The person who has deleted a direct message from their own view.
+
+  [[nodiscard]] bool empty() const {
+    return quoted_key.empty() && earlier_texts.empty() && !is_retracted && hidden_from.is_none();
+  }
 };
 
 struct Message {
@@ -69,6 +104,10 @@ struct Message {
   bool is_pinned = false;
   std::map<std::string, std::set<PersonId>> reactions;  // By emoji.
   std::vector<File> files;
+  MessageExtras extras;
+  // If the export lacks the first message of a reply's thread, the History moves `thread_key` here. An
+  // earlier import may have added that message.
+  std::string absent_thread_key;
 };
 
 }  // namespace parley::importer

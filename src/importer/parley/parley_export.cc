@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "chat/model/file_types.h"
 #include "importer/archive/json_records.h"
 #include "importer/parley/parley_message.h"
 
@@ -108,28 +109,37 @@ class ParleyExportReader {
     if (status != "active" && status != "disabled" && status != "deleted") {
       return std::unexpected(R"("status" must be "active", "disabled" or "deleted")");
     }
+    auto picture = find_picture(person);
+    if (!picture) {
+      return std::unexpected(picture.error());
+    }
     Directory& directory = history_.directory();
     const PersonId id = directory.add_person({.key = text_member(person, "id"),
                                               .name = text_member(person, "name"),
                                               .display_name = text_member(person, "displayName"),
                                               .about = text_member(person, "about"),
                                               .is_bot = flag_member(person, "bot"),
-                                              .is_disabled = status != "active"},
+                                              .is_disabled = status != "active",
+                                              .picture = *std::move(picture)},
                                              flag_member(person, "admin") ? Role::admin : Role::member);
     if (is_deleted_person(person)) {
       history_.report().add(Reason::deleted_account_disabled, directory.at(id).name);
     }
-    return skip_picture(person, "profile picture");
+    return {};
   }
 
   Status add_conversation(const Json& record) {
     if (Status checked = check_arrays(record, {"members", "createdFor"}); !checked) {
       return checked;
     }
+    auto picture = find_picture(record);
+    if (!picture) {
+      return std::unexpected(picture.error());
+    }
     const std::string kind = text_member(record, "kind");
     ConversationId id;
     if (kind == "public" || kind == "private") {
-      id = add_room(record, kind == "public");
+      id = add_room(record, kind == "public", *std::move(picture));
     } else if (kind == "group" || kind == "direct") {
       id = add_conversation_of_people(record);
     } else {
@@ -139,25 +149,29 @@ class ParleyExportReader {
       return std::unexpected(R"(the conversation has no "members")");
     }
     context_.conversations.emplace(text_member(record, "id"), id);
-    return skip_picture(record, "picture of a room");
+    return {};
   }
 
-  ConversationId add_room(const Json& record, bool is_public) {
+  ConversationId add_room(const Json& record, bool is_public, std::optional<File> picture) {
     Directory& directory = history_.directory();
+    std::map<PersonId, std::int64_t> visible_after;
+    for (const Json& entry : list_member(record, "members")) {
+      if (const std::int64_t sequence = integer_member(entry, "visibleAfter"); sequence != 0) {
+        visible_after.emplace(directory.find_or_add_person(text_member(entry, "personId")), sequence);
+      }
+    }
     const ConversationId room = directory.add_room(
         {.key = text_member(record, "id"),
          .kind = is_public ? ConversationKind::public_room : ConversationKind::private_room,
          .name = text_member(record, "name"),
          .topic = text_member(record, "topic"),
-         .is_archived = flag_member(record, "archived")});
+         .is_archived = flag_member(record, "archived"),
+         .hides_past = flag_member(record, "hidesPast"),
+         .visible_after = std::move(visible_after),
+         .picture = std::move(picture)});
     for (const Json& entry : list_member(record, "members")) {
       directory.add_member(room, directory.find_or_add_person(text_member(entry, "personId")),
                            flag_member(entry, "owner"));
-    }
-    if (flag_member(record, "hidesPast")) {
-      // An imported room shows its whole history to every member, so keep anyone else from joining it.
-      directory.make_private(room);
-      history_.report().add(Reason::past_shown, directory.title(room));
     }
     report_if(flag_member(record, "default"), "setting of a default room");
     return room;
@@ -169,23 +183,34 @@ class ParleyExportReader {
       members.push_back(text_member(entry, "personId"));
     }
     // A group is identified by the people that it was created for, even if some of them have left.
-    std::vector<std::string> people = strings_member(record, "createdFor");
+    const std::vector<std::string> people = strings_member(record, "createdFor");
+    Directory& directory = history_.directory();
+    const ConversationId id = directory.find_or_add_conversation_of(people.empty() ? members : people);
     for (const std::string& person : people) {
-      report_if(std::ranges::find(members, person) == members.end(), "departure from a group");
+      if (std::ranges::count(members, person) == 0) {
+        directory.mark_departed(id, directory.find_person(person));
+      }
     }
-    return history_.directory().find_or_add_conversation_of(people.empty() ? members : people);
+    return id;
   }
 
-  // Checks the record's picture, if it has one, and reports that the picture is not imported.
-  Status skip_picture(const Json& record, std::string_view description) {
+  // Returns nullopt if the record has no picture, or one that Parley cannot use.
+  Result<std::optional<File>> find_picture(const Json& record) {
     const Json& picture = member(record, "picture");
-    const auto file = find_parley_file(picture, context_);
+    auto file = find_parley_file(picture, context_);
     if (!file) {
       return std::unexpected(file.error());
     }
-    report_if(!picture.is_null(), description);
     picture_paths_.insert(file->archive_path);
-    return {};
+    if (!chat::can_be_picture({.media_type = file->media_type, .size_bytes = file->size_bytes})) {
+      report_if(!picture.is_null(), "picture that is missing, too large or not an image");
+      return std::nullopt;
+    }
+    if (const Status intact = context_.archive.verify(file->archive_path); !intact) {
+      return std::unexpected(intact.error());
+    }
+    file->name = to_file_name(file->name);
+    return *std::move(file);
   }
 
   void report_if(bool is_present, std::string_view unsupported_thing) {
@@ -199,6 +224,11 @@ class ParleyExportReader {
 };
 
 }  // namespace
+
+std::string parley_cluster_id(const Archive& archive, const std::string& root) {
+  const auto manifest = read_parley_manifest(archive, root + std::string(kParleyManifest));
+  return manifest ? text_member(*manifest, "clusterId") : "";
+}
 
 Status read_parley_export(const Archive& archive, const std::string& root, History& history) {
   auto manifest = read_parley_manifest(archive, root + std::string(kParleyManifest));

@@ -15,5 +15,7 @@ inline constexpr std::string_view kParleyManifest = "parley-export.json";
 
 // `root` is the folder in the archive that holds the manifest. It ends with "/", unless it is empty.
 [[nodiscard]] Status read_parley_export(const Archive& archive, const std::string& root, History& history);
+// Returns the id of the cluster that was exported, or an empty string if the manifest is damaged or has none.
+[[nodiscard]] std::string parley_cluster_id(const Archive& archive, const std::string& root);
 
 }  // namespace parley::importer

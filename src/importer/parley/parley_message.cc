@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "base/limits.h"
 #include "importer/history/message_limits.h"
 
 namespace parley::importer {
@@ -37,16 +38,23 @@ Status add_parley_files(Message& message, const Json& record, const ParleyMessag
   return {};
 }
 
-// Reports the parts of the record that a Message cannot hold.
-void report_unsupported_parts(const Json& record, std::string_view conversation, Report& report) {
-  report.add(Reason::unsupported, "earlier text of an edited message",
-             list_member(record, "earlierTexts").size());
-  if (!text_member(record, "quotedId").empty()) {
-    report.add(Reason::unsupported, "quote above a reply");
+Result<MessageExtras> parley_extras_of(const Json& record, const Directory& directory) {
+  const std::string hidden_from = text_member(record, "hiddenFrom");
+  MessageExtras extras{.quoted_key = text_member(record, "quotedId"),
+                       .is_retracted = flag_member(record, "retracted"),
+                       .hidden_from = hidden_from.empty() ? PersonId() : directory.find_person(hidden_from)};
+  for (const Json& earlier : list_member(record, "earlierTexts")) {
+    const auto written_at = time_member(earlier, "writtenAt");
+    if (!written_at) {
+      return std::unexpected(written_at.error());
+    }
+    extras.earlier_texts.push_back({text_member(earlier, "text"), *written_at});
+    if (extras.earlier_texts.size() > base::kMaxEdits ||
+        extras.earlier_texts.back().text.size() > base::kMaxBodyBytes) {
+      return std::unexpected(R"("earlierTexts" may have at most 20 texts of at most 16,384 bytes each)");
+    }
   }
-  if (!text_member(record, "hiddenFrom").empty()) {
-    report.add(Reason::hidden_message_shown, conversation);
-  }
+  return extras;
 }
 
 Result<Message> to_parley_message(const Json& record, ConversationId conversation, Directory& directory) {
@@ -85,7 +93,10 @@ Result<Message> to_parley_message(const Json& record, ConversationId conversatio
 }  // namespace
 
 Result<File> find_parley_file(const Json& file_object, const ParleyMessageContext& context) {
-  File file{.name = text_member(file_object, "name")};
+  File file{.name = text_member(file_object, "name"), .media_type = text_member(file_object, "mediaType")};
+  if (file.media_type.size() > base::kMaxFileNameBytes) {
+    return std::unexpected(R"("mediaType" may have at most 255 bytes)");
+  }
   const auto path = normalize_path(text_member(file_object, "path"));
   if (!path) {
     return std::unexpected(path.error());
@@ -124,7 +135,11 @@ Status add_parley_message(const Json& record, const ParleyMessageContext& contex
   if (Status attached = add_parley_files(*message, record, context, history.report()); !attached) {
     return attached;
   }
-  report_unsupported_parts(record, history.directory().title(conversation->second), history.report());
+  auto extras = parley_extras_of(record, history.directory());
+  if (!extras) {
+    return std::unexpected(extras.error());
+  }
+  message->extras = *std::move(extras);
   const auto added = history.add(*std::move(message));
   return added ? Status() : std::unexpected(added.error());
 }

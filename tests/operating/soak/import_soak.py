@@ -1,75 +1,106 @@
 #!/usr/bin/env python3
-"""Measures `parley import --dry-run` on generated exports with N / 10 and N messages.
+"""Imports generated exports with N messages into three nodes.
 
-    import_soak.py [N]
+    import_soak.py N [Speed | Kills]
 
-Fails if a count is wrong, or if the larger export needs more than 1.2 times the memory.
+Speed compares the import's rate with that of batched sends, and its memory with that for N / 10 messages. Kills kills
+the importer and the leader ten times each, and then checks every message.
 """
+import contextlib
+import http.client
+import itertools
 import json
 import random
+import shutil
 import subprocess
 import sys
-import tempfile
-from pathlib import Path
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from fixtures import BUILD
+from fixtures import BUILD, ROOT, TIMEOUT_S, ProgramTest, register, send, sending_in_background, wait_until
+from generated_export import ROOMS, USERS, ImportWithKills, write_mattermost, write_slack
 
-ROOMS = [f"room-{number}" for number in range(50)]
-USERS = [f"user-{number}" for number in range(200)]
-
-
-def generated_messages(count):
-    """Yields the author, the time in seconds and the 200 bytes of text of each message, in random order of time."""
-    rng = random.Random(1)
-    for second in rng.sample(range(1_600_000_000, 1_700_000_000), count):
-        yield rng.choice(USERS), second, rng.randbytes(86).hex(" ", 3)
+MESSAGES = int(sys.argv.pop(1))
+# The batched sends have the same shape as those in docs/performance.md.
+CLIENTS, BATCH, ACCOUNTS = 8, 128, 64
 
 
-def write_slack(folder, count):
-    (folder / "users.json").write_text(json.dumps([{"id": user, "name": user} for user in USERS]))
-    (folder / "channels.json").write_text(json.dumps([{"id": room, "name": room, "members": USERS} for room in ROOMS]))
-    day = json.dumps([{"user": user, "ts": f"{second}.000100", "text": text}
-                      for user, second, text in generated_messages(count // len(ROOMS))])
-    for room in ROOMS:
-        (folder / room).mkdir()
-        (folder / room / "2024-01-01.json").write_text(day)
+def encoded_batch(number, recipients):
+    """Returns a binary SendMessagesRequest. It has no request ids, so every repetition sends new messages."""
+    rng = random.Random(number)
+    text = "".join(f'messages {{ recipient: "{rng.choice(recipients)}" body: "{rng.randbytes(100).hex()}" }}' for _ in range(BATCH))
+    return subprocess.run(["protoc", "--encode=parley.v1.SendMessagesRequest", "parley/v1/api.proto"], cwd=ROOT / "proto",
+                          input=text.encode(), capture_output=True, check=True).stdout
 
 
-def write_mattermost(folder, count):
-    with (folder / "import.jsonl").open("w") as file:
-        def write(kind, content):
-            print(json.dumps({"type": kind, kind: content}), file=file)
+class Speed(ProgramTest):
+    @contextlib.contextmanager
+    def new_chat(self):
+        """Yields a new cluster, its leader and a user's token."""
+        cluster = self.cluster(3, "cluster")
+        cluster.start()
+        yield cluster, wait_until(cluster.leader, "a leader"), register(cluster)
+        cluster.stop()
+        shutil.rmtree(cluster.folder)
 
-        write("version", 1)
-        for room in ROOMS:
-            write("channel", {"team": "team", "name": room, "type": "O"})
-        for user in USERS:
-            write("user", {"username": user})
-        for user, second, text in generated_messages(count):
-            write("post", {"team": "team", "channel": ROOMS[second % len(ROOMS)], "user": user, "create_at": second * 1_000, "message": text})
+    def batched_sends_per_second(self, accounts):
+        calls = MESSAGES // (CLIENTS * BATCH)
+        batches = [encoded_batch(number, USERS[:accounts]) for number in range(CLIENTS)]
+        with self.new_chat() as (cluster, leader, _):
+            tokens = [register(cluster, name) for name in USERS[:accounts]]
+
+            def send_batches(batch, token):
+                headers = {"Content-Type": "application/proto", "Authorization": f"Bearer {token}"}
+                with contextlib.closing(http.client.HTTPConnection("127.0.0.1", cluster.http[leader], TIMEOUT_S)) as connection:
+                    for _ in range(calls):
+                        connection.request("POST", "/parley.v1.MessageService/SendMessages", batch, headers)
+                        response = connection.getresponse()
+                        self.assertEqual(response.status, 200, response.read())
+
+            started = time.monotonic()
+            with ThreadPoolExecutor(CLIENTS) as pool:
+                list(pool.map(send_batches, batches, itertools.cycle(tokens)))
+            return calls * CLIENTS * BATCH / (time.monotonic() - started)
+
+    def measure_import(self, write_export, count):
+        """Returns the messages per second from the command's start to its end, and its peak memory in MiB."""
+        export = write_export(self.folder / "export", count)
+        latencies_ms = []
+        with self.new_chat() as (cluster, leader, token):
+            def timed_send(body):
+                sent_at = time.monotonic()
+                send(cluster, token, [body])
+                latencies_ms.append(1_000 * (time.monotonic() - sent_at))
+
+            with sending_in_background(timed_send):
+                # The peak memory of a direct child would include this process's own memory, so GNU time starts the program.
+                done = subprocess.run(["time", "-f", "%e %M", BUILD / "parley", "--json", "import", export, "--data",
+                                       cluster.data_folder(leader)], capture_output=True, text=True, check=True)
+        shutil.rmtree(export)
+        self.assertEqual(json.loads(done.stdout)["counts"]["messages"], count - count % len(ROOMS))
+        elapsed_s, peak_kib = map(float, done.stderr.split())
+        print(f"  {count:,} messages: {elapsed_s:.1f} s and {peak_kib / 1_024:.0f} MiB; another user's sends meanwhile: "
+              f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms", flush=True)
+        return count / elapsed_s, peak_kib / 1_024
+
+    def test_import_has_half_the_rate_of_batched_sends_in_constant_memory(self):
+        for name, write_export in (("Slack", write_slack), ("Mattermost", write_mattermost)):
+            with self.subTest(name):
+                print(name)
+                _, small_mib = self.measure_import(write_export, MESSAGES // 10)
+                rate, large_mib = self.measure_import(write_export, MESSAGES)
+                baseline, best_case = self.batched_sends_per_second(ACCOUNTS), self.batched_sends_per_second(1)
+                print(f"  {rate:,.0f} messages/s, which is {rate / baseline:.2f} times the {baseline:,.0f} batched sends/s, and "
+                      f"{rate / best_case:.2f} times the {best_case:,.0f} into a single conversation", flush=True)
+                self.assertLessEqual(large_mib, 1.2 * small_mib, "the memory grows with the number of messages")
+                self.assertGreaterEqual(rate, baseline / 2)
 
 
-def measure(write_export, count):
-    """Returns the CPU time per message in microseconds, and the peak memory in MiB."""
-    count -= count % len(ROOMS)
-    with tempfile.TemporaryDirectory(prefix="parley-import-") as folder:
-        write_export(Path(folder), count)
-        # The peak memory of a direct child would include this process's own memory, so GNU time starts the program.
-        done = subprocess.run(["time", "-f", "%U %S %M", BUILD / "parley", "--json", "import", "--dry-run", folder],
-                              capture_output=True, text=True, check=True)
-    assert json.loads(done.stdout)["counts"]["messages"] == count, done.stdout
-    user_s, system_s, peak_kib = map(float, done.stderr.split())
-    return 1e6 * (user_s + system_s) / count, peak_kib / 1_024
-
-
-def main():
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
-    for name, write_export in (("Slack", write_slack), ("Mattermost", write_mattermost)):
-        (small_us, small_mib), (large_us, large_mib) = measure(write_export, count // 10), measure(write_export, count)
-        print(f"{name}, {count:,} messages: {large_us:.0f} µs of CPU each and {large_mib:.0f} MiB; relative to a tenth of the "
-              f"messages: {large_us / small_us:.2f} times the CPU each and {large_mib / small_mib:.2f} times the memory", flush=True)
-        assert large_mib <= 1.2 * small_mib, "the memory grows with the number of messages"
+class Kills(ImportWithKills):
+    def test_every_message_arrives_once(self):
+        self.import_with_kills(MESSAGES, rounds=10)
 
 
 if __name__ == "__main__":
-    main()
+    unittest.main()

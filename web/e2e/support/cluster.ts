@@ -106,6 +106,10 @@ export class Cluster {
     return (this.observer ??= await this.makeObserver());
   }
 
+  dataFolder(id: number): string {
+    return this.node(id).process.dataFolder;
+  }
+
   logFile(id: number): string {
     return this.node(id).process.logFile;
   }

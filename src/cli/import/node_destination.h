@@ -1,0 +1,50 @@
+// NodeDestination sends an import to the node on this machine, through the admin socket. It retries each call
+// during an election or a restart of that node, which is safe because every import command can be repeated.
+// Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "client/admin_client.h"
+#include "importer/destination/destination.h"
+
+namespace parley::cli {
+
+class NodeDestination final : public importer::Destination {
+ public:
+  template <class Value>
+  using Result = importer::Result<Value>;
+
+  struct Options {
+    std::string data_folder;
+    std::chrono::milliseconds patience{};  // How long a call is retried.
+    std::function<void()> on_retry;
+  };
+
+  NodeDestination(client::AdminClient admin, Options options);
+
+  [[nodiscard]] Result<std::vector<importer::ExistingAccount>> accounts() override;
+  [[nodiscard]] Result<std::vector<chat::ImportedItem>> look_up(
+      const chat::ImportScope& scope, const std::vector<std::string>& keys) override;
+  [[nodiscard]] Result<std::optional<chat::ImportTarget>> find_target(
+      const chat::ConversationSelector& selector) override;
+  [[nodiscard]] Result<std::vector<chat::CommandResult>> propose(
+      std::span<const chat::Command> commands) override;
+  [[nodiscard]] importer::Status write_chunk(chat::FileId file, std::uint64_t offset_bytes,
+                                             std::string_view bytes) override;
+
+  [[nodiscard]] Result<std::vector<chat::ConversationId>> locked_conversations();
+  [[nodiscard]] Result<std::string> cluster_id();
+  [[nodiscard]] Result<bool> is_registration_open();
+
+ private:
+  template <class Response>
+  Result<Response> call(const google::protobuf::Message& request);
+
+  client::AdminClient admin_;
+  Options options_;
+};
+
+}  // namespace parley::cli

@@ -1,0 +1,181 @@
+#include "importer/writer/accounts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "chat/model/account_names.h"
+#include "chat/model/text_normalization.h"
+
+namespace parley::importer {
+
+Accounts::Accounts(Destination& destination, std::string source, AccountLinks links)
+    : destination_(destination), source_(std::move(source)), links_(std::move(links)) {}
+
+Status Accounts::attach_to(Directory& directory) {
+  const auto accounts = destination_.accounts();
+  if (!accounts) {
+    return std::unexpected(accounts.error());
+  }
+  std::vector<std::string> names;
+  for (const ExistingAccount& account : *accounts) {
+    names.push_back(account.name);
+    existing_.emplace(account.name, account);
+  }
+  directory.use_existing_accounts(
+      names, [this](const Person& person, Role role) { return find_account(person, role); });
+  return {};
+}
+
+std::string Accounts::import_key(const Person& person) const {
+  // The key is hashed, so that the chat does not store email addresses.
+  return to_hashed_key(person.identity.empty() ? fmt::format("{}\nkey\n{}", source_, person.key)
+                                               : fmt::format("{}\nidentity\n{}", source_, person.identity));
+}
+
+std::optional<std::string> Accounts::find_account(const Person& person, Role role) {
+  if (!lookup_status_) {
+    return std::nullopt;
+  }
+  const auto item = destination_.look_up_one({chat::ImportKeyKind::account}, import_key(person));
+  if (!item) {
+    lookup_status_ = std::unexpected(item.error());
+    return std::nullopt;
+  }
+  // An author whom the export does not list can have the same name as a listed person, who is added earlier.
+  // A link therefore applies only to the first person with its name.
+  const std::string name = chat::fold_name(person.name);
+  if (item->id != 0) {
+    imported_.emplace(person.key, *item);
+    matched_names_.emplace(name, item->account_name);
+    return item->account_name;
+  }
+  if (const auto link = links_.find(name); link != links_.end() && existing_.contains(link->second) &&
+                                           matched_names_.emplace(name, link->second).second) {
+    linked_.emplace(person.key, existing_.at(link->second).id);
+    return link->second;
+  }
+  if (!person.is_bot && role != Role::unlisted && existing_.contains(to_account_characters(name))) {
+    taken_names_.push_back(name);
+  }
+  return std::nullopt;
+}
+
+Status Accounts::check_links() const {
+  for (const auto& [name, account] : links_) {
+    const auto matched = matched_names_.find(name);
+    if (!existing_.contains(account)) {
+      return std::unexpected(fmt::format(
+          "cannot link the export's user {}, because this chat has no account named {}", name, account));
+    }
+    if (matched == matched_names_.end()) {
+      return std::unexpected(
+          fmt::format("cannot link {}, because the export has no user with that name", name));
+    }
+    if (matched->second != account) {
+      return std::unexpected(fmt::format(
+          "cannot link {}, because an earlier import gave that user the account {}", name, matched->second));
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> Accounts::ambiguous_names() const {
+  // An account that belongs to another person of the export cannot be this person's account.
+  std::set<std::string> matched_accounts;
+  for (const auto& [name, account] : matched_names_) {
+    matched_accounts.insert(account);
+  }
+  std::vector<std::string> names = taken_names_;
+  std::erase_if(
+      names, [&](const std::string& name) { return matched_accounts.contains(to_account_characters(name)); });
+  return names;
+}
+
+Status Accounts::write(const Directory& directory, Counts& counts, Report& report) {
+  for (const Person& person : directory.people()) {
+    const auto id = write_person(person, counts, report);
+    if (!id) {
+      return std::unexpected(fmt::format("cannot create the account {}: {}", person.name, id.error()));
+    }
+    ids_.push_back(*id);
+    ids_by_name_.emplace(person.name, *id);
+  }
+  return {};
+}
+
+Result<chat::AccountId> Accounts::write_person(const Person& person, Counts& counts, Report& report) {
+  if (const auto known = imported_.find(person.key); known != imported_.end()) {
+    const chat::AccountId id(known->second.id);
+    if (!existing_.contains(person.name) || existing_.at(person.name).id != id) {
+      deleted_.insert(id);
+    } else if (known->second.fingerprint != person.fingerprint) {
+      report.add(Reason::changed_since_import, "the profile or status of " + person.name);
+    }
+    ++counts.known_people;
+    return id;
+  }
+  chat::ImportAccount command{
+      .key = import_key(person), .fingerprint = person.fingerprint, .name = person.name};
+  if (const auto link = linked_.find(person.key); link != linked_.end()) {
+    command.existing = link->second;
+    if (const auto linked = destination_.run(command); !linked) {
+      return std::unexpected(linked.error());
+    }
+    ++counts.linked_people;
+    return link->second;
+  }
+  command.display_name = chat::check_display_name(person.display_name).value_or(chat::NormalizedName());
+  command.about = person.about;
+  command.is_bot = person.is_bot;
+  command.is_disabled = person.is_disabled;
+  auto created = destination_.run(command, chat::Verdict::too_many_bots);
+  if (created && created->verdict == chat::Verdict::too_many_bots) {
+    report.add(Reason::bot_made_account, person.name);
+    command.is_bot = false;
+    command.is_disabled = true;
+    created = destination_.run(command);
+  }
+  if (!created) {
+    return std::unexpected(created.error());
+  }
+  ++(command.is_bot ? counts.bots : counts.people);
+  counts.disabled_people += !command.is_bot && command.is_disabled ? 1U : 0U;
+  return created->account;
+}
+
+std::vector<chat::AccountId> Accounts::ids_of(const std::set<PersonId>& people) const {
+  std::set<chat::AccountId> ids;
+  for (const PersonId person : people) {
+    ids.insert(id_of(person));
+  }
+  return {ids.begin(), ids.end()};
+}
+
+std::vector<chat::AccountId> Accounts::mentioned_in(const std::string& text) const {
+  std::set<chat::AccountId> ids;
+  for (std::string& name : chat::find_mentions(text)) {
+    if (!ids_by_name_.contains(name)) {
+      name.erase(name.find_last_not_of("._-") + 1);  // The mention may be followed by punctuation.
+    }
+    if (const auto found = ids_by_name_.find(name); found != ids_by_name_.end()) {
+      ids.insert(found->second);
+    }
+  }
+  return {ids.begin(), ids.end()};
+}
+
+std::set<chat::AccountId> Accounts::existing_ids() const {
+  std::set<chat::AccountId> ids;
+  for (const auto& [name, account] : existing_) {
+    ids.insert(account.id);
+  }
+  return ids;
+}
+
+bool Accounts::has_admin() const {
+  return std::ranges::any_of(existing_, [](const auto& entry) { return entry.second.is_admin; });
+}
+
+}  // namespace parley::importer

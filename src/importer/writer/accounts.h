@@ -1,0 +1,74 @@
+// Accounts decides which account each person of an export gets, and creates the new accounts.
+//
+// An equal name never links a person to an existing account, because that account's owner would then read
+// the person's private conversations. Only the operator can link the two. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "importer/destination/destination.h"
+#include "importer/history/directory.h"
+#include "importer/model/counts.h"
+
+namespace parley::importer {
+
+// For a user name in the export, the name of the existing account that the operator has chosen for that user.
+using AccountLinks = std::map<std::string, std::string>;
+
+class Accounts {
+ public:
+  // `source` names the source chat. The names in `links` must be in lower case.
+  Accounts(Destination& destination, std::string source, AccountLinks links);
+
+  // Makes `directory` consult this object about each person. Call this before the export is read.
+  [[nodiscard]] Status attach_to(Directory& directory);
+  // Call the next three functions after the export has been read.
+  //
+  // Fails if a call to the destination failed while the export was being read.
+  [[nodiscard]] const Status& lookup_status() const { return lookup_status_; }
+  // Fails if a link names an unknown person or account, or a person who already has another account.
+  [[nodiscard]] Status check_links() const;
+  // Returns the export's names of the people who are not linked, but whose name an existing account
+  // has.
+  [[nodiscard]] std::vector<std::string> ambiguous_names() const;
+
+  // Creates or links the accounts of all people. Afterwards, the remaining functions may be called.
+  [[nodiscard]] Status write(const Directory& directory, Counts& counts, Report& report);
+  [[nodiscard]] chat::AccountId id_of(PersonId person) const { return ids_.at(person.value() - 1); }
+  // Returns the people's accounts in id order, each of them once.
+  [[nodiscard]] std::vector<chat::AccountId> ids_of(const std::set<PersonId>& people) const;
+  // Whether the account has been deleted since an earlier import.
+  [[nodiscard]] bool is_deleted(chat::AccountId account) const { return deleted_.contains(account); }
+  [[nodiscard]] std::vector<chat::AccountId> mentioned_in(const std::string& text) const;
+
+  // The next two functions describe the chat as it was before this import.
+  [[nodiscard]] std::set<chat::AccountId> existing_ids() const;
+  [[nodiscard]] bool has_admin() const;
+  [[nodiscard]] const std::string& source() const { return source_; }
+
+ private:
+  std::optional<std::string> find_account(const Person& person, Role role);
+  [[nodiscard]] std::string import_key(const Person& person) const;
+  [[nodiscard]] Result<chat::AccountId> write_person(const Person& person, Counts& counts, Report& report);
+
+  Destination& destination_;
+  std::string source_;
+  AccountLinks links_;
+  Status lookup_status_;
+  std::map<std::string, ExistingAccount> existing_;     // By account name.
+  std::map<std::string, chat::ImportedItem> imported_;  // The people of earlier imports, by Person::key.
+  std::map<std::string, chat::AccountId> linked_;       // The people whom this import links, by Person::key.
+  // Maps a user name in the export to the name of that person's existing account.
+  std::map<std::string, std::string> matched_names_;
+  // The user names of the people who have no account yet, but whose name an existing account has.
+  std::vector<std::string> taken_names_;
+  std::vector<chat::AccountId> ids_;
+  std::map<std::string, chat::AccountId> ids_by_name_;
+  std::set<chat::AccountId> deleted_;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,45 @@
+// MessageWriter sends the messages of one source conversation to the destination, in batches. It leaves out
+// the messages that an earlier import has added. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "importer/writer/placement.h"
+
+namespace parley::importer {
+
+class MessageWriter {
+ public:
+  MessageWriter(const WriterContext& context, Placement& placement, std::string title);
+
+  // The messages must be added in order.
+  [[nodiscard]] Status add(Message message);
+  // Sends the messages that are still pending.
+  [[nodiscard]] Status flush();
+
+ private:
+  using KnownMessages = std::map<std::string, chat::ImportedItem>;  // By import key.
+
+  // Returns which of the pending messages, and of the messages that they refer to, were imported earlier.
+  [[nodiscard]] Result<KnownMessages> look_up_pending();
+  // Returns true, after counting or reporting the message, if the message must not be sent.
+  [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
+  // Removes and reports what the message cannot keep in the part of the history that it goes to.
+  void fit_to_part(Message& message, const KnownMessages& known);
+  [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
+  [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);
+  [[nodiscard]] Status send(std::span<chat::Command> commands);
+
+  const WriterContext& context_;
+  Placement& placement_;
+  std::string title_;
+  std::vector<Message> pending_;
+  std::size_t pending_weight_ = 0;
+  std::string previous_key_;  // The import key of the last command that was built. Empty before the first.
+  bool has_earlier_import_ = false;
+};
+
+}  // namespace parley::importer

@@ -1,0 +1,63 @@
+// A Placement decides where the history of one source conversation goes, and locks that place.
+//
+// Parley shows messages in the order in which they were stored, so old messages cannot be added behind newer
+// ones. The history can therefore consist of several *parts*: the conversation itself, and archives. An
+// archive is a read-only room that is created when the last part cannot take the next message. Not
+// thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/writer/context.h"
+
+namespace parley::importer {
+
+class Placement {
+ public:
+  struct Part {
+    chat::ImportTarget target;
+    std::size_t archive_number = 0;  // Counted from 1. Zero for the conversation itself.
+
+    [[nodiscard]] bool is_archive() const { return archive_number != 0; }
+  };
+
+  Placement(const WriterContext& context, ConversationId conversation);
+
+  // Finds the parts that earlier imports have created. Call this first.
+  [[nodiscard]] Status load();
+  // Makes the last part one that can take `first_new` and all later messages, and locks that part.
+  [[nodiscard]] Status lock_for(const Message& first_new);
+  // Creates a conversation that has no messages, unless the chat already has one in its place.
+  [[nodiscard]] Status create_empty();
+
+  [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }
+  // The scope of the import keys of all the conversation's messages. There must be at least one part.
+  [[nodiscard]] chat::ImportScope message_scope() const {
+    return {chat::ImportKeyKind::message, parts_.front().target.id};
+  }
+  // Returns the accounts of a group or a direct conversation, or an empty list for a room.
+  [[nodiscard]] const std::vector<chat::AccountId>& participants() const { return participants_; }
+  [[nodiscard]] bool is_direct() const { return !participants_.empty() && participants_.size() <= 2; }
+
+ private:
+  // Each of the next three functions returns false if the chat's contents prevent the step.
+  [[nodiscard]] Result<bool> continue_last_part(const Message& first_new);
+  [[nodiscard]] Result<bool> create_conversation();
+  [[nodiscard]] Result<bool> create_part(const chat::LockForImport& command, std::size_t archive_number);
+  [[nodiscard]] Status create_archive();
+  // Whether an earlier import has added someone to the room who is not a member in this export.
+  [[nodiscard]] Result<bool> has_former_member(chat::RoomId room);
+  [[nodiscard]] chat::LockForImport lock_command(std::size_t archive_number) const;
+
+  const WriterContext& context_;
+  const Conversation& conversation_;
+  std::string title_;
+  std::string key_;  // Identifies the conversation across exports.
+  std::vector<chat::AccountId> participants_;
+  std::vector<Part> parts_;
+};
+
+}  // namespace parley::importer
