@@ -49,6 +49,7 @@ nav:
       - operate/data-folder.md
       - operate/capacity.md
       - operate/import.md
+      - operate/import-contents.md
       - operate/export.md
       - operate/troubleshooting.md
       - operate/disaster-recovery.md
@@ -77,6 +78,7 @@ nav:
       - backup-repository.md
       - state-machine.md
       - delivery.md
+      - import-design.md
       - web.md
       - design-decisions.md
       - testing.md
