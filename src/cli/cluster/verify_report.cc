@@ -24,7 +24,7 @@ std::string_view describe_likeness(v1::Likeness likeness) {
     case v1::LIKENESS_DISPUTED:
       return "DIFFERENT: no majority agrees, so no node's state is replaced";
     case v1::LIKENESS_NOT_COUNTED:
-      return "not known yet: try again later";
+      return "not known yet: try again later; a large chat may need --timeout 60";
     case v1::LIKENESS_SILENT:
       return "no response";
     default:

@@ -87,8 +87,13 @@ class ImportWithKills(ProgramTest):
             wait_until(lambda: cluster.is_ready(leader), "the killed node is back")
         self.assertEqual(start_importer(1).wait(1_200), 0)
 
-        self.parley("cluster", "verify", "--data", "n1")
-        self.parley("cluster", "export", "out", "--data", "n1", "--require-majority")
+        def run_cluster_command(*arguments):
+            # With a million messages, these commands take longer than the default timeouts allow.
+            return subprocess.run([BUILD / "parley", "--timeout", "60", "cluster", *arguments, "--data", cluster.data_folder(1)],
+                                  stdout=subprocess.PIPE, text=True, check=True, timeout=600).stdout
+
+        self.assertEqual(run_cluster_command("verify").count("identical"), 3)
+        run_cluster_command("export", self.folder / "out", "--require-majority")
         names, stored = {}, defaultdict(list)
         for kind in ("people", "conversations", "messages"):
             with (self.folder / f"out/{kind}.jsonl").open() as file:
