@@ -3,6 +3,7 @@ import type { Locator } from '@playwright/test';
 
 import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
+import { watchNotifications } from './support/notifications';
 import { expect, test } from './support/test';
 
 // This test has its own cluster, because it changes the chat's name, which other tests would see.
@@ -101,13 +102,8 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
     document.hasFocus = () => false;
     await navigator.serviceWorker.ready;
   });
+  const notifications = await watchNotifications(page);
   await eve.send(ann.name, `**${kTag}** [the plan](https://x.test)`);
-  const notifications = (): Promise<string[]> =>
-    page.evaluate(async () =>
-      (await (await navigator.serviceWorker.ready).getNotifications()).map(
-        ({ title, body }) => `${title}: ${body}`,
-      ),
-    );
   await expect.poll(notifications).toContain(`${kTag} (${eve.name}): ${kTag} the plan`);
   expect(incidents).toEqual([]);
 });

@@ -8,6 +8,7 @@ import type { Locator, Page } from '@playwright/test';
 
 import { audit } from './support/axe';
 import { Cluster } from './support/cluster';
+import { watchNotifications } from './support/notifications';
 import { PushService } from './support/push_service';
 import { expect, test as base } from './support/test';
 import { until } from './support/wait';
@@ -75,6 +76,7 @@ test('a push shows its notification while no tab is open, and a click opens the 
   await devtools.send('ServiceWorker.enable');
   const registration = await until("the service worker's registration", () => registrationId);
   const worker = await until('the service worker', () => page.context().serviceWorkers()[0]);
+  const shown = await watchNotifications(worker);
   await page.goto('about:blank');
 
   const messageId = await ben.post(room, `@${ann.name} the **database** is down`);
@@ -84,10 +86,6 @@ test('a push shows its notification while no tab is open, and a click opens the 
     registrationId: registration,
     data,
   });
-  const shown = (): Promise<string[]> =>
-    worker.evaluate(
-      'registration.getNotifications().then((all) => all.map((each) => `${each.title}: ${each.body}`))',
-    );
   await expect.poll(shown).toEqual([`${ben.name} in #${ann.name}: @${ann.name} the database is down`]);
   const url = await worker.evaluate<string>(kClickNotification);
   expect(url).toBe(`${chat.origin}/#/message/${String(messageId)}/activity`);

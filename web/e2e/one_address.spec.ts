@@ -10,6 +10,7 @@ import { chromium, expect, test, type Browser, type LaunchOptions } from '@playw
 import { freePort } from '../e2e-node/free_port';
 import { kParleyd, NodeProcess } from '../e2e-node/node_process';
 import { ChatPage } from './support/chat_page';
+import { watchNotifications } from './support/notifications';
 import { until } from './support/wait';
 
 const kName = 'chat.example.test';
@@ -103,12 +104,7 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
   await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe('before');
 
   await test.step('a message notifies, a click leads to it, and reading closes it', async () => {
-    const shown = (): Promise<string[]> =>
-      page.evaluate(async () =>
-        (await (await navigator.serviceWorker.ready).getNotifications()).map(
-          ({ title, body }) => `${title}: ${body}`,
-        ),
-      );
+    const shown = await watchNotifications(page);
     const ben = new ChatPage(await browser.newPage(), origin);
     await ben.visit();
     await ben.register('ben');
