@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The release series. cmake/version.py appends the commit's time and hash (docs/releases.md).
-project(parley VERSION 0.6 LANGUAGES CXX)
+project(parley VERSION 0.7 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,0 +1,1 @@
+parley_library(parley_identity DEPENDS parley_base parley_tls parley_outbound)
