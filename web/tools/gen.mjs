@@ -18,6 +18,7 @@ const onDemandServices = [
   'HookService',
   'IntegrationService',
   'ImportService',
+  'LoginService',
 ];
 
 const here = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
