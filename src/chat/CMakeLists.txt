@@ -40,6 +40,8 @@ parley_library(parley_chat
     commands/plain_send_codec.cc sqlite/wal_write_buffer.cc query/whole_chat_reader.cc
     apply/apply_imported_messages.cc apply/apply_imports.cc query/reader_imports.cc search/date_filter.cc
     tables/imports/import_table.cc
+    apply/apply_logins.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc
+    tables/logins/factor_table.cc tables/logins/login_policy_table.cc tables/logins/sso_table.cc
   DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
     PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.

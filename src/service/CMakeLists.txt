@@ -21,5 +21,8 @@ parley_library(parley_service
     sessions/call_origin.cc sessions/session_renewer.cc
     handlers/chunk_reader.cc handlers/import_handlers.cc
     encoding/message_list_writer.cc
-  DEPENDS parley_node parley_chat parley_proto parley_web_push parley_webhooks
+    logins/device_code.cc logins/device_login_handlers.cc logins/enrollment_handlers.cc logins/login_calls.cc
+    logins/login_settings_handlers.cc logins/pending_login.cc logins/sealing.cc logins/sso_claims.cc
+    logins/sso_handlers.cc
+  DEPENDS parley_node parley_chat parley_identity parley_proto parley_web_push parley_webhooks
     parley_base64 PkgConfig::md4c PkgConfig::sodium ${zxcvbn_library})

@@ -167,4 +167,23 @@ void list_import_locks(const CallPtr<v1::ListImportLocksRequest, v1::ListImportL
 // Defined in upload_download_handlers.cc.
 void write_imported_file(const CallPtr<v1::WriteImportedFileRequest, v1::WriteImportedFileResponse>& call);
 
+// Defined in the folder service/logins.
+void complete_login(const CallPtr<v1::CompleteLoginRequest, v1::CompleteLoginResponse>& call);
+void get_login_methods(const CallPtr<v1::GetLoginMethodsRequest, v1::GetLoginMethodsResponse>& call);
+void begin_enrollment(const CallPtr<v1::BeginEnrollmentRequest, v1::BeginEnrollmentResponse>& call);
+void add_second_factor(const CallPtr<v1::AddSecondFactorRequest, v1::AddSecondFactorResponse>& call);
+void remove_second_factor(const CallPtr<v1::RemoveSecondFactorRequest, v1::RemoveSecondFactorResponse>& call);
+void create_recovery_codes(
+    const CallPtr<v1::CreateRecoveryCodesRequest, v1::CreateRecoveryCodesResponse>& call);
+void begin_sso(const CallPtr<v1::BeginSsoRequest, v1::BeginSsoResponse>& call);
+void finish_sso(const CallPtr<v1::FinishSsoRequest, v1::FinishSsoResponse>& call);
+void set_sso_identity(const CallPtr<v1::SetSsoIdentityRequest, v1::SetSsoIdentityResponse>& call);
+void begin_device_login(const CallPtr<v1::BeginDeviceLoginRequest, v1::BeginDeviceLoginResponse>& call);
+void approve_device_login(const CallPtr<v1::ApproveDeviceLoginRequest, v1::ApproveDeviceLoginResponse>& call);
+void finish_device_login(const CallPtr<v1::FinishDeviceLoginRequest, v1::FinishDeviceLoginResponse>& call);
+void get_login_settings(const CallPtr<v1::GetLoginSettingsRequest, v1::GetLoginSettingsResponse>& call);
+void set_login_policy(const CallPtr<v1::SetLoginPolicyRequest, v1::SetLoginPolicyResponse>& call);
+void set_sso_provider(const CallPtr<v1::SetSsoProviderRequest, v1::SetSsoProviderResponse>& call);
+void reset_second_factors(const CallPtr<v1::ResetSecondFactorsRequest, v1::ResetSecondFactorsResponse>& call);
+
 }  // namespace parley::service

@@ -84,12 +84,13 @@ constexpr std::string_view kPush = "parley.v1.PushService";
 constexpr std::string_view kHooks = "parley.v1.HookService";
 constexpr std::string_view kIntegrations = "parley.v1.IntegrationService";
 constexpr std::string_view kImports = "parley.v1.ImportService";
+constexpr std::string_view kLogins = "parley.v1.LoginService";
 
 template <auto Handler>
 constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
   return {{service, name, MethodKind::unary, is_write, service == kCluster || service == kOperations, false,
-           service == kAccounts || service == kAdmins || service == kIntegrations ||
+           service == kAccounts || service == kAdmins || service == kIntegrations || service == kLogins ||
                name == "GetFileLimits" || name == "GetRoom" || name == "ListRooms"},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
           nullptr};
@@ -246,6 +247,22 @@ constexpr std::array kMethodTable = {
     operator_only<&look_up_import_keys>(kImports, "LookUpImportKeys", kReads),
     operator_only<&get_import_target>(kImports, "GetImportTarget", kReads),
     operator_only<&list_import_locks>(kImports, "ListImportLocks", kReads),
+    unary<&complete_login>(kLogins, "CompleteLogin", kWrites),
+    unary<&get_login_methods>(kLogins, "GetLoginMethods", kReads),
+    unary<&begin_enrollment>(kLogins, "BeginEnrollment", kReads),
+    unary<&add_second_factor>(kLogins, "AddSecondFactor", kWrites),
+    unary<&remove_second_factor>(kLogins, "RemoveSecondFactor", kWrites),
+    unary<&create_recovery_codes>(kLogins, "CreateRecoveryCodes", kWrites),
+    unary<&begin_sso>(kLogins, "BeginSso", kReads),
+    unary<&finish_sso>(kLogins, "FinishSso", kWrites),
+    unary<&set_sso_identity>(kLogins, "SetSsoIdentity", kWrites),
+    unary<&begin_device_login>(kLogins, "BeginDeviceLogin", kReads),
+    unary<&approve_device_login>(kLogins, "ApproveDeviceLogin", kWrites),
+    unary<&finish_device_login>(kLogins, "FinishDeviceLogin", kWrites),
+    unary<&get_login_settings>(kLogins, "GetLoginSettings", kReads),
+    unary<&set_login_policy>(kLogins, "SetLoginPolicy", kWrites),
+    unary<&set_sso_provider>(kLogins, "SetSsoProvider", kWrites),
+    unary<&reset_second_factors>(kLogins, "ResetSecondFactors", kWrites),
 };
 
 constexpr auto kMethodInfos = [] {

@@ -25,6 +25,7 @@ namespace parley::service {
 class ChunkReader;
 struct FileRead;
 class IntegrationsApi;
+class LoginApi;
 class OperationsApi;
 struct OperationsMetrics;
 
@@ -117,6 +118,8 @@ struct ServiceOptions {
   OperationsApi* operations = nullptr;
   // Must outlive the Service. If null, the methods that need keys or outgoing requests are unimplemented.
   IntegrationsApi* integrations = nullptr;
+  // Must outlive the Service. If null, single sign-on and the enrollment of second factors are unimplemented.
+  LoginApi* logins = nullptr;
 };
 
 // The work that the service currently has in progress.

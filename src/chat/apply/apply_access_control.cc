@@ -31,9 +31,14 @@ bool CommandExecutor::may_administer(const std::optional<Principal>& principal) 
   return !principal || store_.access.standing(principal->account) == Standing::admin;
 }
 
-bool CommandExecutor::is_last_admin(AccountId account) {
-  return has_format(StateFormat::fourth) && store_.access.standing(account) == Standing::admin &&
-         !store_.access.has_admin_besides(account);
+Verdict CommandExecutor::check_may_lose_admin_rights(AccountId account) {
+  if (!has_format(StateFormat::fourth) || store_.access.standing(account) != Standing::admin) {
+    return Verdict::done;
+  }
+  if (store_.login_policy.get().emergency_admin == account) {
+    return Verdict::is_emergency_admin;
+  }
+  return store_.access.has_admin_besides(account) ? Verdict::done : Verdict::last_admin;
 }
 
 void CommandExecutor::set_standing(AccountId account, Standing standing) {
@@ -83,6 +88,9 @@ CommandResult CommandExecutor::apply(const ResetPassword& command) {
   if (!account) {
     return refuse(Verdict::no_such_link);
   }
+  if (!store_.login_policy.get().allows_password(account->id)) {
+    return refuse(Verdict::passwords_disabled);
+  }
   store_.accounts.set_password(account->id, account->password_version.next(), command.new_password_hash);
   store_.access.erase_links_of(account->id);
   store_.failed_logins.add_known_address(account->id, command.origin.network, position_);
@@ -103,6 +111,10 @@ CommandResult CommandExecutor::apply(const EndSessions& command) {
   }
   if (store_.is_bot(account->id)) {
     return refuse(Verdict::not_for_bots);
+  }
+  if (account->id == actor && store_.login_policy.get().max_session_hours != 0 &&
+      !is_recent_login(*command.principal)) {
+    return refuse(Verdict::recent_login_needed);
   }
   const auto sessions = store_.sessions.of_account(account->id);
   if (command.session) {
@@ -220,10 +232,8 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
     return refuse(Verdict::targets_own_account);
   }
   if (const Standing before = store_.access.standing(account->id); before != command.standing) {
-    // Only the operator can trigger this refusal. Any other caller is an admin and is not the target, so the
-    // target cannot be the last admin.
-    if (is_last_admin(account->id)) {
-      return refuse(Verdict::last_admin);
+    if (const Verdict verdict = check_may_lose_admin_rights(account->id); verdict != Verdict::done) {
+      return refuse(verdict);
     }
     set_standing(account->id, command.standing);
     if (before == Standing::disabled || command.standing == Standing::disabled) {

@@ -1,11 +1,17 @@
 // Applies the commands for accounts, sessions and profiles, and AnnounceNode.
+#include <algorithm>
+
 #include "base/limits.h"
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {
 
 CommandResult CommandExecutor::apply(const CreateAccount& command) {
-  // Check this first, so that a caller who may not register cannot find out which names are taken.
+  const LoginPolicy policy = store_.login_policy.get();
+  if (!policy.allows_password({})) {
+    return refuse(Verdict::passwords_disabled);
+  }
+  // Check this before the name, so that a caller who may not register cannot find out which names are taken.
   const auto invitation = store_.access.check_registration(command.invitation, now_ms());
   if (!invitation) {
     return refuse(invitation.error());
@@ -13,22 +19,33 @@ CommandResult CommandExecutor::apply(const CreateAccount& command) {
   if (store_.accounts.find_alive(command.name)) {
     return refuse(Verdict::name_taken);
   }
-  const AccountRow account{.id = AccountId(position_.value()),
-                           .name = command.name,
-                           .alive = true,
-                           .created_at_unix_ms = wall_unix_ms(),
-                           .password_version = PasswordVersion(1)};
   // The first person becomes the admin, even if the operator has already created bots.
-  if (store_.count_people(1) == 0) {
+  const bool is_first = store_.count_people(1) == 0;
+  const AccountRow account = register_account(command.name, command.password_hash, *invitation);
+  if (is_first) {
     store_.access.set_standing(account.id, Standing::admin);
   }
-  store_.accounts.insert(account, command.password_hash);
-  queue_joins(account.id, *invitation);
-  if (*invitation) {
-    store_.access.use_link(**invitation);
-  }
   append_audit_entry(AuditAction::registered, account.id, account.id, invitation->value_or(LinkRow{}).id);
-  return open_session(account, command.session);
+  std::optional<SessionDeadline> deadline;
+  if (policy.requires_second_factor) {
+    deadline = {.at_ms = now_ms() + kLoginWindow_ms};
+  }
+  return open_session(account, command.session, now_ms(), deadline);
+}
+
+AccountRow CommandExecutor::register_account(const std::string& name, const std::string& password_hash,
+                                             const std::optional<LinkRow>& invitation) {
+  AccountRow account{.id = AccountId(position_.value()),
+                     .name = name,
+                     .alive = true,
+                     .created_at_unix_ms = wall_unix_ms(),
+                     .password_version = PasswordVersion(password_hash.empty() ? 0 : 1)};
+  store_.accounts.insert(account, password_hash);
+  queue_joins(account.id, invitation);
+  if (invitation) {
+    store_.access.use_link(*invitation);
+  }
+  return account;
 }
 
 CommandResult CommandExecutor::apply(const LogIn& command) {
@@ -39,8 +56,18 @@ CommandResult CommandExecutor::apply(const LogIn& command) {
   if (store_.access.standing(account->id) == Standing::disabled) {
     return refuse(Verdict::account_disabled);
   }
+  const LoginPolicy policy = store_.login_policy.get();
+  if (!policy.allows_password(account->id)) {
+    return refuse(Verdict::passwords_disabled);
+  }
+  if (policy.requires_second_factor || !store_.factors.of_account(account->id).empty()) {
+    // The command's token becomes a login ticket, which the client must exchange for a session.
+    store_.factors.insert_ticket(position_, {command.session.bytes},
+                                 {account->id, now_ms() + kLoginWindow_ms});
+    return refuse(Verdict::second_factor_needed);
+  }
   append_audit_entry(AuditAction::logged_in, account->id, account->id);
-  return open_session(*account, command.session);
+  return open_session(*account, command.session, now_ms());
 }
 
 Verdict CommandExecutor::recheck_password(const std::optional<AccountRow>& account,
@@ -54,7 +81,9 @@ Verdict CommandExecutor::recheck_password(const std::optional<AccountRow>& accou
              : Verdict::password_rejected;
 }
 
-CommandResult CommandExecutor::open_session(const AccountRow& account, const SessionHash& hash) {
+CommandResult CommandExecutor::open_session(const AccountRow& account, const SessionHash& hash,
+                                            std::int64_t logged_in_ms,
+                                            const std::optional<SessionDeadline>& deadline) {
   CommandResult result = done(account.id);
   result.account_name = account.name;
   result.created_at_unix_ms = account.created_at_unix_ms;
@@ -73,8 +102,15 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
   store_.sessions.insert({.position = position_,
                           .hash = hash,
                           .account = account.id,
-                          .created_ms = now_ms(),
+                          .created_ms = logged_in_ms,
                           .expires_ms = now_ms() + base::kSessionLifetime_ms});
+  store_.login_policy.clear_cache();
+  if (deadline) {
+    store_.login_policy.put_deadline(hash, *deadline);
+  }
+  const std::int64_t until_forced_end_ms = store_.login_policy.forced_end_ms(hash, logged_in_ms) - now_ms();
+  result.session_expires_at_unix_ms =
+      wall_unix_ms() + std::min(base::kSessionLifetime_ms, until_forced_end_ms);
   if (origin_ != nullptr) {
     store_.failed_logins.add_known_address(account.id, origin_->network, position_);
     store_.access.insert_device(hash, {wall_unix_ms(), origin_->address, origin_->device});
@@ -84,7 +120,8 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
 
 std::size_t CommandExecutor::erase_session(const SessionRow& session) {
   store_.sessions.erase(session);
-  return 1 + store_.access.erase_device(session.hash) + erase_subscription_of(session.hash);
+  return 1 + store_.access.erase_device(session.hash) + erase_subscription_of(session.hash) +
+         store_.login_policy.erase_deadline(session.hash);
 }
 
 void CommandExecutor::end_all_sessions(AccountId account, const SessionHash& kept) {
@@ -93,6 +130,7 @@ void CommandExecutor::end_all_sessions(AccountId account, const SessionHash& kep
       erase_session(session);
     }
   }
+  store_.factors.erase_tickets(account);
   emit_sessions_ended(account, {}, kept);
 }
 
@@ -111,6 +149,7 @@ CommandResult CommandExecutor::apply(const RenewSession& command) {
     session.position = position_;
     session.expires_ms = now_ms() + base::kSessionLifetime_ms;
     store_.sessions.insert(session);
+    store_.login_policy.clear_cache();
   }
   return done(session.account);
 }
@@ -143,8 +182,9 @@ CommandResult CommandExecutor::apply(const DeleteAccount& command) {
   }
   // The last admin may be deleted if no other person has an account, because the next person to register
   // becomes the admin.
-  if (is_last_admin(account->id) && store_.count_people(2) > 1) {
-    return refuse(Verdict::last_admin);
+  const Verdict verdict = check_may_lose_admin_rights(account->id);
+  if (verdict != Verdict::done && (verdict != Verdict::last_admin || store_.count_people(2) > 1)) {
+    return refuse(verdict);
   }
   delete_account(account->id, account->id);
   return done(account->id);
@@ -156,6 +196,8 @@ void CommandExecutor::delete_account(AccountId account, AccountId actor) {
   store_.accounts.mark_deleted(account);
   store_.failed_logins.erase_known_addresses(account);
   store_.profiles.erase(account);
+  store_.factors.erase_all(account);
+  store_.sso.unlink(account);
   store_.send_budgets.erase(BudgetOwner(account.value()));
   store_.files.release_uses(holder(account), now_ms());
   set_standing(account, Standing::member);

@@ -23,10 +23,11 @@ bool is_result_expired(const StateRow& row, const FormatLimits& limits, const Re
 
 // Returns the earliest cluster time at which a session, failed login, link or file expires.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
-  return std::ranges::min({store.sessions.first_expiry_ms(), store.failed_logins.first_expiry_ms(),
-                           store.access.first_expiry_ms(), store.files.first_expiry_ms()},
-                          {},
-                          [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
+  const auto forced_end = store.login_policy.next_forced_end();
+  return std::ranges::min(
+      {store.sessions.first_expiry_ms(), forced_end ? std::optional(forced_end->at_ms) : std::nullopt,
+       store.failed_logins.first_expiry_ms(), store.access.first_expiry_ms(), store.files.first_expiry_ms()},
+      {}, [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
 }
 
 }  // namespace
@@ -95,6 +96,15 @@ void CommandExecutor::sweep_sessions(std::size_t& budget) {
     if (session.expires_ms > now_ms() || budget == 0) {
       break;
     }
+    budget = spend(budget, erase_session(session));
+    ended[session.account].push_back(session.hash);
+  }
+  while (budget > 0) {
+    const auto next = store_.login_policy.next_forced_end();
+    if (!next || next->at_ms > now_ms()) {
+      break;
+    }
+    const SessionRow session = *store_.sessions.find(next->session);
     budget = spend(budget, erase_session(session));
     ended[session.account].push_back(session.hash);
   }

@@ -81,7 +81,13 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const AnnounceNode& command);
   [[nodiscard]] CommandResult apply(const RenewSession& command);
   [[nodiscard]] CommandResult apply(const SetProfile& command);
-  [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash);
+  // Inserts a new person's account, and uses up the invitation. `password_hash` is empty for single sign-on.
+  AccountRow register_account(const std::string& name, const std::string& password_hash,
+                              const std::optional<LinkRow>& invitation);
+  // `logged_in_ms` is the cluster time of the login from which the session's lifetime counts.
+  [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash,
+                                           std::int64_t logged_in_ms,
+                                           const std::optional<SessionDeadline>& deadline = {});
   // Deletes a person's or a bot's account. `actor` is the account that the audit log names.
   void delete_account(AccountId account, AccountId actor);
   // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
@@ -107,8 +113,9 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SetChatName& command);
   // Whether the caller is an admin or the operator. The operator's commands have no principal.
   [[nodiscard]] bool may_administer(const std::optional<Principal>& principal);
-  // Whether the account must remain an admin because no other admin exists.
-  [[nodiscard]] bool is_last_admin(AccountId account);
+  // Returns `done` unless the account must remain an admin, because it is the emergency admin or the last
+  // admin.
+  [[nodiscard]] Verdict check_may_lose_admin_rights(AccountId account);
   // Makes the account ordinary, an admin or disabled. Also revokes the links that the account created, and
   // the links that reset its password.
   void set_standing(AccountId account, Standing standing);
@@ -118,6 +125,35 @@ class CommandExecutor {
   void append_bot_audit_entry(AuditAction action, AccountId actor, AccountId bot, std::uint64_t object);
   // Adds the command's position, time and origin to `entry`, and appends it to the audit log.
   void complete_and_append(AuditEntry entry);
+
+  // The login policy and login tickets (chat/apply/apply_logins.cc).
+  [[nodiscard]] CommandResult apply(const SetLoginPolicy& command);
+  [[nodiscard]] CommandResult apply(const CompleteLogin& command);
+  [[nodiscard]] CommandResult apply(const ApproveDeviceLogin& command);
+  // Uses up the command's code, recovery code or passkey signature, or counts a wrong code.
+  [[nodiscard]] Verdict use_second_factor(AccountId account, const CompleteLogin& command);
+  [[nodiscard]] bool is_recent_login(const Principal& principal);
+  // Returns the target if the caller is an admin or the operator, and the target is another person.
+  [[nodiscard]] std::expected<AccountId, Verdict> other_person_to_administer(
+      const std::optional<Principal>& principal, const AccountRef& target);
+
+  // Adding and removing second factors (chat/apply/apply_second_factors.cc).
+  [[nodiscard]] CommandResult apply(const AddSecondFactor& command);
+  [[nodiscard]] CommandResult apply(const RemoveSecondFactors& command);
+  [[nodiscard]] CommandResult apply(const SetRecoveryCodes& command);
+  [[nodiscard]] std::expected<AccountId, Verdict> account_to_enroll(const AddSecondFactor& command);
+
+  // Single sign-on (chat/apply/apply_sso.cc).
+  [[nodiscard]] CommandResult apply(const SetSsoProvider& command);
+  [[nodiscard]] CommandResult apply(const LogInWithSso& command);
+  [[nodiscard]] CommandResult apply(const SetSsoIdentity& command);
+  [[nodiscard]] std::expected<AccountId, Verdict> register_with_sso(const LogInWithSso& command,
+                                                                    const SsoProvider& provider);
+  // Gives or removes admin rights as the provider's claims say. Returns the audit action if the account
+  // changed.
+  std::optional<AuditAction> follow_admin_rule(AccountId account, std::optional<bool> is_admin);
+  [[nodiscard]] std::expected<AccountId, Verdict> account_to_link(const SetSsoIdentity& command,
+                                                                  Position provider_version);
 
   // Sending messages, marking them as read and deleting them (chat/apply/apply_messages.cc).
   [[nodiscard]] CommandResult apply(const SendMessage& command);

@@ -28,9 +28,11 @@
 #include "chat/commands/file_commands.h"
 #include "chat/commands/hook_commands.h"
 #include "chat/commands/import_commands.h"
+#include "chat/commands/login_commands.h"
 #include "chat/commands/message_commands.h"
 #include "chat/commands/push_commands.h"
 #include "chat/commands/room_commands.h"
+#include "chat/commands/sso_commands.h"
 
 namespace parley::chat {
 
@@ -44,7 +46,9 @@ using Command = std::variant<
     SetConversationPreference, SetQuietHours, OpenGroup, SetDefaultRoom, SetChatName, WriteRecord, CreateBot,
     UpdateBot, DeleteBot, SetBotRoom, SetBotToken, CreateHook, UpdateHook, DeleteHook, PostHookMessage,
     SubscribePush, UnsubscribePush, EndReceiver, SetPushEnabled, SetRateLimits, StartImport, ImportAccount,
-    LockForImport, ImportMessage, ImportMembers, UnlockAfterImport, ImportFile, ImportChunk, ImportPicture>;
+    LockForImport, ImportMessage, ImportMembers, UnlockAfterImport, ImportFile, ImportChunk, ImportPicture,
+    SetLoginPolicy, AddSecondFactor, RemoveSecondFactors, SetRecoveryCodes, CompleteLogin, ApproveDeviceLogin,
+    SetSsoProvider, LogInWithSso, SetSsoIdentity>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only

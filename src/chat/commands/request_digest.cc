@@ -52,6 +52,16 @@ struct CanonicalEncoding {
   void add(const ChangePassword&) {}
   void add(const DeleteAccount&) {}
   void add(const ResetPassword& c) { add(c.link); }
+  // These overloads omit the encrypted secrets, because encrypting the same secret twice gives different
+  // bytes.
+  void add(const SecondFactor& factor) {
+    add(factor.kind);
+    add(factor.credential_id);
+  }
+  void add(SsoProvider provider) {
+    provider.sealed_client_secret.clear();
+    add<>(provider);
+  }
   // Fields that were added in a newer state format go into the digest only if the message needs that format.
   // Nodes of older releases then compute the same digest for every message that they support.
   void add(const SendMessage& c) {

@@ -41,6 +41,14 @@ bool is_irrelevant_to_caches(ReplicatedTable table) {
     case send_budget:
     case import_key:
     case import_lock:
+    case login_policy:
+    case session_deadline:
+    case second_factor:
+    case recovery_code:
+    case wrong_code:
+    case login_ticket:
+    case sso_provider:
+    case sso_identity:
       return true;
     default:
       return false;

@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 59> kScannedTables = {{
+constexpr std::array<ScannedTable, 67> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -94,6 +94,15 @@ constexpr std::array<ScannedTable, 59> kScannedTables = {{
     {"import_key", 3,
      "SELECT * FROM import_key WHERE (kind, scope, key) > (?, ?, ?) ORDER BY kind, scope, key LIMIT ?"},
     {"import_lock", 1, "SELECT * FROM import_lock WHERE conversation > ? ORDER BY conversation LIMIT ?"},
+    {"login_policy", 1, "SELECT * FROM login_policy WHERE id > ? ORDER BY id LIMIT ?"},
+    {"session_deadline", 1, "SELECT * FROM session_deadline WHERE session > ? ORDER BY session LIMIT ?"},
+    {"second_factor", 1, "SELECT * FROM second_factor WHERE id > ? ORDER BY id LIMIT ?"},
+    {"recovery_code", 2,
+     "SELECT * FROM recovery_code WHERE (account, hash) > (?, ?) ORDER BY account, hash LIMIT ?"},
+    {"wrong_code", 1, "SELECT * FROM wrong_code WHERE account > ? ORDER BY account LIMIT ?"},
+    {"login_ticket", 1, "SELECT * FROM login_ticket WHERE position > ? ORDER BY position LIMIT ?"},
+    {"sso_provider", 1, "SELECT * FROM sso_provider WHERE id > ? ORDER BY id LIMIT ?"},
+    {"sso_identity", 1, "SELECT * FROM sso_identity WHERE account > ? ORDER BY account LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

@@ -137,6 +137,21 @@ enum class AuditAction : std::uint8_t {
   started_import = 38,
   // An import linked a person from another chat to an existing account. The audit entry names that account.
   linked_imported_person = 39,
+  set_login_policy = 40,
+  set_sso_provider = 41,
+  removed_sso_provider = 42,
+  linked_sso = 43,
+  unlinked_sso = 44,
+  logged_in_with_sso = 45,
+  made_admin_by_sso = 46,
+  made_member_by_sso = 47,
+  added_second_factor = 48,
+  removed_second_factor = 49,
+  reset_second_factors = 50,
+  created_recovery_codes = 51,
+  used_recovery_code = 52,
+  wrong_second_factor = 53,
+  approved_device_login = 54,
 };
 
 struct AuditEntry {

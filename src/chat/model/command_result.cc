@@ -167,6 +167,41 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
      "finished."},
     {Verdict::import_conflict, Code::aborted, "IMPORT_CONFLICT", "",
      "A conversation changed while it was being imported. Check that no other import is running."},
+    {Verdict::second_factor_needed, Code::failed_precondition, "SECOND_FACTOR_NEEDED", "",
+     "This account needs a second factor to log in. Use the web app or a current version of the client."},
+    {Verdict::login_expired, Code::failed_precondition, "LOGIN_EXPIRED", "",
+     "This login has expired or was already used. Start again."},
+    {Verdict::wrong_code, Code::invalid_argument, "WRONG_CODE", "code",
+     "The code is wrong. If it is from an authenticator app, check that the device's clock is correct."},
+    {Verdict::code_already_used, Code::invalid_argument, "CODE_ALREADY_USED", "code",
+     "This code was already used. Wait for the next one."},
+    {Verdict::too_many_wrong_codes, Code::failed_precondition, "TOO_MANY_WRONG_CODES", "code",
+     "Too many wrong codes. Try again later, or use a passkey or a recovery code."},
+    {Verdict::passkey_rejected, Code::invalid_argument, "PASSKEY_REJECTED", "passkey",
+     "This passkey cannot be used for this account."},
+    {Verdict::recent_login_needed, Code::failed_precondition, "RECENT_LOGIN_NEEDED", "",
+     "To protect your account, this needs a login from the last 15 minutes. Log in again, and then repeat "
+     "it."},
+    {Verdict::second_factor_required, Code::failed_precondition, "SECOND_FACTOR_REQUIRED", "",
+     "This chat requires a second factor. Add another one before you remove this one."},
+    {Verdict::factor_not_found, Code::not_found, "FACTOR_NOT_FOUND", "factor_id",
+     "The account has no such second factor."},
+    {Verdict::too_many_passkeys, Code::failed_precondition, "TOO_MANY_PASSKEYS", "",
+     "An account can have at most 10 passkeys. Remove one first."},
+    {Verdict::no_password, Code::failed_precondition, "NO_PASSWORD", "",
+     "This needs an account that has a password. Ask an admin for help."},
+    {Verdict::passwords_disabled, Code::permission_denied, "PASSWORDS_DISABLED", "",
+     "Passwords are turned off in this chat, so everyone needs single sign-on to log in."},
+    {Verdict::is_emergency_admin, Code::failed_precondition, "IS_EMERGENCY_ADMIN", "",
+     "This account is the emergency admin. Choose another emergency admin first."},
+    {Verdict::invalid_emergency_admin, Code::failed_precondition, "INVALID_EMERGENCY_ADMIN",
+     "emergency_admin", "The emergency admin must be an admin who has a password."},
+    {Verdict::sso_not_configured, Code::failed_precondition, "SSO_NOT_CONFIGURED", "",
+     "Single sign-on is not set up in this chat."},
+    {Verdict::identity_taken, Code::already_exists, "IDENTITY_TAKEN", "",
+     "This identity at the provider is already linked to another account."},
+    {Verdict::link_needs_login, Code::failed_precondition, "LINK_NEEDS_LOGIN", "",
+     "This account has a second factor. Log in with a password, and then link single sign-on in Settings."},
 });
 
 }  // namespace
@@ -215,6 +250,7 @@ bool is_final(Verdict verdict) {
     case Verdict::created_by_earlier_attempt:
     case Verdict::too_many_failed_logins:
     case Verdict::rate_limited:
+    case Verdict::recent_login_needed:
       return false;
     default:
       return true;

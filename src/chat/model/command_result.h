@@ -13,8 +13,9 @@
 namespace parley::chat {
 
 // Says whether a command succeeded and, if it did not, why it was refused. A refused command changes nothing
-// except its stored result. The exception is WrongPassword, which records a failed login. to_error() converts
-// a refusal to an API error. The numbers are stored in the state and sent between nodes.
+// except its stored result. The exceptions are logins, which can record a wrong password, a wrong code or a
+// login ticket. to_error() converts a refusal to an API error. The numbers are stored in the state and sent
+// between nodes.
 //
 // "Not stored" below means that the verdict leaves no stored result, so a retry with the same request id is
 // decided anew.
@@ -43,8 +44,8 @@ enum class Verdict : std::uint8_t {
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.
   too_many_failed_logins = 10,
-  // Each of the following verdicts except `rate_limited` leaves a stored result. to_error() gives their error
-  // messages.
+  // Each of the following verdicts leaves a stored result, unless its comment says otherwise. to_error()
+  // gives their error messages.
   invitation_needed = 11,
   registration_closed = 12,
   no_such_link = 13,
@@ -112,8 +113,27 @@ enum class Verdict : std::uint8_t {
   // An import command does not fit the state, because the conversation has changed since the importer read
   // it, or because an earlier command of the import is missing.
   import_conflict = 73,
+  // The password was correct, and LogIn has stored a login ticket instead of opening a session.
+  second_factor_needed = 74,
+  login_expired = 75,
+  wrong_code = 76,
+  code_already_used = 77,
+  too_many_wrong_codes = 78,
+  passkey_rejected = 79,
+  // This verdict leaves no stored result, so that the same request can succeed after a new login.
+  recent_login_needed = 80,
+  second_factor_required = 81,
+  factor_not_found = 82,
+  too_many_passkeys = 83,
+  no_password = 84,
+  passwords_disabled = 85,
+  is_emergency_admin = 86,
+  invalid_emergency_admin = 87,
+  sso_not_configured = 88,
+  identity_taken = 89,
+  link_needs_login = 90,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::import_conflict;
+inline constexpr Verdict kNewestVerdict = Verdict::link_needs_login;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

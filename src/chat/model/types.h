@@ -28,8 +28,8 @@ using RoomId = ConversationId;
 using MessageId = base::StrongId<struct MessageIdTag>;
 // The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
-// Is 1 for an account's first password, and increases with each change. It is none for a bot, and for an
-// imported account that nobody has claimed.
+// Is 1 for an account's first password, and increases with each change. It is none for an account without a
+// password, such as a bot.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
@@ -41,9 +41,10 @@ enum class StateFormat : std::uint8_t {
   fifth = 5,
   sixth = 6,
   seventh = 7,
-  eighth = 8
+  eighth = 8,
+  ninth = 9
 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::eighth;
+inline constexpr StateFormat kNewestStateFormat = StateFormat::ninth;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
 // itself is never stored. A bot's token has the same format, and its hash takes the place of a session.

@@ -25,6 +25,7 @@
 #include "chat/model/session_token.h"
 #include "chat/model/state_types.h"
 #include "chat/model/types.h"
+#include "chat/tables/logins/login_views.h"
 
 namespace parley::chat {
 
@@ -143,8 +144,8 @@ class Reader {
   // session() returns nullopt if the session is unknown or expired, or if its account is deleted. It also
   // accepts the hash of a bot's token, unless the bot is disabled.
   [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
-  // Both functions return nullopt if the account does not exist, or if it has no password because it is a bot
-  // or an unclaimed imported account.
+  // Both functions return nullopt if the account does not exist, or if it has no password because it is a
+  // bot, is an unclaimed imported account, or uses only single sign-on.
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
   [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
@@ -255,6 +256,13 @@ class Reader {
                                                                        const std::vector<std::string>& keys);
   [[nodiscard]] base::Result<std::optional<ImportTarget>> import_target(const ConversationSelector& selector);
   [[nodiscard]] base::Result<std::vector<ConversationId>> import_locks();
+
+  // The queries for second factors and single sign-on (docs/login-design.md).
+  [[nodiscard]] base::Result<LoginSettings> login_settings();
+  [[nodiscard]] base::Result<LoginMethods> login_methods(AccountId account);
+  // These two functions return nullopt if the ticket or the session is unknown or has expired.
+  [[nodiscard]] base::Result<std::optional<LoginTicket>> login_ticket(const TicketHash& hash);
+  [[nodiscard]] base::Result<std::optional<SessionLogin>> session_login(const SessionHash& hash);
 
   // The queries with which the leader delivers pushes and calls hooks (docs/delivery.md).
   //

@@ -94,6 +94,9 @@ base::Result<Verdict> Reader::precheck_access(const Command& command) {
       const auto link = store.access.link(reset->link, state_->now_ms());
       return link && !link->reset_account.is_none() ? Verdict::done : Verdict::no_such_link;
     }
+    if (!store.login_policy.get().allows_password({})) {
+      return Verdict::passwords_disabled;
+    }
     const auto admitted =
         store.access.check_registration(std::get<CreateAccount>(command).invitation, state_->now_ms());
     return admitted ? Verdict::done : admitted.error();

@@ -10,14 +10,26 @@ namespace {
 enum class AuditCategory : std::uint8_t { admins = 1, users = 2, failed_logins = 3 };
 
 AuditCategory audit_category_of(const AuditEntry& entry) {
-  if (entry.action == AuditAction::wrong_password) {
-    return AuditCategory::failed_logins;
+  using enum AuditAction;
+  switch (entry.action) {
+    case wrong_password:
+    case wrong_second_factor:
+      return AuditCategory::failed_logins;
+    case ended_sessions:
+    case deleted_account:
+    case linked_sso:
+    case unlinked_sso:
+      return entry.actor == entry.subject ? AuditCategory::users : AuditCategory::admins;
+    case logged_in_with_sso:
+    case added_second_factor:
+    case removed_second_factor:
+    case created_recovery_codes:
+    case used_recovery_code:
+    case approved_device_login:
+      return AuditCategory::users;
+    default:
+      return entry.action >= opened_registration ? AuditCategory::admins : AuditCategory::users;
   }
-  const bool affects_other_account =
-      (entry.action == AuditAction::ended_sessions || entry.action == AuditAction::deleted_account) &&
-      entry.actor != entry.subject;
-  return affects_other_account || entry.action >= AuditAction::opened_registration ? AuditCategory::admins
-                                                                                   : AuditCategory::users;
 }
 
 // The column `subject` holds the id of an account or of a room. Both ids are log positions, so an id never

@@ -78,6 +78,14 @@ enum class ReplicatedTable : std::uint8_t {
   send_budget = 56,
   import_key = 57,
   import_lock = 58,
+  login_policy = 59,
+  session_deadline = 60,
+  second_factor = 61,
+  recovery_code = 62,
+  wrong_code = 63,
+  login_ticket = 64,
+  sso_provider = 65,
+  sso_identity = 66,
 };
 
 class RowHash {

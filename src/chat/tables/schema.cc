@@ -546,10 +546,86 @@ CREATE TABLE import_lock (
 CREATE INDEX import_lock_by_version ON import_lock (locked, version);
 )sql";
 
+// The tables of state format 9. The headers in chat/tables/logins describe those for logins.
+constexpr const char* kFormat9Tables = R"sql(
+CREATE TABLE login_policy (
+  id INTEGER PRIMARY KEY,
+  requires_second_factor INTEGER NOT NULL,
+  max_session_hours INTEGER NOT NULL,
+  limited_since_ms INTEGER NOT NULL,
+  emergency_admin INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE session_deadline (
+  session BLOB NOT NULL,
+  at_ms INTEGER NOT NULL,
+  is_from_sso INTEGER NOT NULL,
+  PRIMARY KEY (session)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX session_deadline_by_time ON session_deadline (at_ms);
+CREATE INDEX session_by_age ON session (created_ms);
+
+CREATE TABLE second_factor (
+  id INTEGER PRIMARY KEY,
+  account INTEGER NOT NULL,
+  created_at_unix_ms INTEGER NOT NULL,
+  kind INTEGER NOT NULL,
+  label TEXT NOT NULL,
+  key BLOB NOT NULL,
+  credential_id BLOB NOT NULL,
+  web_origin TEXT NOT NULL,
+  counter INTEGER NOT NULL
+) STRICT;
+CREATE INDEX second_factor_by_account ON second_factor (account);
+
+CREATE TABLE recovery_code (
+  account INTEGER NOT NULL,
+  hash BLOB NOT NULL,
+  PRIMARY KEY (account, hash)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE wrong_code (
+  account INTEGER PRIMARY KEY,
+  count INTEGER NOT NULL,
+  blocked_until_ms INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE login_ticket (
+  position INTEGER PRIMARY KEY,
+  hash BLOB NOT NULL,
+  account INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL,
+  approver BLOB NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX login_ticket_by_hash ON login_ticket (hash);
+CREATE INDEX login_ticket_by_account ON login_ticket (account);
+
+CREATE TABLE sso_provider (
+  id INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  issuer TEXT NOT NULL,
+  client_id TEXT NOT NULL,
+  sealed_client_secret BLOB NOT NULL,
+  label TEXT NOT NULL,
+  scopes TEXT NOT NULL,
+  admission_rule TEXT NOT NULL,
+  admin_rule TEXT NOT NULL,
+  skips_invitation INTEGER NOT NULL,
+  session_hours INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE sso_identity (
+  account INTEGER PRIMARY KEY,
+  issuer TEXT NOT NULL,
+  subject TEXT NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX sso_identity_by_subject ON sso_identity (issuer, subject);
+)sql";
+
 // The SQL that each state format adds to the previous format.
 constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {
-    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables,
-    kFormat5Tables, kFormat6Tables, kFormat7Tables, kFormat8Tables};
+    kFormat1Tables, kFormat2Tables, kFormat3Tables, kFormat4Tables, kFormat5Tables,
+    kFormat6Tables, kFormat7Tables, kFormat8Tables, kFormat9Tables};
 
 int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

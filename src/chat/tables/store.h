@@ -27,6 +27,9 @@
 #include "chat/tables/integrations/subscription_table.h"
 #include "chat/tables/join_table.h"
 #include "chat/tables/login_rate_limit_table.h"
+#include "chat/tables/logins/factor_table.h"
+#include "chat/tables/logins/login_policy_table.h"
+#include "chat/tables/logins/sso_table.h"
 #include "chat/tables/message_detail_table.h"
 #include "chat/tables/message_table.h"
 #include "chat/tables/node_table.h"
@@ -72,7 +75,10 @@ struct Store {
         send_budgets(db, format),
         integration_settings(db, format),
         delivery(db, format),
-        imports(db, format) {}
+        imports(db, format),
+        login_policy(db, format),
+        factors(db, format),
+        sso(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback.
   void reload() {
@@ -103,6 +109,7 @@ struct Store {
     bots.clear_cache();
     integration_settings.clear_cache();
     imports.clear_cache();
+    login_policy.clear_cache();
     state_row = state_row_table.load();
     format = state_row_table.load_format();
   }
@@ -185,6 +192,9 @@ struct Store {
   IntegrationSettingTable integration_settings;
   DeliveryQueries delivery;
   ImportTable imports;
+  LoginPolicyTable login_policy;
+  FactorTable factors;
+  SsoTable sso;
   StateRow state_row;
 };
 

@@ -63,6 +63,12 @@ std::vector<MessageId> from_bitmap(const std::vector<MessageId>& requested, std:
   return ids;
 }
 
+// Whether the command can open a session for an account that the command itself does not name.
+bool opens_session_indirectly(const Command& command) {
+  return std::holds_alternative<CompleteLogin>(command) || std::holds_alternative<LogInWithSso>(command) ||
+         std::holds_alternative<AddSecondFactor>(command);
+}
+
 void rebuild_account(CommandResult& result, const StoredResult& stored, AccountTable& accounts) {
   if (const auto row = accounts.find(result.account)) {
     result.account_name = row->name;
@@ -136,6 +142,9 @@ std::string encode_result_details(const Command& command, const CommandResult& r
     base::append_le(details, as_unsigned(result.message.sent_at_unix_ms));
   } else if (const auto* requested = message_ids_of(command)) {
     details = to_bitmap(*requested, result.message_ids);
+  } else if (opens_session_indirectly(command)) {
+    base::append_le(details, as_unsigned(result.session_expires_at_unix_ms - base::kSessionLifetime_ms));
+    base::append_le(details, result.account.value());
   } else if (std::holds_alternative<OpenGroup>(command)) {
     base::append_le(details, result.room.value());
   } else if (std::holds_alternative<MarkActivityRead>(command)) {
@@ -174,6 +183,11 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
     rebuild_message(result, *send, stored, accounts);
   } else if (const auto* requested = message_ids_of(command)) {
     result.message_ids = from_bitmap(*requested, stored.details);
+  } else if (opens_session_indirectly(command)) {
+    ByteReader details(stored.details);
+    (void)details.take<std::uint64_t>();  // Skips the session's expiry, which rebuild_account() reads.
+    result.account = AccountId(details.take<std::uint64_t>());
+    rebuild_account(result, stored, accounts);
   } else if (std::holds_alternative<OpenGroup>(command)) {
     result.room = RoomId(ByteReader(stored.details).take<std::uint64_t>());
   } else if (std::holds_alternative<MarkActivityRead>(command)) {

@@ -75,8 +75,9 @@ void write_session_command(const CallBasePtr& call, const std::string& request_i
 std::optional<chat::Origin> origin_if_supported(const CallBase& call) {
   chat::Origin origin = call.origin();
   for (const chat::StateFormat format :
-       {chat::StateFormat::eighth, chat::StateFormat::seventh, chat::StateFormat::sixth,
-        chat::StateFormat::fifth, chat::StateFormat::fourth, chat::StateFormat::files}) {
+       {chat::StateFormat::ninth, chat::StateFormat::eighth, chat::StateFormat::seventh,
+        chat::StateFormat::sixth, chat::StateFormat::fifth, chat::StateFormat::fourth,
+        chat::StateFormat::files}) {
     if (is_format_usable(call, format)) {
       origin.format = format;
       return origin;

@@ -1,0 +1,55 @@
+// LoginPolicyTable holds the login policy, and decides when sessions must end even though they are in use. A
+// session's *forced end* is the earlier of two times: the end of the policy's maximum lifetime, and the
+// session's own deadline, if it has one. A Sweep deletes a session at its forced end, so ordinary calls need
+// not check that time.
+//
+// The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/sqlite/statements.h"
+#include "chat/tables/logins/login_views.h"
+
+namespace parley::chat {
+
+struct SessionDeadline {
+  std::int64_t at_ms = 0;  // In cluster time.
+  // If false, the session belongs to a new account, and the deadline applies until the account adds a
+  // required second factor.
+  bool is_from_sso = false;
+};
+
+struct ForcedEnd {
+  SessionHash session;
+  std::int64_t at_ms = 0;  // In cluster time.
+};
+
+class LoginPolicyTable {
+ public:
+  LoginPolicyTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+
+  // Call this also whenever a session is opened, renewed or deleted.
+  void clear_cache();
+
+  [[nodiscard]] LoginPolicy get();
+  void put(const LoginPolicy& policy);
+
+  [[nodiscard]] std::optional<SessionDeadline> deadline(const SessionHash& session);
+  void put_deadline(const SessionHash& session, const SessionDeadline& deadline);
+  // Returns the number of rows deleted.
+  std::size_t erase_deadline(const SessionHash& session);
+
+  // Returns the forced end of a session that was opened at `created_ms`, or INT64_MAX if it has none.
+  [[nodiscard]] std::int64_t forced_end_ms(const SessionHash& session, std::int64_t created_ms);
+  // Returns the earliest forced end of all sessions. The result is cached.
+  [[nodiscard]] std::optional<ForcedEnd> next_forced_end();
+
+ private:
+  Statements sql_;
+  std::optional<std::optional<ForcedEnd>> next_forced_end_;
+};
+
+}  // namespace parley::chat
