@@ -33,6 +33,8 @@ pkg_check_modules(idn2 REQUIRED IMPORTED_TARGET GLOBAL libidn2)
 pkg_check_modules(pugixml REQUIRED IMPORTED_TARGET GLOBAL pugixml)
 pkg_check_modules(qrencode REQUIRED IMPORTED_TARGET GLOBAL libqrencode)
 pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET GLOBAL libutf8proc)
+pkg_check_modules(cbor REQUIRED IMPORTED_TARGET GLOBAL libcbor)
+pkg_check_modules(oath REQUIRED IMPORTED_TARGET GLOBAL liboath)
 pkg_check_modules(zip REQUIRED IMPORTED_TARGET GLOBAL libzip)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET GLOBAL libsystemd)
@@ -40,6 +42,8 @@ pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
 # Readline's feature macros add nothing to _GNU_SOURCE, which C++ always defines, and conflict with precompiled headers.
 set_property(TARGET PkgConfig::readline PROPERTY INTERFACE_COMPILE_OPTIONS "")
 find_library(zxcvbn_library zxcvbn REQUIRED)
+# The pkg-config file of cjose requires the development package of Jansson, which its headers do not need.
+find_library(cjose_library cjose REQUIRED)
 
 include(cmake/Parley.cmake)
 include(cmake/Version.cmake)

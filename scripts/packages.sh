@@ -12,6 +12,7 @@ packages_build=(
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
   libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev libzip-dev
   libstemmer-dev libmd4c-dev libabsl-dev tzdata libcurl4-openssl-dev libidn2-dev libpugixml-dev libqrencode-dev
+  libcbor-dev libcjose-dev liboath-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
 packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
@@ -20,7 +21,7 @@ packages_test=(
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
   libnss3-tools=certutil zbar-tools=zbarimg zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
-  apprise=apprise python3-protobuf
+  apprise=apprise python3-protobuf oathtool=oathtool
   "${packages_package[@]}"
 )
 packages_lint=(

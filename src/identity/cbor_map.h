@@ -1,0 +1,30 @@
+// Reads a map from untrusted CBOR (RFC 8949) with libcbor. Private to this layer, and thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace parley::identity {
+
+struct CborMap {
+  using Label = std::variant<std::int64_t, std::string>;
+
+  // Values of other types are skipped, because WebAuthn needs none of them.
+  std::map<Label, std::int64_t> integers;
+  std::map<Label, std::string> byte_strings;
+  std::size_t encoded_bytes = 0;
+
+  [[nodiscard]] std::optional<std::int64_t> integer(const Label& label) const;
+  [[nodiscard]] std::string bytes(const Label& label) const;  // Empty if there is no such byte string.
+};
+
+// Reads the map at the start of `bytes`. Rejects repeated labels, tags and indefinite lengths, which
+// authenticators must not send, and maps with more than 256 items at all levels together.
+[[nodiscard]] std::optional<CborMap> read_cbor_map(std::string_view bytes);
+
+}  // namespace parley::identity
