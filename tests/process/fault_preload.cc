@@ -1,5 +1,5 @@
 // An LD_PRELOAD library that injects faults into one node, controlled through fault_control.h. It shifts the
-// node's wall clock and makes syncs of its log fail or stall. To let a test simulate a power failure, it also
+// node's clocks and makes syncs of its log fail or stall. To let a test simulate a power failure, it also
 // saves the previous content of each log page that was written but not yet synced.
 //
 // Shifting clock_gettime() is not enough. gRPC waits for deadlines on the wall clock (through Abseil's futex
@@ -83,15 +83,28 @@ FaultControl* fault_control() {
   return mapped;
 }
 
-std::int64_t offset_ns() {
-  return fault_control() == nullptr ? 0 : fault_control()->wall_offset_ms.load() * kNsPerMs;
-}
+// Null until this library's initializers have run. A sanitizer's allocator reads the monotonic clock before
+// that, when it is too early to map a file.
+const FaultControl* const control_once_loaded = fault_control();
+
 bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
+std::int64_t offset_ns(clockid_t clock) {
+  const bool is_monotonic =
+      clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_BOOTTIME;
+  const FaultControl* const control = is_wall_clock(clock) ? fault_control()
+                                      : is_monotonic       ? control_once_loaded
+                                                           : nullptr;
+  return control == nullptr
+             ? 0
+             : (control->skipped_ms + (is_monotonic ? 0 : control->wall_offset_ms.load())) * kNsPerMs;
+}
+// Waits on the monotonic clock are left alone unless the test skips time.
+bool is_shifted(clockid_t clock) { return is_wall_clock(clock) || offset_ns(clock) != 0; }
 std::int64_t to_ns(const timespec& time) { return time.tv_sec * kNsPerSecond + time.tv_nsec; }
 timespec to_timespec(std::int64_t ns) { return {.tv_sec = ns / kNsPerSecond, .tv_nsec = ns % kNsPerSecond}; }
-std::int64_t kernel_wall_ns() {
+std::int64_t kernel_now_ns(clockid_t clock) {
   timespec now{};
-  kernel_clock_gettime(CLOCK_REALTIME, &now);
+  kernel_clock_gettime(clock, &now);
   return to_ns(now);
 }
 
@@ -101,9 +114,9 @@ struct WaitSlice {
   timespec until;
   bool is_last;
 };
-WaitSlice next_slice(const timespec& until) {
-  const std::int64_t deadline_ns = std::max<std::int64_t>(to_ns(until) - offset_ns(), 0);
-  const std::int64_t slice_end_ns = kernel_wall_ns() + kSlice_ns;
+WaitSlice next_slice(clockid_t clock, const timespec& until) {
+  const std::int64_t deadline_ns = std::max<std::int64_t>(to_ns(until) - offset_ns(clock), 0);
+  const std::int64_t slice_end_ns = kernel_now_ns(clock) + kSlice_ns;
   return {.until = to_timespec(std::min(deadline_ns, slice_end_ns)), .is_last = deadline_ns <= slice_end_ns};
 }
 
@@ -234,20 +247,20 @@ extern "C" {
 
 int clock_gettime(clockid_t clock, timespec* time) {
   const int code = kernel_clock_gettime(clock, time);
-  if (code == 0 && is_wall_clock(clock)) {
-    *time = to_timespec(to_ns(*time) + offset_ns());
+  if (code == 0) {
+    *time = to_timespec(to_ns(*time) + offset_ns(clock));
   }
   return code;
 }
 
 int gettimeofday(timeval* time, void* /*zone*/) {
-  const timespec now = to_timespec(kernel_wall_ns() + offset_ns());
+  const timespec now = to_timespec(kernel_now_ns(CLOCK_REALTIME) + offset_ns(CLOCK_REALTIME));
   *time = {.tv_sec = now.tv_sec, .tv_usec = now.tv_nsec / 1000};
   return 0;
 }
 
 std::time_t time(std::time_t* time) {
-  const std::time_t seconds = (kernel_wall_ns() + offset_ns()) / kNsPerSecond;
+  const std::time_t seconds = (kernel_now_ns(CLOCK_REALTIME) + offset_ns(CLOCK_REALTIME)) / kNsPerSecond;
   if (time != nullptr) {
     *time = seconds;
   }
@@ -258,10 +271,10 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
                            const timespec* until) {
   static auto* const real = next_symbol<int(pthread_cond_t*, pthread_mutex_t*, clockid_t, const timespec*)>(
       "pthread_cond_clockwait");
-  if (clock != CLOCK_REALTIME) {
+  if (!is_shifted(clock)) {
     return real(condition, mutex, clock, until);
   }
-  const WaitSlice slice = next_slice(*until);
+  const WaitSlice slice = next_slice(clock, *until);
   const int code = real(condition, mutex, clock, &slice.until);
   return code == ETIMEDOUT && !slice.is_last ? 0 : code;
 }
@@ -284,12 +297,13 @@ long syscall(long number, ...) {
   va_end(arguments);
   const auto* const until =
       reinterpret_cast<const timespec*>(words[3]);  // NOLINT(performance-no-int-to-ptr): as the kernel does
-  const bool waits_on_wall =
-      number == SYS_futex && until != nullptr && (words[1] & FUTEX_CLOCK_REALTIME) != 0;
-  if (!waits_on_wall) {
+  const bool has_deadline =
+      number == SYS_futex && until != nullptr && (words[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET;
+  const clockid_t clock = (words[1] & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+  if (!has_deadline || !is_shifted(clock)) {
     return real(number, words[0], words[1], words[2], words[3], words[4], words[5]);
   }
-  const WaitSlice slice = next_slice(*until);
+  const WaitSlice slice = next_slice(clock, *until);
   const long code = real(number, words[0], words[1], words[2], &slice.until, words[4], words[5]);
   if (code == -1 && errno == ETIMEDOUT && !slice.is_last) {
     errno = EINTR;

@@ -22,6 +22,9 @@ struct FaultControl {
   std::atomic<std::int64_t> wall_offset_ms;  // Added to the node's wall clock.
   std::atomic<LogSync> log_sync;
   std::atomic<std::uint32_t> is_stalled;  // Nonzero if a sync has blocked since `log_sync` was last set.
+  // Added to the wall clock and the monotonic clocks, as if this much time had passed. It must never
+  // decrease. tests/support/purging.py depends on this field's offset.
+  std::atomic<std::int64_t> skipped_ms;
 };
 
 static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<LogSync>::is_always_lock_free);
