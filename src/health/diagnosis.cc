@@ -258,6 +258,15 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
     add_ok_if_none(check.subject, check.ok_text);
   }
   findings.push_back(check_versions(nodes));
+  for (const NodeObservation& node : nodes) {
+    if (node.report && !node.report->set_aside_copies.empty()) {
+      findings.push_back(
+          {kCopiesSubject, Health::warning,
+           fmt::format("node {} keeps copies that were set aside and may hold erased content: {}", node.id,
+                       fmt::join(node.report->set_aside_copies, ", ")),
+           "delete them from that node's data folder when you no longer need them"});
+    }
+  }
   return findings;
 }
 

@@ -10,6 +10,9 @@
 
 namespace parley::health {
 
+// The subject of the findings that list copies of old data. A node without such copies has no finding.
+inline constexpr const char* kCopiesSubject = "copies";
+
 // The words by which findings refer to the place where the observations were made. The defaults suit a
 // command that runs on a node's machine.
 struct Observer {

@@ -35,6 +35,8 @@ struct NodeReport {
   std::string certificate_problem;
   bool uses_acme = false;
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
+  // Copies of old data that the node never purges, as paths relative to its data folder.
+  std::vector<std::string> set_aside_copies{};
 };
 
 // What is known about one member of the cluster.

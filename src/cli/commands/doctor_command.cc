@@ -99,7 +99,7 @@ Finding to_finding(const v1::Finding& finding) {
 }
 
 // Returns the local node's findings about its background tasks, such as ordering certificates and making
-// backups. A node of an older release runs no such tasks, and so has no findings.
+// backups, and about the copies that any node has set aside. A node of an older release has no such findings.
 std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
   const auto response =
       node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), {.timeout = context.timeout(), .stop = {}});
@@ -113,7 +113,7 @@ std::vector<Finding> fetch_task_findings(const CliContext& context, client::Admi
     return findings;
   }
   for (const v1::Finding& finding : response->findings()) {
-    if (health::is_task_subject(finding.subject())) {
+    if (health::is_task_subject(finding.subject()) || finding.subject() == health::kCopiesSubject) {
       findings.push_back(to_finding(finding));
     }
   }

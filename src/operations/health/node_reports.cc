@@ -9,6 +9,7 @@
 #include "base/net/web_address.h"
 #include "health/node_probe.h"
 #include "node/api/readiness.h"
+#include "operations/health/set_aside_copies.h"
 #include "parley/internal/v1/health.pb.h"
 #include "tls/keyring.h"
 
@@ -73,7 +74,8 @@ std::optional<health::NodeReport> decode_report(const std::string& bytes, double
       .uncovered_host_name = in.uncovered_host_name(),
       .certificate_problem = in.certificate_problem(),
       .uses_acme = in.uses_acme(),
-      .accepts_plaintext = in.accepts_plaintext()};
+      .accepts_plaintext = in.accepts_plaintext(),
+      .set_aside_copies = {in.set_aside_copies().begin(), in.set_aside_copies().end()}};
 }
 
 std::string own_web_app_host(const node::NodeStatus& status) {
@@ -110,6 +112,9 @@ std::string NodeReports::encode_own_report() const {
     if (problem == tls::ProblemKind::wrong_name) {
       report.set_uncovered_host_name(own_web_app_host(status));
     }
+  }
+  for (const std::string& copy : list_set_aside_copies(local_.data_folder)) {
+    report.add_set_aside_copies(copy);
   }
   report.set_uses_acme(local_.uses_acme);
   report.set_accepts_plaintext(local_.accepts_plaintext);
