@@ -17,8 +17,10 @@
 #include "chat/integrity/state_hasher.h"
 #include "chat/sqlite/background_checkpoint.h"
 #include "chat/sqlite/checksum_vfs.h"
+#include "chat/sqlite/page_checksums.h"
 #include "chat/sqlite/sqlite.h"
 #include "chat/sqlite/state_copy.h"
+#include "chat/sqlite/unallocated_space.h"
 #include "chat/tables/schema.h"
 #include "chat/tables/store.h"
 
@@ -187,6 +189,11 @@ struct StateMachine::State {
     if (!options.disk) {
       return;
     }
+    if (page_size_bytes == PageChecksums::kPageBytes && db->execAndGet("PRAGMA auto_vacuum").getInt() == 0 &&
+        std::cmp_less(db->execAndGet("PRAGMA page_count").getInt64(), kMaxClearablePages)) {
+      options.disk->begin_clearing(file());
+      next_page_to_clear = 0;
+    }
     options.disk->begin_checking(file(),
                                  store.state_row_table.load_hash().position == store.state_row.applied);
     // Drops the cached pages, which were read without verification.
@@ -329,7 +336,8 @@ struct StateMachine::State {
   int frames_at_background_start = 0;  // The frames left to copy when the last background checkpoint began.
   std::uint64_t wal_generation = 0;    // Increases each time that SQLite restarts its WAL.
   std::uint64_t page_size_bytes = 0;
-  std::optional<StateCopy> copy;  // Reads from `db`, so it must be destroyed before `db`.
+  std::optional<std::size_t> next_page_to_clear;  // Empty if clear_some_pages() has nothing left to do.
+  std::optional<StateCopy> copy;                  // Reads from `db`, so it must be destroyed before `db`.
   struct BackgroundCheckpoint {
     // The first `frames` frames of SQLite's WAL hold the effects of all entries up to this position.
     Position position;
@@ -465,6 +473,48 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
       return false;
     }
     return state.checkpoint(SQLITE_CHECKPOINT_RESTART, kShortReaderWait_ms);
+  });
+}
+
+StateResult<bool> StateMachine::clear_some_pages(std::uint32_t max_pages) {
+  return state_->run_or_roll_back([&] {
+    std::optional<std::size_t>& next = state_->next_page_to_clear;
+    if (next && !state_->background_checkpoint) {
+      const auto has_more = ChecksumVfs::clear_stored_pages(*state_->db->getHandle(), *next, max_pages);
+      if (!has_more) {
+        // A failed sync may also have lost pages of an unfinished checkpoint, so the file must be reopened.
+        state_->fatal_error = {
+            .what = std::string("cannot purge the state: ") + sqlite3_errstr(has_more.error()),
+            .is_disk_full = has_more.error() == SQLITE_FULL};
+        throw StateException{*state_->fatal_error};
+      }
+      next = *has_more ? std::optional(*next + max_pages) : std::nullopt;
+    }
+    return !next;
+  });
+}
+
+StateResult<bool> StateMachine::purge_wal() {
+  return state_->run_or_roll_back([&] {
+    State& state = *state_;
+    if (state.in_transaction) {
+      return false;
+    }
+    if (state.background_checkpoint) {
+      state.finish_background_checkpoint();
+    }
+    const std::uint64_t generation = state.wal_generation;
+    state.checkpoint(SQLITE_CHECKPOINT_TRUNCATE, kShortReaderWait_ms);
+    if (state.wal_generation == generation) {
+      return false;
+    }
+    // Drop the cached pages. They are not cleared, so changing one would write deleted rows to the WAL again.
+    sqlite3_db_release_memory(state.db->getHandle());
+    // Start a new WAL with a write that changes nothing. The stored page checksums are tied to the WAL's
+    // header, so a restart with an empty WAL would discard them.
+    const std::string version = state.db->execAndGet("PRAGMA user_version").getString();
+    state.db->exec("PRAGMA user_version = " + version);
+    return true;
   });
 }
 

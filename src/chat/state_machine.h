@@ -86,6 +86,17 @@ class StateMachine {
   // checkpoint_if_due(), while little is left to checkpoint, so that SQLite's WAL can restart.
   [[nodiscard]] bool is_background_checkpoint_done() const;
 
+  // These two methods remove the remaining bytes of deleted rows from the state's files (docs/purging.md).
+  // Call the first until it returns true, and then the second until it returns true.
+  //
+  // Clears the unallocated space in at most `max_pages` further pages of the state file. One pass after
+  // open() is enough, because checkpoints write only cleared pages. Requires StateOptions::disk to have an
+  // effect.
+  [[nodiscard]] StateResult<bool> clear_some_pages(std::uint32_t max_pages);
+  // Checkpoints SQLite's WAL and discards its contents. Returns false if a reader or an uncommitted entry
+  // prevents that for now.
+  [[nodiscard]] StateResult<bool> purge_wal();
+
   // Begins to copy the state to a new file. The copy proceeds in steps, while entries continue to be applied.
   // Only one copy can be in progress, and an error in the copy does not affect the state. An incomplete file
   // is removed by cancel_copy() or by the destructor. The complete file is a valid state with mode 0600, but

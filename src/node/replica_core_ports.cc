@@ -16,6 +16,8 @@ bool ReplicaCorePorts::store(raft::StorageBatch& batch) { return parts_.disk.sto
 
 bool ReplicaCorePorts::compact(const raft::CompactionPoint& point) { return parts_.disk.compact(point); }
 
+bool ReplicaCorePorts::start_new_segment() { return parts_.disk.start_new_segment(); }
+
 raft::Index ReplicaCorePorts::compaction_limit_keeping(std::uint64_t size_bytes) {
   return parts_.folder.log.last_before_newest(size_bytes);
 }

@@ -57,6 +57,7 @@ class ReplicaCorePorts final : public CorePorts {
   void flush() override;
   [[nodiscard]] bool store(raft::StorageBatch& batch) override;
   [[nodiscard]] bool compact(const raft::CompactionPoint& point) override;
+  [[nodiscard]] bool start_new_segment() override;
   [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t size_bytes) override;
   [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override;
   [[nodiscard]] bool copy_state(std::uint64_t id, const std::string& file) override;

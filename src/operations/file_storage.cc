@@ -83,6 +83,7 @@ void FileStorage::start() {
   threads_.push_back(std::make_unique<TaskThread>("store-monitor", monitor_));
   if (configured_) {
     threads_.push_back(std::make_unique<TaskThread>("file-mover", configured_->mover));
+    threads_.push_back(std::make_unique<TaskThread>("cache-purge", configured_->cache));
   }
 }
 

@@ -118,6 +118,7 @@ struct Log::State {
   std::optional<raft::HardState> hard_state;
   std::optional<Compaction> compaction;
   bool is_seal = false;
+  bool needs_new_segment = false;  // The batch must be the first of its segment.
 
   // The peers' durable positions, which will be stored with the next batch of entries or the next seal.
   std::optional<std::vector<PeerPosition>> pending_peer_positions;
@@ -148,6 +149,7 @@ void Log::State::begin_batch() {
   hard_state.reset();
   compaction.reset();
   is_seal = false;
+  needs_new_segment = false;
 }
 
 void Log::State::add_hard_state(const raft::HardState& next) {
@@ -228,7 +230,7 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
   // the next segment, and also if the current segment is still empty because the write of its first batch
   // failed for lack of space.
   const bool is_segment_empty = end_bytes == kSegmentHeaderBytes;
-  if (is_segment_empty || !batch_fits(kind)) {
+  if (is_segment_empty || needs_new_segment || !batch_fits(kind)) {
     const std::size_t size_before = batch.size_bytes();
     batch.prepend_segment_start(index.segment_start());
     const std::size_t shift = batch.size_bytes() - size_before;
@@ -237,7 +239,7 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
       entry.end_bytes += shift;
     }
   }
-  if (!batch_fits(kind)) {
+  if (!batch_fits(kind) || (needs_new_segment && !is_segment_empty)) {
     if (auto next = is_segment_empty ? switch_to_segment(current.header.number) : move_to_next_segment();
         !next)
       return next;
@@ -441,6 +443,15 @@ DiskResult<void> Log::compact(const raft::CompactionPoint& point) {
   state_->begin_batch();
   state_->add_compaction(point);
   return state_->store_batch(BatchKind::compaction);
+}
+
+DiskResult<void> Log::start_new_segment() {
+  state_->begin_batch();
+  state_->needs_new_segment = true;
+  state_->is_seal = true;
+  // Repeat the compaction record, because the segment that holds the newest such record is never deleted.
+  if (const auto& point = state_->index.compaction(); !point.index.is_none()) state_->add_compaction(point);
+  return state_->store_batch(BatchKind::votes);
 }
 
 DiskResult<bool> Log::delete_compacted_segment() {

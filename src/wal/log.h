@@ -104,6 +104,9 @@ class Log {
   // remain. Otherwise all entries are dropped and the log ends at the point. Call delete_compacted_segment()
   // afterwards to free the space.
   [[nodiscard]] DiskResult<void> compact(const raft::CompactionPoint& point);
+  // Continues the log in the next segment although the current one is not full, so that a later compaction
+  // can delete the current one. Call delete_compacted_segment() afterwards.
+  [[nodiscard]] DiskResult<void> start_new_segment();
   // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
   // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if
   // there is nothing to delete, or if a transient error prevents the deletion for now.

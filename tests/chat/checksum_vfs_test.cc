@@ -51,11 +51,12 @@ class ChecksumVfsTest : public ::testing::Test {
         "INSERT INTO filler SELECT randomblob(3000) FROM n");
     database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   }
-  // Flips one bit in every page of the database except the first, which holds the file header.
+  // Flips one bit in every page of the database except the first, which holds the file header. The bit is in
+  // the page's count of fragmented bytes, because a change to the unallocated space is not damage.
   void flip_bits() const {
     std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
     const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
-    for (std::streamoff at = 2 * kPageBytes - 1; at < size; at += kPageBytes) {
+    for (std::streamoff at = kPageBytes + 7; at < size; at += kPageBytes) {
       file.seekg(at);
       const char flipped = static_cast<char>(file.get() ^ 1);
       file.seekp(at);
@@ -87,6 +88,7 @@ TEST_F(ChecksumVfsTest, DetectsFlippedBitAfterRestart) {
   flip_bits();
   open();
   EXPECT_FALSE(can_read_all());
+  EXPECT_TRUE(machine_->is_damaged());
 }
 
 TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
@@ -117,7 +119,8 @@ TEST_F(ChecksumVfsTest, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   EXPECT_TRUE(can_read_all());
   flip_bits();
-  EXPECT_FALSE(can_read_all()) << "checksums are verified again from then on";
+  EXPECT_FALSE(can_read_all());
+  EXPECT_TRUE(machine_->is_damaged()) << "checksums are verified again from then on";
 }
 
 TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {

@@ -168,6 +168,24 @@ class SearchIndexTest : public ::testing::Test {
   std::size_t page_count_ = 0;
 };
 
+TEST_F(SearchIndexTest, RecheckErasesMessagesThatWereDeletedWithoutAnEvent) {
+  const MessageId deleted = post("xylophone");
+  const MessageId kept = post("zebra");
+  post_many(1'100);
+  index_->begin_recheck();
+  update_index();
+  EXPECT_FALSE(index_->needs_purge());
+  ASSERT_TRUE(index_file_bytes().contains("ylophone"));
+  SQLite::Database(harness_.path(), SQLite::OPEN_READWRITE)
+      .exec("DELETE FROM message WHERE id = " + std::to_string(deleted.value()));
+  harness_.crash_and_reopen();
+  index_->begin_recheck();
+  update_index();
+  purge();
+  EXPECT_FALSE(index_file_bytes().contains("ylophone"));
+  EXPECT_THAT(find("zebra"), ElementsAre(kept));
+}
+
 TEST_F(SearchIndexTest, MatchesWordsAsSpeakersOfEachLanguageExpect) {
   struct Example {
     const char* text;

@@ -33,6 +33,13 @@ endfunction()
 register_watch_failover_test(watchers_resume_elsewhere process)
 register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 
+add_custom_target(purge_suite)
+add_dependencies(purge_suite parley parleyd parley_fault_preload)
+parley_register_test(purge_suite
+  COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
+    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/erasure/purge_suite.py
+  LABELS process TIMEOUT 400)
+
 parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
 add_dependencies(tls_suite parley_exit_preload)
 

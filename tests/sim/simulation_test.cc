@@ -81,6 +81,18 @@ TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
       << fmt::format("never happened: {}", fmt::join(kinds, ", "));
 }
 
+TEST(Simulation, KeepsPromisesAndEmptiesTheLogsWhilePurgingOften) {
+  std::uint64_t seed = 0;
+  for (const std::uint32_t nodes : {1U, 3U, 3U, 3U, 3U, 5U}) {
+    do {
+      ++seed;
+    } while (!purges_often(seed));
+    const RunResult result = run_seed({.seed = seed, .nodes = nodes});
+    EXPECT_EQ(result.violation, std::nullopt) << "--nodes " << nodes << " --seed " << seed;
+    EXPECT_TRUE(result.faults.contains("purge_round"));
+  }
+}
+
 TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
   for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
     const SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};

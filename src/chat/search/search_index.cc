@@ -331,6 +331,23 @@ class SearchIndex::IndexFile {
     transaction.commit();
   }
 
+  // Compares one batch of indexed messages with the state: the newest with an id under `below`. Returns the
+  // bound for the next batch, or none after the last one.
+  MessageId recheck(Store& store, MessageId below) {
+    const std::vector<MessageId> ids = shards_.newest_ids(below, kRowsPerClear);
+    SQLite::Transaction transaction(*db_);
+    for (const MessageId id : ids) {
+      erase_if_unreadable(store, id);
+      if (has_lost_content(store, id)) {
+        update(store, id);
+      }
+    }
+    shards_.save();
+    transaction.commit();
+    return ids.size() < kRowsPerClear ? MessageId() : ids.back();
+  }
+  [[nodiscard]] bool is_at(Position position) const { return progress_.events == position; }
+
   [[nodiscard]] bool needs_purge() const { return shards_.next_dirty({}).has_value(); }
 
   bool purge_step() {
@@ -443,6 +460,18 @@ class SearchIndex::IndexFile {
     }
   }
 
+  // Whether the message was retracted, or one of its files was deleted, since the message was indexed.
+  bool has_lost_content(Store& store, MessageId id) {
+    const auto details = store.details.find(id);
+    if (!details) {
+      return false;
+    }
+    const auto deleted_files =
+        static_cast<std::size_t>(std::ranges::count_if(store.files.used_by(holder(id)), &File::is_deleted));
+    return details->is_retracted ||
+           (deleted_files > 0 && !shards_.has_term(id, deleted_files_tag(deleted_files)));
+  }
+
   void erase_if_unreadable(Store& store, MessageId id) {
     if (!is_indexed(id)) {
       return;
@@ -520,8 +549,20 @@ base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
 }
 
 base::Result<SearchIndex::Progress> SearchIndex::advance(Reader& reader, Scope scope) {
-  return with_file<Progress>(reader, [this, scope](Store& store) { return file_->advance(store, scope); });
+  return with_file<Progress>(reader, [this, scope](Store& store) {
+    const Progress progress = file_->advance(store, scope);
+    // After a failed commit the state can be older than the index, and its newest messages would look
+    // deleted.
+    if (progress != Progress::complete || recheck_below_.is_none() ||
+        !file_->is_at(store.state_row.applied)) {
+      return progress;
+    }
+    recheck_below_ = file_->recheck(store, recheck_below_);
+    return recheck_below_.is_none() ? Progress::complete : Progress::cleaning_up;
+  });
 }
+
+void SearchIndex::begin_recheck() { recheck_below_ = kMaxMessageId; }
 
 bool SearchIndex::needs_purge() const { return file_ && file_->needs_purge(); }
 

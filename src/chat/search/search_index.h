@@ -40,12 +40,16 @@ class SearchIndex {
   SearchIndex& operator=(const SearchIndex&) = delete;
 
   // `behind` means that messages or events remain to be indexed. `cleaning_up` means that the only work left
-  // is to remove the messages of deleted accounts, or to add missing term filters.
+  // is to remove the messages of deleted accounts, to finish a recheck, or to add missing term filters.
   enum class Progress : std::uint8_t { behind, cleaning_up, complete };
   // With `changes_only`, the index applies edits and deletions but adds no new messages.
   enum class Scope : std::uint8_t { everything, changes_only };
   // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
   [[nodiscard]] base::Result<Progress> advance(Reader& reader, Scope scope = Scope::everything);
+
+  // Makes the following calls of advance() compare every indexed message with the state. This removes the
+  // messages and file names that were deleted without an event, as a sweep deletes them.
+  void begin_recheck();
 
   // Whether the file still contains words that advance() has removed from the search results.
   [[nodiscard]] bool needs_purge() const;
@@ -78,6 +82,7 @@ class SearchIndex {
   const std::string path_;
   const std::size_t shard_bytes_;
   std::unique_ptr<IndexFile> file_;
+  MessageId recheck_below_;  // The messages with a lower id remain to be rechecked. None if there are none.
 };
 
 }  // namespace parley::chat

@@ -335,6 +335,20 @@ bool SearchShards::has_term(MessageId id, const std::string& term) {
   return shard != nullptr && shard->has_term(id, term);
 }
 
+std::vector<MessageId> SearchShards::newest_ids(MessageId below, std::size_t max_count) {
+  FtsQuery every_entry;
+  every_entry.require_any({kEveryEntryTag});
+  std::vector<MessageId> ids;
+  for (auto it = std::make_reverse_iterator(shards_.lower_bound(below));
+       it != shards_.rend() && ids.size() < max_count; ++it) {
+    it->second->for_each_match(every_entry, {}, below, [&](MessageId id) {
+      ids.push_back(id);
+      return ids.size() < max_count;
+    });
+  }
+  return ids;
+}
+
 void SearchShards::for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                                   const std::function<bool(MessageId)>& take,
                                   const std::function<bool(MessageId)>& between_shards) {

@@ -19,6 +19,7 @@
 #include "base/ensure.h"
 #include "base/little_endian.h"
 #include "chat/sqlite/page_checksums.h"
+#include "chat/sqlite/unallocated_space.h"
 #include "chat/sqlite/vfs_file.h"
 #include "chat/sqlite/wal_write_buffer.h"
 
@@ -67,6 +68,7 @@ struct DatabaseChecksums {
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_committing = false;
   std::atomic<bool> is_checked = false;
+  std::atomic<bool> clears_pages = false;
   std::atomic<bool> is_damaged = false;
   // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
   std::atomic<void volatile*> wal_index = nullptr;
@@ -82,6 +84,27 @@ std::optional<std::size_t> frame_at(std::size_t at, std::size_t size) {
   const std::size_t begin = kWalHeaderBytes + kFrameHeaderBytes;
   const bool is_page = size == PageChecksums::kPageBytes && at >= begin && (at - begin) % kFrameBytes == 0;
   return is_page ? std::optional((at - begin) / kFrameBytes) : std::nullopt;
+}
+
+// Returns the bytes to store in place of `bytes` as this page of the database, or nullopt if they are the
+// same.
+std::optional<std::string> cleared_page(DatabaseChecksums& database, std::size_t page,
+                                        std::string_view bytes) {
+  if (page >= kMaxClearablePages) {
+    database.clears_pages = false;
+  }
+  return database.clears_pages ? with_unallocated_space_cleared(bytes) : std::nullopt;
+}
+
+// Also accepts a page that matches its checksum once it is cleared. ChecksumVfs::clear_stored_pages() relies
+// on this: a concurrent read, or a read after a crash, may see the page before or partway through its
+// rewrite.
+bool verify_page(DatabaseChecksums& database, std::size_t page, std::string_view bytes) {
+  if (database.pages.verify(page, bytes)) {
+    return true;
+  }
+  const auto cleared = cleared_page(database, page, bytes);
+  return cleared && database.pages.verify(page, *cleared);
 }
 
 }  // namespace
@@ -195,7 +218,7 @@ struct ChecksumVfs::State::Callbacks {
         database.frames.record(*whole_frame, bytes.substr(kFrameHeaderBytes));
       }
     } else if (const auto page = page_at(at, bytes.size()); page && database.is_checked) {
-      is_intact = database.pages.verify(*page, bytes);
+      is_intact = verify_page(database, *page, bytes);
       if (!is_intact && database.frames.matches_any_page(bytes)) {
         // The page equals a frame of the WAL, so it is not damaged: another process, such as the sqlite3
         // shell, has checkpointed the WAL.
@@ -237,8 +260,12 @@ struct ChecksumVfs::State::Callbacks {
 
   static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
     const OpenFile& open = open_file(file);
-    const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
+    const std::string_view given(static_cast<const char*>(from), static_cast<std::size_t>(size));
     const auto at = static_cast<std::size_t>(offset);
+    const auto page = open.kind == Kind::wal ? frame_at(at, given.size()) : page_at(at, given.size());
+    const auto cleared =
+        page && open.kind == Kind::database ? cleared_page(*open.database, *page, given) : std::nullopt;
+    const std::string_view bytes = cleared ? *cleared : given;
     int code = write_or_buffer(file, at, bytes);
     if (open.kind == Kind::other) {
       return code;
@@ -247,7 +274,6 @@ struct ChecksumVfs::State::Callbacks {
       code = sync_if_due(file, size);
     }
     PageChecksums& checksums = open.kind == Kind::wal ? open.database->frames : open.database->pages;
-    const auto page = open.kind == Kind::wal ? frame_at(at, bytes.size()) : page_at(at, bytes.size());
     if (page && code == SQLITE_OK) {
       checksums.record(*page, bytes);
       if (open.kind == Kind::wal) {
@@ -266,6 +292,26 @@ struct ChecksumVfs::State::Callbacks {
       checksums.invalidate(at / PageChecksums::kPageBytes, bytes.size() / PageChecksums::kPageBytes + 2);
     }
     return code;
+  }
+
+  // Overwrites pages of the database with their cleared versions. This needs no transaction, because any
+  // mixture of the two versions holds the same rows. The new checksums are saved first (see verify_page()).
+  static int write_cleared_pages(sqlite3_file* file, const std::map<std::size_t, std::string>& pages) {
+    const OpenFile& open = open_file(file);
+    for (const auto& [page, bytes] : pages) {
+      open.database->pages.record(page, bytes);
+    }
+    if (const int code = open.state->try_to_save(open.path, *open.database); code != SQLITE_OK) {
+      open.database->pages.mark_all_dirty();
+      return code;
+    }
+    for (const auto& [page, bytes] : pages) {
+      if (const int code = write_or_buffer(file, page * PageChecksums::kPageBytes, bytes);
+          code != SQLITE_OK) {
+        return code;
+      }
+    }
+    return real(file)->pMethods->xSync(real(file), SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
   }
 
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
@@ -454,6 +500,45 @@ void ChecksumVfs::begin_checking(const std::string& path, bool are_checksums_cur
     }
     database->is_checked = true;
   }
+}
+
+void ChecksumVfs::begin_clearing(const std::string& path) {
+  if (const auto database = state_->find(path)) {
+    database->clears_pages = true;
+  }
+}
+
+std::expected<bool, int> ChecksumVfs::clear_stored_pages(sqlite3& writer, std::size_t first,
+                                                         std::size_t count) {
+  // Use the connection's own file, because closing a second descriptor would release SQLite's POSIX locks.
+  sqlite3_file* file = nullptr;
+  sqlite3_file_control(&writer, "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&file));
+  base::ensure(file != nullptr && file->pMethods->xRead == State::Callbacks::read,
+               "the connection must use a ChecksumVfs");
+  sqlite3_file* const real = State::Callbacks::real(file);
+  DatabaseChecksums& database = *State::Callbacks::open_file(file).database;
+  std::map<std::size_t, std::string> changed;
+  std::string bytes(PageChecksums::kPageBytes, '\0');
+  bool has_more = database.clears_pages;
+  for (std::size_t page = first; has_more && page < first + count; ++page) {
+    const std::size_t at = page * bytes.size();
+    const int code = real->pMethods->xRead(real, bytes.data(), static_cast<int>(bytes.size()),
+                                           static_cast<sqlite3_int64>(at));
+    if (code == SQLITE_IOERR_SHORT_READ) {
+      has_more = false;
+    } else if (code != SQLITE_OK) {
+      return std::unexpected(code);
+    } else if (auto cleared = cleared_page(database, page, bytes);
+               cleared && verify_page(database, page, bytes)) {
+      // The page was verified first, because a new checksum would hide any damage.
+      changed.emplace(page, *std::move(cleared));
+    }
+  }
+  if (const int code = changed.empty() ? SQLITE_OK : State::Callbacks::write_cleared_pages(file, changed);
+      code != SQLITE_OK) {
+    return std::unexpected(code);
+  }
+  return has_more;
 }
 
 // Zeroes the header of the WAL index. To SQLite this looks as if a writer had crashed, so the next reader or

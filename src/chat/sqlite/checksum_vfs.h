@@ -7,11 +7,18 @@
 // WAL. If the file is missing or belongs to a different WAL, each page's checksum is recorded when the page
 // is first read.
 //
+// The VFS also clears the unallocated space of each page that a checkpoint writes to the database, because
+// that space can hold copies of deleted rows (chat/sqlite/unallocated_space.h).
+//
 // Thread-safe. The object must outlive every connection that uses it.
 #pragma once
 
+#include <cstddef>
+#include <expected>
 #include <memory>
 #include <string>
+
+struct sqlite3;
 
 namespace parley::chat {
 
@@ -29,6 +36,14 @@ class ChecksumVfs {
   // Starts verifying the pages of the open database at `path`. Pass false for `are_checksums_current` if a
   // release without checksums may have written to the file. The stored checksums are then discarded.
   void begin_checking(const std::string& path, bool are_checksums_current);
+  // Starts clearing the pages that checkpoints write to the open database at `path`. The database must meet
+  // the requirements of with_unallocated_space_cleared().
+  void begin_clearing(const std::string& path);
+  // Clears up to `count` pages that are already in the database file, starting with page `first` (counted
+  // from 0). `writer` must use a ChecksumVfs, and no checkpoint may run during the call. Returns whether
+  // further pages follow, or a SQLite error code.
+  [[nodiscard]] static std::expected<bool, int> clear_stored_pages(sqlite3& writer, std::size_t first,
+                                                                   std::size_t count);
   // Makes SQLite reread its WAL, so that the next checkpoint copies all frames to the database again. After a
   // failed sync, frames that SQLite counts as checkpointed may be missing from the disk. The database at
   // `path` must be open, and no connection may be writing to it.

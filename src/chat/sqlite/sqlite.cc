@@ -112,6 +112,7 @@ std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) 
                                                kNoMutex | SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE,
                                                kBusyTimeout_ms, effective_vfs_name(options));
   configure(*db);
+  db->exec("PRAGMA secure_delete = ON");  // Overwrites deleted rows. This is also Debian's default.
   const std::string mode = db->execAndGet("PRAGMA journal_mode = WAL").getString();
   if (mode != "wal") {
     throw StateException{

@@ -25,6 +25,10 @@ constexpr std::chrono::seconds kStateFileCheckInterval{1};
 constexpr int kRowsPerHashStep = 500;
 constexpr std::chrono::milliseconds kHashStepInterval{2};
 constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
+// A purge round reads the state file at about 10 MB/s.
+constexpr std::uint32_t kPagesPerPurgeStep = 128;
+constexpr std::chrono::milliseconds kPurgeStepInterval{50};
+constexpr std::chrono::seconds kWalPurgeRetryDelay{1};
 
 chat::StateError diverged_state_error() {
   return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
@@ -287,6 +291,9 @@ SteadyTime Applier::next_wakeup(SteadyTime now) const {
   if (state_ && state_->needs_rehash()) {
     next = std::min(next, next_hash_step_);
   }
+  if (state_ && next_purge_step_) {
+    next = std::min(next, *next_purge_step_);
+  }
   return next;
 }
 
@@ -307,6 +314,7 @@ void Applier::run_pending_work(SteadyTime now) {
     check_file();
   }
   continue_hashing();
+  continue_purge();
   const auto is_expired = [now](const PendingRead& read) { return read.deadline <= now; };
   for (ReadyReads& group : waiting_reads_) {
     for (PendingRead& read : group.reads) {
@@ -454,6 +462,37 @@ void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   received_ = std::max(received_, change.position);
   file_.switch_to(change.file);
   try_reopen(now);
+}
+
+// Takes the next step of a purge round, if one is due. The round ends with a checkpoint, which also lets an
+// idle node compact its log.
+void Applier::continue_purge() {
+  if (!state_ || is_replaying_) {
+    return;
+  }
+  if (purge_timer_.take_due_round(now_)) {
+    next_purge_step_ = now_;
+  }
+  if (!next_purge_step_ || now_ < *next_purge_step_) {
+    return;
+  }
+  next_purge_step_ = now_ + kPurgeStepInterval;
+  auto is_done = state_->clear_some_pages(kPagesPerPurgeStep);
+  if (is_done.value_or(false)) {
+    next_purge_step_ = now_ + kWalPurgeRetryDelay;
+    if (!commit()) {
+      return;
+    }
+    is_done = state_->purge_wal();
+  }
+  if (!is_done) {
+    // Wait for the next round, so that an unreadable page does not make the state fail again and again.
+    next_purge_step_.reset();
+    fail_state(is_done.error());
+  } else if (*is_done) {
+    next_purge_step_.reset();
+    publish_progress();
+  }
 }
 
 // ---- Hashing the rows, for comparison with other nodes ----

@@ -30,6 +30,7 @@
 #include "node/requests/pending_requests.h"
 #include "node/requests/stale_read_age.h"
 #include "node/storage/snapshot_job.h"
+#include "node/util/purge_timer.h"
 #include "node/util/write_activity.h"
 
 namespace parley::node {
@@ -41,6 +42,7 @@ struct ApplyLimits {
   std::chrono::milliseconds max_transaction_age{1000};
   std::uint64_t max_transaction_entries = 16'384;      // The most entries in one transaction.
   std::chrono::milliseconds first_reopen_delay{1000};  // The first delay before reopening a failed state.
+  std::chrono::milliseconds purge_interval = kPurgeInterval;
 };
 
 // Values that the Applier publishes for other threads. Thread-safe.
@@ -198,6 +200,7 @@ class Applier {
     CopyPace pace;
   };
   void continue_hashing();
+  void continue_purge();
   void continue_copy();
   void finish_copy(base::Position position);
   // If the copy failed for lack of free space, `needed_bytes` is the size of the whole copy.
@@ -231,6 +234,8 @@ class Applier {
   bool is_damaged_ = false;     // The current file has a corrupt page.
   std::optional<SteadyTime> reopen_at_;
   std::chrono::milliseconds reopen_delay_;  // Doubles with each consecutive failure.
+  PurgeTimer purge_timer_{limits_.purge_interval, now_};
+  std::optional<SteadyTime> next_purge_step_;  // Empty between purge rounds.
 };
 
 }  // namespace parley::node

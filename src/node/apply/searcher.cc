@@ -4,6 +4,7 @@
 
 #include "chat/model/errors.h"
 #include "node/storage/snapshot_files.h"
+#include "node/util/purge_timer.h"
 #include "node/util/thread_name.h"
 
 namespace parley::node {
@@ -51,6 +52,7 @@ void Searcher::run(const std::stop_token& stop) {
   set_thread_name("search");
   using Clock = std::chrono::steady_clock;
   auto next_poll = Clock::now() + kIndexPollInterval;
+  PurgeTimer recheck_timer(kPurgeInterval, Clock::now());
   std::uint64_t applied_at_last_poll = 0;
   bool has_work = false;
   bool is_busy = false;
@@ -68,6 +70,10 @@ void Searcher::run(const std::stop_token& stop) {
       next_poll = Clock::now() + kIndexPollInterval;
       const std::uint64_t applied = progress_.applied;
       is_busy = applied > std::exchange(applied_at_last_poll, applied) + kBusyEntries;
+      if (recheck_timer.take_due_round(Clock::now())) {
+        index_.begin_recheck();
+        complete_at_ = 0;
+      }
       has_work = progress_.committed != complete_at_ || !index_.has_file();
       if (!has_work) {
         // Close the connection to the state while the index is idle. If the state file is replaced, an open

@@ -57,7 +57,7 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
       heartbeat_reports_(log_, health_, clock_, disk_quota_, membership_manager_, ports),
       snapshot_installer_(log_, ports, progress, options_.state_file),
       snapshot_manager_(log_, ports, progress, snapshot_installer_, options_.retention,
-                        options_.first_forward_id),
+                        options_.first_forward_id, now),
       apply_batcher_(ports, snapshot_installer_),
       comparison_(
           log_, format_negotiation_, peer_sender(ports),

@@ -43,10 +43,10 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
   const raft::Index by_count(last > retention_.keep_entries ? last - retention_.keep_entries : 0);
   const raft::Index worthwhile(
       compacted.value() + std::max<std::uint64_t>(1, retention_.keep_entries / kCompactionsPerRetention));
-  if (by_size <= compacted && by_count < worthwhile) {
+  if (by_size <= compacted && by_count < worthwhile && expired_ <= compacted) {
     return std::nullopt;
   }
-  raft::Index target = std::min(std::max(by_size, by_count), lowest_match_index(core));
+  raft::Index target = std::min(std::max({by_size, by_count, expired_}), lowest_match_index(core));
   target = std::min(target, core.needed_after_snapshot().value_or(target));
   std::uint64_t max_bytes = retention_.max_bytes;
   if (snapshot) {
@@ -56,7 +56,7 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
     target = std::min(target, snapshot->after);
     max_bytes += snapshot->size_bytes;
   }
-  target = std::min(std::max(target, limit_keeping(max_bytes)), synced);
+  target = std::min(std::max({target, limit_keeping(max_bytes), overdue_}), synced);
   return target > compacted ? std::optional(target) : std::nullopt;
 }
 

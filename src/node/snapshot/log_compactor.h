@@ -5,12 +5,14 @@
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
 
 #include "node/api/disk_space_level.h"
 #include "node/snapshot/snapshot_sender.h"
+#include "node/util/purge_timer.h"
 #include "raft/core.h"
 
 namespace parley::node {
@@ -21,6 +23,8 @@ struct LogRetention {
   std::uint64_t keep_entries = 1'000'000;
   // The log may grow to this size while a reachable member lags or is receiving a snapshot.
   std::uint64_t max_bytes = 384ULL * 1024 * 1024;
+  // However small the log is, an entry expires in the second purge round after it was written.
+  std::chrono::milliseconds purge_interval = kPurgeInterval;
 };
 
 // Describes the entry at `index` as a compaction point without a state file. Returns nullopt if the log does
@@ -38,6 +42,11 @@ class LogCompactor {
   // Sets the free space level of this node's disks. The log keeps less when space is low.
   void set_space_level(SpaceLevel level);
 
+  // Makes the entries up to `index` due for compaction, unless a reachable member still needs them.
+  void expire_up_to(raft::Index index) { expired_ = index; }
+  // Stops keeping the entries that have expired so far for members that need them.
+  void end_grace_period() { overdue_ = expired_; }
+
   // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.
   // `synced` is the last position that is synced to the state file. `snapshot` is set while this node sends a
   // snapshot. The entries after that snapshot should be kept, because its receiver needs them next.
@@ -48,6 +57,8 @@ class LogCompactor {
  private:
   const LogRetention configured_;
   LogRetention retention_;
+  raft::Index expired_;
+  raft::Index overdue_;
 };
 
 }  // namespace parley::node

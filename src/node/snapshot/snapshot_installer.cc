@@ -43,9 +43,18 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
 }
 
 void SnapshotInstaller::delete_file(const std::string& file) {
-  // If the job queue is full, the file stays until the next start deletes it.
+  // If the job queue is full, the file stays until the next purge round or start.
   SnapshotJob job = DeleteStateFile{file};
-  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+  if (!ports_.submit_snapshot_job(job)) {
+    leftover_files_.push_back(file);
+  }
+}
+
+void SnapshotInstaller::delete_leftover_files(SteadyTime now) {
+  receiver_.delete_abandoned_download(now);
+  for (const std::string& file : std::exchange(leftover_files_, {})) {
+    delete_file(file);
+  }
 }
 
 // Deletes or quarantines the replaced state file. Readers that have it open can finish, and reopen the new
@@ -57,7 +66,9 @@ void SnapshotInstaller::retire_replaced_file() {
     return;
   }
   SnapshotJob job = QuarantineStateFile{file};
-  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+  if (!ports_.submit_snapshot_job(job)) {
+    leftover_files_.push_back(file);
+  }
 }
 
 void SnapshotInstaller::begin_switch(const std::string& file, raft::Index position) {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/apply/applier.h"
 #include "node/log/raft_log.h"
@@ -45,6 +46,8 @@ class SnapshotInstaller {
     receiver_.on_piece_written(written, now);
   }
   void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
+  // Deletes an abandoned download, and repeats the deletions that did not fit into the job queue.
+  void delete_leftover_files(SteadyTime now);
   // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
   // snapshot was ahead of this node's committed entries, so that the log has been discarded and now begins
   // after the snapshot. In that case the snapshot includes all committed entries that are still waiting to be
@@ -86,6 +89,7 @@ class SnapshotInstaller {
   bool may_compact_ = false;
   // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
   bool is_requested_by_raft_ = false;
+  std::vector<std::string> leftover_files_;
 };
 
 }  // namespace parley::node

@@ -8,25 +8,52 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCompactionInterval{1000};
+// A member that is catching up can keep expired entries in the log for this fraction of the purge interval.
+constexpr int kGracePeriodDivisor = 4;
 
 }  // namespace
 
 SnapshotManager::SnapshotManager(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
-                                 SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id)
+                                 SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id,
+                                 SteadyTime now)
     : log_(log),
       ports_(ports),
       progress_(progress),
       installer_(installer),
       compactor_(retention),
-      sender_(ports, first_id) {}
+      sender_(ports, first_id),
+      purge_timer_(retention.purge_interval, now),
+      // The previous process run may have ended a segment in its last round, so all but the newest expire.
+      expires_next_(ports.compaction_limit_keeping(1)) {}
 
 void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact,
                            bool can_leader_send, SteadyTime now) {
   sender_.tick(now);
   installer_.tick(bootstrap.has_value(), may_compact, can_leader_send, now);
+  if (bootstrap && may_compact) {
+    purge(now);
+  }
   if (bootstrap && may_compact && now >= next_compaction_ && !installer_.is_installing()) {
     next_compaction_ = now + kCompactionInterval;
     compact(*bootstrap);
+  }
+}
+
+// Each purge round ends the log's current segment, and expires the segment that the previous round ended.
+void SnapshotManager::purge(SteadyTime now) {
+  if (now >= grace_period_end_) {
+    compactor_.end_grace_period();
+  }
+  if (purge_timer_.take_due_round(now)) {
+    compactor_.expire_up_to(expires_next_);
+    grace_period_end_ = now + purge_timer_.interval() / kGracePeriodDivisor;
+    needs_new_segment_ = true;
+    sender_.delete_leftover_files();
+    installer_.delete_leftover_files(now);
+  }
+  if (needs_new_segment_ && ports_.start_new_segment()) {
+    needs_new_segment_ = false;
+    expires_next_ = log_.core().last_index();
   }
 }
 

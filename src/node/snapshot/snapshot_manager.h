@@ -23,7 +23,8 @@ class SnapshotManager {
  public:
   // `first_id` is a random id for the first snapshot that this node sends.
   SnapshotManager(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
-                  SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id);
+                  SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id,
+                  SteadyTime now);
 
   // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members run a
   // release that supports compaction. `can_leader_send` is true if the leader's release can send snapshots.
@@ -39,6 +40,7 @@ class SnapshotManager {
   [[nodiscard]] bool is_sending() const { return sender_.log_hold().has_value(); }
 
  private:
+  void purge(SteadyTime now);
   void compact(const raft::BootstrapRecord& bootstrap);
 
   RaftLog& log_;
@@ -48,6 +50,11 @@ class SnapshotManager {
   LogCompactor compactor_;
   SnapshotSender sender_;
   SteadyTime next_compaction_;
+  PurgeTimer purge_timer_;
+  // The last entry of the segments that expire in the next purge round.
+  raft::Index expires_next_;
+  SteadyTime grace_period_end_;
+  bool needs_new_segment_ = false;
 };
 
 }  // namespace parley::node

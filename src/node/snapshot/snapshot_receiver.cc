@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "node/storage/snapshot_files.h"
 
 namespace parley::node {
 namespace {
@@ -16,6 +17,7 @@ constexpr std::chrono::seconds kSnapshotReceiveRetryDelay{5};
 // A download may switch to another sender after this long without progress. It is not restarted with the same
 // sender, because that sender may need a long time to create the snapshot.
 constexpr std::chrono::seconds kSnapshotStallTimeout{5};
+constexpr std::chrono::minutes kDownloadAbandonedAfter{10};
 
 }  // namespace
 
@@ -140,6 +142,18 @@ void SnapshotReceiver::on_failed(SteadyTime now) {
   }
   transfer_ = std::monostate();
   retry_at_ = now + kSnapshotReceiveRetryDelay;
+}
+
+void SnapshotReceiver::delete_abandoned_download(SteadyTime now) {
+  if (const auto* download = std::get_if<Download>(&transfer_);
+      download != nullptr && now - download->last_progress_at >= kDownloadAbandonedAfter) {
+    transfer_ = std::monostate();
+  }
+  if (std::holds_alternative<std::monostate>(transfer_)) {
+    // If the job queue is full, the next purge round deletes the file.
+    SnapshotJob job = DeleteStateFile{std::string(kIncomingSnapshotFile)};
+    [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+  }
 }
 
 void SnapshotReceiver::tick(SteadyTime now) {

@@ -30,11 +30,19 @@ std::optional<SnapshotSender::LogHold> SnapshotSender::log_hold() const {
   return std::nullopt;
 }
 
-// Queues the deletion of a snapshot's file. If the job queue is full, the file stays until the next start
-// deletes it.
+// Queues the deletion of a snapshot's file. If the job queue is full, the file stays until the next purge
+// round or start.
 void SnapshotSender::delete_file(std::uint64_t id) {
   SnapshotJob job = DeleteStateFile{file_name(id)};
-  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+  if (!ports_.submit_snapshot_job(job)) {
+    leftover_ids_.push_back(id);
+  }
+}
+
+void SnapshotSender::delete_leftover_files() {
+  for (const std::uint64_t id : std::exchange(leftover_ids_, {})) {
+    delete_file(id);
+  }
 }
 
 void SnapshotSender::drop_snapshot() {

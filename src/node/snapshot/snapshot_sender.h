@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "node/snapshot/piece_request_queue.h"
 #include "node/snapshot/snapshot_ports.h"
@@ -37,6 +38,8 @@ class SnapshotSender {
   // Sends as many requested pieces as the rate limit allows. Call it in every iteration of the core loop.
   void send_due_pieces(raft::Index commit_index, SteadyTime now);
   void tick(SteadyTime now);
+  // Repeats the deletions that did not fit into the job queue.
+  void delete_leftover_files();
 
   // Asks the LogCompactor to keep the entries after `after`, for a snapshot that exists or is being created.
   struct LogHold {
@@ -78,6 +81,7 @@ class SnapshotSender {
   SteadyTime retry_at_;  // After a failure, no snapshot is created before this time.
   // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
   std::uint64_t needed_bytes_ = 0;
+  std::vector<std::uint64_t> leftover_ids_;
 };
 
 }  // namespace parley::node

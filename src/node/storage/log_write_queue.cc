@@ -43,6 +43,14 @@ wal::DiskResult<bool> LogWriteQueue::run_next(std::optional<std::uint64_t>& stor
     }
     return done;
   }
+  if (std::holds_alternative<StartNewSegment>(jobs_.front())) {
+    jobs_.pop_front();
+    if (const auto done = log_.start_new_segment(); !done && !done.error().is_transient()) {
+      return std::unexpected(done.error());
+    }
+    has_obsolete_segments_ = true;
+    return true;
+  }
   std::vector<raft::StorageBatch> batches;
   while (!jobs_.empty()) {
     auto* batch = std::get_if<raft::StorageBatch>(&jobs_.front());

@@ -20,7 +20,12 @@
 
 namespace parley::node {
 
-using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::DurablePosition>>;
+// Calls wal::Log::start_new_segment(). Without free space this job is dropped, so that it never blocks the
+// queue.
+struct StartNewSegment {};
+
+using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::DurablePosition>,
+                            StartNewSegment>;
 
 class LogWriteQueue {
  public:

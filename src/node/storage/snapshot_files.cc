@@ -18,7 +18,6 @@
 namespace parley::node {
 namespace {
 
-constexpr std::string_view kIncomingSnapshotFile = "incoming.db";
 constexpr std::string_view kStateFilePrefix = "state-";
 constexpr std::string_view kCopyFilePrefix = "copy-";
 // An incoming snapshot is synced in steps of this size. The log is on the same disk, and its syncs wait while
@@ -204,6 +203,9 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(FinalizeSnapshot& job, const std::
 }
 
 SnapshotFiles::Outcome SnapshotFiles::run_one(DeleteStateFile& job, const std::stop_token& /*stop*/) {
+  if (job.file == kIncomingSnapshotFile) {
+    incoming_.reset();
+  }
   if (outgoing_name_ == job.file) {
     outgoing_.reset();
   }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -30,6 +31,8 @@ inline constexpr const char* kJoinMarkerFile = "joins";
 inline constexpr const char* kRestoringFolder = "restoring";
 // The name of the state file until the first snapshot replaces it.
 inline constexpr const char* kInitialStateFile = "state.db";
+// The snapshot that is being received.
+inline constexpr std::string_view kIncomingSnapshotFile = "incoming.db";
 // The name under which a diverged or damaged state is kept for inspection.
 inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 // Renames `file` and its companion files to kQuarantinedFile. No writer may have the state open. Readers that

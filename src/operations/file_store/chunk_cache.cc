@@ -18,6 +18,7 @@ namespace {
 
 // Each chunk takes at least this much of the cache file, so the in-memory index stays below 1% of its size.
 constexpr std::uint64_t kMinExtentBytes = 16UL * 1024;
+constexpr std::chrono::hours kCachePurgeInterval{8};
 
 int create_nameless_file(const std::string& folder) {
   std::string path = folder + "/file-cache-XXXXXX";
@@ -84,6 +85,20 @@ void ChunkCache::put(const blobs::Blob& blob) {
   evict_range(offset_bytes, offset_bytes + extent_bytes);
   extents_[blob.hash] = {offset_bytes, bytes.size()};
   hashes_by_offset_[offset_bytes] = blob.hash;
+}
+
+std::chrono::milliseconds ChunkCache::run_once(const std::stop_token& /*stop*/) {
+  {
+    const std::scoped_lock lock(mutex_);
+    extents_.clear();
+    hashes_by_offset_.clear();
+    next_offset_bytes_ = 0;
+    file_bytes_ = 0;
+  }
+  if (file_.fd() >= 0 && ::ftruncate(file_.fd(), 0) != 0) {
+    spdlog::warn("cannot empty the cache of the file store: {}", std::generic_category().message(errno));
+  }
+  return kCachePurgeInterval;
 }
 
 // Whether the cache file may grow. It must leave free the disk space that is reserved for the log and state.

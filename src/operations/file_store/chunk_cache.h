@@ -15,10 +15,11 @@
 
 #include "base/os/file_descriptor.h"
 #include "blobs/message.h"
+#include "operations/cluster/task.h"
 
 namespace parley::operations {
 
-class ChunkCache {
+class ChunkCache : public Task {
  public:
   // Creates the file in `folder`. If that fails, the cache stays empty.
   ChunkCache(const std::string& folder, std::uint64_t max_bytes);
@@ -29,6 +30,8 @@ class ChunkCache {
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
   void put(const blobs::Blob& blob);
   [[nodiscard]] std::uint64_t size_bytes() const { return file_bytes_; }
+  // Empties the cache at regular intervals, because it may hold chunks of deleted files (docs/purging.md).
+  [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
 
  private:
   struct Extent {

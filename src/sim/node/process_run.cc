@@ -51,8 +51,9 @@ SimulatedNode::ProcessRun::ProcessRun(SimulatedNode& owner, node::DataFolder fol
       snapshots_(*owner.disk_, owner.folder_, owner.sqlite_disk_->vfs()),
       state_file_(folder_.state_options),
       admission_(self_, context_.listed, folder_.cluster_id(), {}),
-      applier_(std::move(folder_.state), folder_.state_error, state_file_, {}, folder_.applied(), *this,
-               progress_, freshness_, context_.now()),
+      applier_(std::move(folder_.state), folder_.state_error, state_file_,
+               {.purge_interval = context_.retention.purge_interval}, folder_.applied(), *this, progress_,
+               freshness_, context_.now()),
       loop_(make_core(), folder_.bootstrap, folder_.last_timestamp,
             {.cluster_list = context_.listed,
              .join = context_.join,
@@ -319,7 +320,8 @@ void SimulatedNode::ProcessRun::finish_writing() {
 void SimulatedNode::ProcessRun::begin_disk_work_for(const std::vector<node::LogJob>& jobs) {
   owner_.begin_disk_work(DiskWork::writes_log);
   for (const node::LogJob& job : jobs) {
-    if (std::holds_alternative<raft::CompactionPoint>(job)) {
+    if (std::holds_alternative<raft::CompactionPoint>(job) ||
+        std::holds_alternative<node::StartNewSegment>(job)) {
       owner_.begin_disk_work(DiskWork::compacts_log);
     } else if (const auto* batch = std::get_if<raft::StorageBatch>(&job); batch && batch->installed) {
       owner_.begin_disk_work(DiskWork::installs_snapshot);
@@ -332,6 +334,21 @@ bool SimulatedNode::ProcessRun::compact(const raft::CompactionPoint& point) {
   queued_log_jobs_.emplace_back(point);
   write_log();
   return true;
+}
+
+bool SimulatedNode::ProcessRun::start_new_segment() {
+  context_.history.count_event("purge_round");
+  queued_log_jobs_.emplace_back(node::StartNewSegment{});
+  write_log();
+  schedule(context_.retention.purge_interval / 2, [this] { delete_obsolete_segments(); });
+  return true;
+}
+
+// finish_writing() deletes only one segment after each write, which is too few on an idle node.
+void SimulatedNode::ProcessRun::delete_obsolete_segments() {
+  if (log_jobs_.has_obsolete_segments() && succeeded(log_jobs_.delete_obsolete_segment())) {
+    schedule(kTick, [this] { delete_obsolete_segments(); });
+  }
 }
 
 bool SimulatedNode::ProcessRun::fetch(raft::FetchRequest& request) {

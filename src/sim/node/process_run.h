@@ -77,6 +77,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   void run_iteration();
   void write_log();
   void finish_writing();
+  void delete_obsolete_segments();
   void begin_disk_work_for(const std::vector<node::LogJob>& jobs);
   // Returns true if a log operation succeeded. Aborts the simulation if it failed although no injected crash
   // is in progress.
@@ -125,6 +126,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   void flush() override { context_.network.flush(self_.id); }
   [[nodiscard]] bool store(raft::StorageBatch& batch) override;
   [[nodiscard]] bool compact(const raft::CompactionPoint& point) override;
+  [[nodiscard]] bool start_new_segment() override;
   [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t size_bytes) override {
     return folder_.log.last_before_newest(size_bytes);
   }

@@ -74,6 +74,7 @@ class RandomFaultRun {
   void require_progress(const std::string& failure_message);
   void require_equal_states();
   void require_all_files();
+  void require_purged_logs();
   [[nodiscard]] bool is_any_voter_known_to_lag() const;
   [[nodiscard]] bool are_states_equal() const;
   void check_messages(const SimulatedNode& node);
@@ -130,6 +131,17 @@ raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
   return limits;
 }
 
+// Half of the seeds that purge often have the default size limits, so that only its age compacts their log.
+node::LogRetention draw_retention(std::uint64_t seed) {
+  if (!purges_often(seed)) {
+    return kShortLog;
+  }
+  Rng rng = Rng(seed).fork();
+  node::LogRetention retention = rng.chance(50) ? kShortLog : node::LogRetention();
+  retention.purge_interval = std::chrono::milliseconds(rng.between(300, 1'500));
+  return retention;
+}
+
 RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener)
     : options_(options),
       cluster_({.seed = options.seed,
@@ -137,6 +149,7 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
                 .planted_bug = options.planted_bug,
                 .flow = draw_flow(Rng(options.seed)),
                 .log_write = {},
+                .retention = draw_retention(options.seed),
                 .membership_policy = draw_policy_limits(options.seed)},
                std::move(listener)),
       operator_(cluster_, cluster_.rng.fork(), uploads_files(options.seed) ? &files_ : nullptr),
@@ -247,6 +260,26 @@ void RandomFaultRun::require_all_files() {
   }
 }
 
+// Checks that every voter of the now idle cluster deletes all log segments that hold a message.
+void RandomFaultRun::require_purged_logs() {
+  const auto has_message_in_log = [this](const SimulatedNode* node) {
+    return std::ranges::any_of(node->copy_disk(), [this](const auto& file) {
+      return file.first.ends_with(".log") &&
+             std::ranges::any_of(cluster_.history.acknowledged(), [&file](const auto& message) {
+               return file.second.contains(message.first);
+             });
+    });
+  };
+  constexpr Duration kCheckInterval{2'000'000};
+  for (Duration waited{0}; waited < kProgressTimeout; waited += kCheckInterval) {
+    cluster_.run_for(kCheckInterval);
+    if (std::ranges::none_of(operator_.voters(), has_message_in_log)) {
+      return;
+    }
+  }
+  cluster_.history.report_violation("a log still holds a message after many purge rounds");
+}
+
 void RandomFaultRun::run_fault_phase() {
   cluster_.start();
   // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
@@ -302,6 +335,9 @@ void RandomFaultRun::run_recovery_phases() {
   if (!cluster_.history.violation()) {
     check_messages(*operator_.voters().front());
     require_all_files();
+    if (purges_often(options_.seed)) {
+      require_purged_logs();
+    }
   }
 }
 
@@ -354,6 +390,9 @@ RunResult RandomFaultRun::run() {
 // is known to find. This rule therefore leaves out the first 1,000 seeds, which find the planted bugs in
 // tests/sim/plants, and matches none of the seeds in tests/sim/seeds.txt.
 bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
+
+// Like checks_integrations(), this rule leaves out the seeds that are known to find a bug.
+bool purges_often(std::uint64_t seed) { return seed > 1'000 && seed % 7 == 0; }
 
 RunResult run_seed(const RunOptions& options, TraceListener listener) {
   return RandomFaultRun(options, std::move(listener)).run();

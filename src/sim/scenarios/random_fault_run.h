@@ -42,6 +42,9 @@ struct RunResult {
 // Returns true if the run of this seed includes the IntegrationClient, which uses bots, hooks and push.
 [[nodiscard]] bool checks_integrations(std::uint64_t seed);
 
+// Returns true if the nodes of this seed begin a purge round about every second (docs/purging.md).
+[[nodiscard]] bool purges_often(std::uint64_t seed);
+
 // Runs one seed. `listener` receives the trace, and does not influence the run.
 [[nodiscard]] RunResult run_seed(const RunOptions& options, TraceListener listener = {});
 

@@ -74,5 +74,20 @@ TEST(LogCompactor, KeepsEntriesAfterOutgoingSnapshotUpToLimit) {
       << "a large snapshot takes longer to transfer";
 }
 
+TEST(LogCompactor, KeepsExpiredEntriesForSnapshotOnlyDuringGracePeriod) {
+  LogCompactor compactor({});
+  const auto chosen = [&](std::uint64_t synced) {
+    return compactor.choose_compaction_index(core(), raft::Index(synced),
+                                             SnapshotSender::LogHold{.after = raft::Index(20)},
+                                             [](std::uint64_t) { return raft::Index(); });
+  };
+  EXPECT_EQ(chosen(kLast), std::nullopt);
+  compactor.expire_up_to(raft::Index(50));
+  EXPECT_EQ(chosen(kLast), raft::Index(20));
+  compactor.end_grace_period();
+  EXPECT_EQ(chosen(kLast), raft::Index(50));
+  EXPECT_EQ(chosen(30), raft::Index(30));
+}
+
 }  // namespace
 }  // namespace parley::node

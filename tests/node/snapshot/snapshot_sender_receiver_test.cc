@@ -239,5 +239,16 @@ TEST(SnapshotReceiverTest, ReportsUnusableSnapshotByRequestingItsEnd) {
             (SnapshotRequest{.snapshot_id = 17, .min_index = raft::Index(5), .offset_bytes = data.size()}));
 }
 
+TEST(AbandonedDownload, IsDeletedOnlyAfterLongTimeWithoutProgress) {
+  RecordingSnapshotPorts ports;
+  SnapshotReceiver receiver(ports, [] { return "state-2.db"; });
+  const SteadyTime start{std::chrono::hours(1)};
+  receiver.request_snapshot(member(2), raft::Index(1), start);
+  receiver.delete_abandoned_download(start + seconds(60));
+  EXPECT_FALSE(ports.has_deleted("incoming.db"));
+  receiver.delete_abandoned_download(start + seconds(600));
+  EXPECT_TRUE(ports.has_deleted("incoming.db"));
+}
+
 }  // namespace
 }  // namespace parley::node::testing

@@ -102,5 +102,21 @@ TEST_F(LogWriteQueueTest, CompactionOvertakesBlockedBatchesAndFreesSpace) {
   EXPECT_EQ(entries->front().index, raft::Index(51));
 }
 
+TEST_F(LogWriteQueueTest, NewSegmentLetsFullyCompactedSegmentBeDeleted) {
+  run({next_batch(), point(1), StartNewSegment{}});
+  ASSERT_TRUE(queue_->delete_obsolete_segment());
+  for (const std::string& path : disk_.files()) {
+    EXPECT_FALSE(disk_.content(path).contains("xxxxxxxx")) << path;
+  }
+  queue_.reset();
+  log_.reset();
+  EXPECT_EQ(wal::Log::open(disk_, "data/log", options_).value().recovered.log.compaction, point(1));
+}
+
+TEST_F(LogWriteQueueTest, NewSegmentOnFullDiskDoesNotBlockBatches) {
+  disk_.set_capacity_bytes(2 * kSegment_bytes);
+  EXPECT_EQ(run({StartNewSegment{}, next_batch()}), 1U);
+}
+
 }  // namespace
 }  // namespace parley::node::testing

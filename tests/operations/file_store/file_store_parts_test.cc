@@ -17,6 +17,18 @@ namespace {
 
 using testing::HasSubstr;
 
+TEST(ChunkCache, IsEmptiedRegularlyAndFillsAgain) {
+  const test::TestFolder folder;
+  ChunkCache cache(folder.path(), 500'000);
+  const blobs::Blob chunk = blobs::make_blob("deleted");
+  cache.put(chunk);
+  EXPECT_LT(cache.run_once({}), std::chrono::hours(12));
+  EXPECT_FALSE(cache.contains(chunk.hash));
+  EXPECT_EQ(cache.size_bytes(), 0U);
+  cache.put(chunk);
+  EXPECT_TRUE(cache.get(chunk.hash) == chunk.data);
+}
+
 TEST(ChunkCache, StaysWithinItsSizeAndKeepsTheNewestChunks) {
   const test::TestFolder folder;
   ChunkCache cache(folder.path(), 500'000);

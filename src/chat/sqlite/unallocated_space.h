@@ -1,0 +1,23 @@
+// Clears the unallocated space of a SQLite b-tree page, which lies between the page's cell pointers and its
+// cells. When SQLite rebalances a tree, it leaves copies of the moved rows in that space, and secure_delete
+// does not erase those copies when the rows are deleted later (docs/purging.md). Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace parley::chat {
+
+// A b-tree page is recognized by its first byte, which is at least 2. Overflow and freelist pages begin with
+// a big-endian page number, so they could be mistaken for b-tree pages in a database of 2^25 pages. This
+// limit (96 GiB) leaves a margin for the pages that exist only in SQLite's WAL.
+inline constexpr std::size_t kMaxClearablePages = 3UL << 23U;
+
+// Returns a copy of `page` with zeros in its unallocated space. Returns nullopt if that would change nothing,
+// or if `page` is not a well-formed b-tree page. The database must have fewer than kMaxClearablePages pages,
+// and must not use auto_vacuum, whose pointer map pages can also look like b-tree pages.
+[[nodiscard]] std::optional<std::string> with_unallocated_space_cleared(std::string_view page);
+
+}  // namespace parley::chat

@@ -1,0 +1,41 @@
+// PurgeTimer decides when a purge round begins. A round removes the remaining bytes of deleted content from
+// the data folder (docs/purging.md). The log, the state and the search index each have their own timer.
+//
+// Nothing is stored across restarts. Instead, the first round begins soon after each start. Passive.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "node/util/steady_time.h"
+
+namespace parley::node {
+
+inline constexpr std::chrono::milliseconds kPurgeInterval = std::chrono::hours(4);
+
+class PurgeTimer {
+ public:
+  PurgeTimer(std::chrono::milliseconds interval, SteadyTime started_at)
+      : interval_(interval), next_round_(started_at + interval / kFirstDelayDivisor) {}
+
+  // Returns true once for each round. A process that has missed several rounds, for example because it was
+  // frozen, gets two in quick succession, because the log needs two rounds to delete an entry.
+  [[nodiscard]] bool take_due_round(SteadyTime now) {
+    if (now < next_round_) {
+      return false;
+    }
+    next_round_ = std::max(next_round_ + interval_, now + std::min(interval_, kMinPause));
+    return true;
+  }
+
+  [[nodiscard]] std::chrono::milliseconds interval() const { return interval_; }
+
+ private:
+  static constexpr int kFirstDelayDivisor = 24;  // Gives 10 minutes with kPurgeInterval.
+  static constexpr std::chrono::milliseconds kMinPause{3'000};
+
+  std::chrono::milliseconds interval_;
+  SteadyTime next_round_;
+};
+
+}  // namespace parley::node
