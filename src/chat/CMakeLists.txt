@@ -42,6 +42,8 @@ parley_library(parley_chat
     tables/imports/import_table.cc
     apply/apply_logins.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc
     tables/logins/factor_table.cc tables/logins/login_policy_table.cc tables/logins/sso_table.cc
+    apply/erasure/apply_erasure.cc apply/erasure/erasure_tasks.cc apply/erasure/message_eraser.cc
+    query/reader_erasure.cc tables/erasure/erasure_table.cc tables/erasure/retention_table.cc
   DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
     PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.

@@ -19,7 +19,7 @@ parley_library(parley_service
     markdown/chat_dialect.cc markdown/inline_markup.cc markdown/mentions.cc markdown/name_resolver.cc
     markdown/plain_text.cc
     sessions/call_origin.cc sessions/session_renewer.cc
-    handlers/chunk_reader.cc handlers/import_handlers.cc
+    handlers/chunk_reader.cc handlers/import_handlers.cc handlers/erasure_handlers.cc
     encoding/message_list_writer.cc
     logins/device_code.cc logins/device_login_handlers.cc logins/enrollment_handlers.cc logins/login_calls.cc
     logins/login_settings_handlers.cc logins/pending_login.cc logins/sealing.cc logins/sso_claims.cc

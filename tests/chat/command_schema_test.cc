@@ -117,6 +117,7 @@ TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
   EXPECT_EQ(newest_command_of(StateFormat::sixth), 45U);
   EXPECT_EQ(newest_command_of(StateFormat::seventh), 59U);
   EXPECT_EQ(newest_command_of(StateFormat::eighth), 68U);
+  EXPECT_EQ(newest_command_of(StateFormat::ninth), 81U);
 }
 
 }  // namespace

@@ -15,8 +15,10 @@
 #include "chat/search/search_index.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/delivery/delivery_setup.h"
+#include "tests/chat/erasure/sql_workload.h"
 #include "tests/chat/imports/sql_workload.h"
 #include "tests/chat/integrations/sql_workload.h"
+#include "tests/chat/logins/sql_workload.h"
 #include "tests/chat/statement_explainer.h"
 #include "tests/chat/statement_tracer.h"
 
@@ -428,6 +430,8 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   testing::exercise_imports(harness);
   testing::exercise_integrations(harness, ada);
   testing::exercise_delivery_queries(harness, ada, eve);
+  testing::exercise_erasure(harness, ada, eve);
+  testing::exercise_logins(harness);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = harness.send(ada, bob);
     (void)harness.mark_read(bob, {id});

@@ -20,6 +20,7 @@
 #include "chat/model/session_token.h"
 #include "chat/query/page_token.h"
 #include "parley/internal/v1/command.pb.h"
+#include "tests/chat/logins/sql_workload.h"
 
 namespace parley::chat {
 namespace {
@@ -262,6 +263,17 @@ std::vector<Command> samples_of_format_8() {
   };
 }
 
+std::vector<Command> samples_of_format_9(const RequestKey& key, const Principal& principal,
+                                         const Origin& from) {
+  std::vector<Command> samples = testing::login_samples();
+  samples.insert(
+      samples.end(),
+      {RenameAccount{key, principal, from, {"bob", AccountId(9)}, "rob"},
+       EraseAccount{key, {}, from, {"bob"}, true}, DeleteRoom{key, principal, from, RoomId(4)},
+       SetRetention{key, principal, from, {}, 0}, SetRetention{key, {}, from, RoomId(4), std::nullopt}});
+  return samples;
+}
+
 std::vector<Command> sample_commands() {
   const RequestKey key = some_key();
   const Principal principal{.account = AccountId(5), .session = some_session()};
@@ -325,6 +337,7 @@ std::vector<Command> sample_commands() {
   samples.emplace_back(WriteRecord{key, "name", "value", Position(3)});
   std::ranges::move(samples_of_format_7(key, principal, from), std::back_inserter(samples));
   std::ranges::move(samples_of_format_8(), std::back_inserter(samples));
+  std::ranges::move(samples_of_format_9(key, principal, from), std::back_inserter(samples));
   return samples;
 }
 
@@ -353,6 +366,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::sixth]), 1690178315U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::seventh]), 3416976210U);
   EXPECT_EQ(base::crc32c(bytes[StateFormat::eighth]), 1996667646U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::ninth]), 1661906870U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {

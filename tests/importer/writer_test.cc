@@ -1,6 +1,7 @@
 // Tests where the writer puts an export's contents, and that it adds everything exactly once.
 #include <cstdlib>
 
+#include "base/hex.h"
 #include "tests/importer/import_scene.h"
 
 namespace parley::importer {
@@ -202,6 +203,27 @@ TEST_F(Writer, DeletedAccountIsNotCreatedAgainAndReceivesNothing) {
   EXPECT_FALSE(harness.read().account("bob"));
   EXPECT_EQ(counts.messages, 1U);
   EXPECT_EQ(reported(Reason::deleted_recipient), (Subjects{{"ann + bob", 1}}));
+}
+
+TEST_F(Writer, LaterExportBringsNoErasedPersonOrDeletedRoomBack) {
+  set_posts("general", {slack_post(1)});
+  ASSERT_EQ(run(), "");
+  harness.apply_as<chat::EraseAccount>(ann, chat::Origin{}, chat::AccountRef{"bob"}, true);
+  harness.sweep_all();
+  set_posts("general", {slack_post(1), slack_post(2),
+                        slack_post(3, R"(, "user": "U1", "reactions": [{"name": "+1", "users": ["U2"]}])")});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(texts("general"), Texts{"m3"});
+  EXPECT_EQ(reported(Reason::erased_content), (Subjects{{"#general", 2}}));
+
+  harness.apply_as<chat::DeleteRoom>(ann, chat::Origin{}, room("general").id);
+  harness.sweep_all();
+  set_posts("general", {slack_post(4, R"(, "user": "U1")")});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(reported(Reason::erased_content), (Subjects{{"#general", 1}}));
+  for (const std::string& text : Texts{"general", "bob", base::to_hex(std::string("\n0\nC1"))}) {
+    EXPECT_FALSE(harness.dump_state().contains(text)) << text;
+  }
 }
 
 TEST_F(Writer, PinsAndBotsBeyondTheChatsLimitsAreReported) {

@@ -49,3 +49,12 @@ parley_register_test(file_store_suite
   COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
     /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/file_store/file_store_suite.py
   LABELS process TIMEOUT 400)
+
+if(PARLEY_SANITIZER STREQUAL "")
+  add_custom_target(erasure_suite)
+  add_dependencies(erasure_suite parley parleyd parley_fault_preload)
+  parley_register_test(erasure_suite
+    COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
+      /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/erasure/erasure_suite.py
+    LABELS process TIMEOUT 400)
+endif()

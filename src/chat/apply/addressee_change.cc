@@ -219,8 +219,11 @@ void update_addressees(Store& store, const FormatLimits& limits, const Addressee
   if (before.mentions.all == after.mentions.all) {
     return;
   }
-  after.mentions.all ? store.mentions.insert(after.message, AccountId(), after.sender)
-                     : store.mentions.erase(before.message, AccountId());
+  if (after.mentions.all) {
+    store.mentions.insert(after.message, AccountId(), after.sender);
+  } else {
+    store.mentions.erase(before.message, AccountId());
+  }
   if (store.format >= StateFormat::fifth) {
     const bool is_large =
         store.rooms.find(after.message.conversation)->member_count > limits.max_members_notified_at_once;

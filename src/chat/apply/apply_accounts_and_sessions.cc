@@ -170,6 +170,7 @@ CommandResult CommandExecutor::apply(const ChangePassword& command) {
   }
   store_.accounts.set_password(account->id, account->password_version.next(), command.new_password_hash);
   store_.access.erase_links_of(account->id);
+  store_.factors.erase_wrong_codes(account->id);
   end_all_sessions(account->id, command.principal.session);
   append_audit_entry(AuditAction::changed_password, account->id, account->id);
   return done(account->id);
@@ -192,7 +193,7 @@ CommandResult CommandExecutor::apply(const DeleteAccount& command) {
 
 // The deletion takes effect at once, because all queries omit the messages that a deleted account received.
 // Later Sweep commands delete the rows.
-void CommandExecutor::delete_account(AccountId account, AccountId actor) {
+void CommandExecutor::delete_account(AccountId account, AccountId actor, AuditAction action) {
   store_.accounts.mark_deleted(account);
   store_.failed_logins.erase_known_addresses(account);
   store_.profiles.erase(account);
@@ -206,7 +207,7 @@ void CommandExecutor::delete_account(AccountId account, AccountId actor) {
     store_.tasks.put({.kind = TaskKind::erase_preferences, .subject = account.value()});
   }
   end_all_sessions(account, {});
-  append_audit_entry(AuditAction::deleted_account, actor, account);
+  append_audit_entry(action, actor, account);
   AccountDeletion deletion{.account = account, .has_notified_all = false, .after_peer = {}};
   deletion.has_notified_all = notify_peers_of_deletion(deletion);
   if (deletion.has_notified_all) {

@@ -21,7 +21,8 @@ std::size_t affordable_joins(std::size_t budget) {
 // created the invitation.
 bool may_invite_to(Store& store, RoomId id, AccountId creator) {
   const auto room = store.rooms.find(id);
-  return room && !room->is_group() && (creator.is_none() || !is_room_hidden_from(store, id, creator));
+  return room && !room->is_group() && !store.erasures.is_deleted(id) &&
+         (creator.is_none() || !is_room_hidden_from(store, id, creator));
 }
 
 }  // namespace

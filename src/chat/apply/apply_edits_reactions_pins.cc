@@ -9,13 +9,6 @@
 #include "chat/model/message_content.h"
 
 namespace parley::chat {
-namespace {
-
-// The text that replaces the body of a retracted message. It is not empty, because clients may rely on every
-// message having a body.
-constexpr const char* kRetractedBody = "(message deleted)";
-
-}  // namespace
 
 CommandResult CommandExecutor::apply(const ChangeMessage& command) {
   const auto message = store_.messages.find(command.message);

@@ -21,7 +21,8 @@ std::string CommandExecutor::group_name(const Room& group, AccountId caller) {
   for (const std::string& name : names) {
     list += (list.empty() ? "" : ", ") + name;
   }
-  if (list.size() <= base::kMaxDisplayNameChars && store_.rooms.find_group_by_key(list, caller).is_none()) {
+  const RoomId namesake = store_.rooms.find_group_by_key(list, caller);
+  if (list.size() <= base::kMaxDisplayNameChars && (namesake.is_none() || namesake == group.id)) {
     return list;
   }
   const std::string suffix = " (" + std::to_string(group.id.value()) + ")";

@@ -42,6 +42,9 @@ void address_hook_reply(Store& store, const MessageRow& question, bool is_privat
 }  // namespace
 
 CommandResult CommandExecutor::apply(const CreateHook& command) {
+  if (store_.erasures.is_deleted(command.room)) {
+    return refuse(Verdict::no_such_room);
+  }
   if (const auto bot = bot_to_administer(command.principal, command.bot); !bot) {
     return refuse(bot.error());
   }

@@ -49,7 +49,10 @@ void insert_imported_details(Store& store, const ImportMessage& command, const M
   std::uint64_t distance = base::kMaxReactions;
   for (const ImportedReaction& reaction : details.reactions) {
     for (const AccountId account : reaction.accounts) {
-      store.details.insert_reaction(location.id, {position_before_log(distance--), account, reaction.emoji});
+      if (!store.erasures.are_messages_erased(account)) {
+        store.details.insert_reaction(location.id,
+                                      {position_before_log(distance--), account, reaction.emoji});
+      }
     }
   }
   // The positions of earlier texts must be unique across all messages, so each message has its own range.
@@ -110,7 +113,7 @@ Verdict CommandExecutor::check_imported_message(const ImportMessage& command) {
     return Verdict::import_conflict;
   }
   const auto exists = [this](AccountId account) { return store_.accounts.find(account).has_value(); };
-  if (!exists(command.sender)) {
+  if (!exists(command.sender) || store_.erasures.are_messages_erased(command.sender)) {
     return Verdict::no_such_account;
   }
   if (!store_.rooms.find(command.conversation)) {

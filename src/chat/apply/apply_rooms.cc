@@ -26,6 +26,9 @@ CommandResult CommandExecutor::apply(const CreateRoom& command) {
 }
 
 CommandResult CommandExecutor::apply(const UpdateRoom& command) {
+  if (store_.erasures.is_deleted(command.room)) {
+    return refuse(Verdict::no_such_room);  // A large room still has members for a moment after its deletion.
+  }
   const auto membership = require_membership(store_, command.room, command.principal.account);
   if (!membership || !has_owner_rights(store_, *membership)) {
     return refuse(membership ? Verdict::not_owner : membership.error());
@@ -88,6 +91,9 @@ CommandResult CommandExecutor::apply(const JoinOrLeave& command) {
 }
 
 CommandResult CommandExecutor::apply(const ChangeMembers& command) {
+  if (store_.erasures.is_deleted(command.room)) {
+    return refuse(Verdict::no_such_room);
+  }
   const auto membership = require_membership(store_, command.room, command.principal.account);
   if (!membership) {
     return refuse(membership.error());

@@ -21,12 +21,14 @@ bool is_result_expired(const StateRow& row, const FormatLimits& limits, const Re
          row.timestamp.cluster_time_ms - key.cluster_time_ms >= base::kStoredResultLifetime_ms;
 }
 
-// Returns the earliest cluster time at which a session, failed login, link or file expires.
+// Returns the earliest cluster time at which a session, failed login, link or file expires, or at which a
+// retention pass is due.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
   const auto forced_end = store.login_policy.next_forced_end();
   return std::ranges::min(
       {store.sessions.first_expiry_ms(), forced_end ? std::optional(forced_end->at_ms) : std::nullopt,
-       store.failed_logins.first_expiry_ms(), store.access.first_expiry_ms(), store.files.first_expiry_ms()},
+       store.failed_logins.first_expiry_ms(), store.access.first_expiry_ms(), store.files.first_expiry_ms(),
+       store.retention.next_pass_ms()},
       {}, [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
 }
 
@@ -77,6 +79,10 @@ void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deleted_accounts(budget);
+  if (store_.retention.next_pass_ms().value_or(INT64_MAX) <= now_ms()) {
+    store_.retention.begin_pass(store_.state_row.timestamp, position_);
+    store_.tasks.put({.kind = TaskKind::expire_messages});
+  }
   sweep_tasks(budget);
   sweep_results(budget);
 }
@@ -190,7 +196,8 @@ bool CommandExecutor::clear_conversation(AccountId deleted_account, const Direct
     }
     const auto ids = store_.messages.oldest_in_lane(member.conversation, lane, budget);
     for (const MessageId id : ids) {
-      budget = budget == 0 ? 0 : spend(budget, erase_message(id));
+      budget =
+          budget == 0 ? 0 : spend(budget, erase_message(id) + store_.erasures.erase_saved(id, kNoRowLimit));
     }
     if (budget == 0) {
       return false;

@@ -86,6 +86,9 @@ std::int64_t CommandExecutor::upload_expiry_ms(std::uint64_t unstored_bytes) con
 }
 
 CommandResult CommandExecutor::apply(const SetPicture& command) {
+  if (store_.erasures.is_deleted(command.room)) {
+    return refuse(Verdict::no_such_room);
+  }
   const AccountId account = command.principal.account;
   const bool is_own = command.room.is_none();
   if (const auto membership = require_membership(store_, command.room, account);
@@ -112,6 +115,9 @@ CommandResult CommandExecutor::apply(const SetPicture& command) {
 }
 
 CommandResult CommandExecutor::apply(const ImportPicture& command) {
+  if (store_.erasures.is_deleted(command.room)) {
+    return refuse(Verdict::no_such_room);
+  }
   const AccountId owner = store_.files.find(command.file).value_or(FileRow()).owner;
   const auto row = find_usable_file(command.file, owner);
   if (!row || !can_be_picture(row->file.metadata)) {

@@ -89,7 +89,7 @@ class CommandExecutor {
                                            std::int64_t logged_in_ms,
                                            const std::optional<SessionDeadline>& deadline = {});
   // Deletes a person's or a bot's account. `actor` is the account that the audit log names.
-  void delete_account(AccountId account, AccountId actor);
+  void delete_account(AccountId account, AccountId actor, AuditAction action = AuditAction::deleted_account);
   // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
   // whether all of them have now been notified.
   [[nodiscard]] bool notify_peers_of_deletion(AccountDeletion& deletion);
@@ -363,6 +363,15 @@ class CommandExecutor {
   // Importing messages (chat/apply/apply_imported_messages.cc).
   [[nodiscard]] CommandResult apply(const ImportMessage& command);
   [[nodiscard]] Verdict check_imported_message(const ImportMessage& command);
+
+  // Renaming, erasure and retention (chat/apply/erasure/apply_erasure.cc).
+  [[nodiscard]] CommandResult apply(const RenameAccount& command);
+  [[nodiscard]] CommandResult apply(const EraseAccount& command);
+  [[nodiscard]] CommandResult apply(const DeleteRoom& command);
+  [[nodiscard]] CommandResult apply(const SetRetention& command);
+  // Both functions return whether the task is finished.
+  [[nodiscard]] bool advance_erasure(Task& task, std::size_t& budget);
+  [[nodiscard]] bool rename_groups(Task& task, std::size_t& budget);
 
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.

@@ -78,6 +78,17 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
       return erase_preferences(store_, AccountId(task.subject), budget);
     case TaskKind::import_mentions:
       return import_mentions(store_, limits_, task, budget);
+    case TaskKind::rename_groups:
+      return rename_groups(task, budget);
+    case TaskKind::dismiss_members:
+    case TaskKind::review_followers:
+    case TaskKind::announce_profile:
+    case TaskKind::erase_audit_origins:
+    case TaskKind::erase_direct_messages:
+    case TaskKind::erase_messages_in_rooms:
+    case TaskKind::clear_deleted_room:
+    case TaskKind::expire_messages:
+      return advance_erasure(task, budget);
     case TaskKind::reserve_for_deferred_changes:
       // Not reached. This task is only a marker that reserves the next Sweep for deferred changes, and that
       // Sweep removes the marker instead of running any task.

@@ -25,6 +25,7 @@
 #include "chat/commands/bot_commands.h"
 #include "chat/commands/cluster_commands.h"
 #include "chat/commands/common_fields.h"
+#include "chat/commands/erasure_commands.h"
 #include "chat/commands/file_commands.h"
 #include "chat/commands/hook_commands.h"
 #include "chat/commands/import_commands.h"
@@ -48,7 +49,7 @@ using Command = std::variant<
     SubscribePush, UnsubscribePush, EndReceiver, SetPushEnabled, SetRateLimits, StartImport, ImportAccount,
     LockForImport, ImportMessage, ImportMembers, UnlockAfterImport, ImportFile, ImportChunk, ImportPicture,
     SetLoginPolicy, AddSecondFactor, RemoveSecondFactors, SetRecoveryCodes, CompleteLogin, ApproveDeviceLogin,
-    SetSsoProvider, LogInWithSso, SetSsoIdentity>;
+    SetSsoProvider, LogInWithSso, SetSsoIdentity, RenameAccount, EraseAccount, DeleteRoom, SetRetention>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only

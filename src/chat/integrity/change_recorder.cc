@@ -41,6 +41,12 @@ bool is_irrelevant_to_caches(ReplicatedTable table) {
     case send_budget:
     case import_key:
     case import_lock:
+    case erased:
+    case erasure_version:
+    case erasure_cursor:
+    case retention:
+    case retention_mark:
+    case retention_clock:
     case login_policy:
     case session_deadline:
     case second_factor:

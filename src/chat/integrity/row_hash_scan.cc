@@ -16,7 +16,7 @@ struct ScannedTable {
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<ScannedTable, 67> kScannedTables = {{
+constexpr std::array<ScannedTable, 73> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -103,6 +103,12 @@ constexpr std::array<ScannedTable, 67> kScannedTables = {{
     {"login_ticket", 1, "SELECT * FROM login_ticket WHERE position > ? ORDER BY position LIMIT ?"},
     {"sso_provider", 1, "SELECT * FROM sso_provider WHERE id > ? ORDER BY id LIMIT ?"},
     {"sso_identity", 1, "SELECT * FROM sso_identity WHERE account > ? ORDER BY account LIMIT ?"},
+    {"erased", 1, "SELECT * FROM erased WHERE id > ? ORDER BY id LIMIT ?"},
+    {"erasure_version", 1, "SELECT * FROM erasure_version WHERE id > ? ORDER BY id LIMIT ?"},
+    {"erasure_cursor", 1, "SELECT * FROM erasure_cursor WHERE account > ? ORDER BY account LIMIT ?"},
+    {"retention", 1, "SELECT * FROM retention WHERE room > ? ORDER BY room LIMIT ?"},
+    {"retention_mark", 1, "SELECT * FROM retention_mark WHERE day > ? ORDER BY day LIMIT ?"},
+    {"retention_clock", 1, "SELECT * FROM retention_clock WHERE id > ? ORDER BY id LIMIT ?"},
 }};
 constexpr auto kFirstTable = ReplicatedTable::account;
 constexpr auto kLastOfFirstFormat = ReplicatedTable::node;

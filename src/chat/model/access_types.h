@@ -152,6 +152,12 @@ enum class AuditAction : std::uint8_t {
   used_recovery_code = 52,
   wrong_second_factor = 53,
   approved_device_login = 54,
+  renamed_account = 55,
+  erased_account = 56,
+  erased_account_and_messages = 57,
+  deleted_room = 58,
+  set_retention = 59,  // The entry's `object` is the period in days.
+  removed_room_retention = 60,
 };
 
 struct AuditEntry {

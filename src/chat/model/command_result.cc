@@ -202,6 +202,8 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
      "This identity at the provider is already linked to another account."},
     {Verdict::link_needs_login, Code::failed_precondition, "LINK_NEEDS_LOGIN", "",
      "This account has a second factor. Log in with a password, and then link single sign-on in Settings."},
+    {Verdict::bot_suffix_needed, Code::invalid_argument, "INVALID_NAME", "new_name",
+     "A bot's name must end in -bot."},
 });
 
 }  // namespace

@@ -132,8 +132,9 @@ enum class Verdict : std::uint8_t {
   sso_not_configured = 88,
   identity_taken = 89,
   link_needs_login = 90,
+  bot_suffix_needed = 91,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::link_needs_login;
+inline constexpr Verdict kNewestVerdict = Verdict::bot_suffix_needed;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

@@ -29,6 +29,9 @@ struct MessagesRead {
 };
 struct MessagesDeleted {
   std::vector<MessageId> message_ids;
+  // Set if the messages were erased for everybody, and not just deleted from one account's view.
+  ConversationId conversation;
+  std::vector<MessageId> changed_ids;  // The messages that remain, but have lost replies or reactions.
   bool operator==(const MessagesDeleted&) const = default;
 };
 struct AccountDeleted {
@@ -57,6 +60,7 @@ struct RoomChanged {
   std::string actor_name;
   std::vector<AccountId> accounts;
   FileId picture;
+  bool is_room_deleted = false;  // Set only in the event for removed members.
   bool operator==(const RoomChanged&) const = default;
 };
 // A member's own read position or mute setting has changed. Only that member receives the event.

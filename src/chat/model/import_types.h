@@ -43,6 +43,7 @@ struct ImportedItem {
   std::uint32_t fingerprint = 0;
   std::string account_name;     // Set for an account.
   ConversationId conversation;  // Set for a message, unless the message has been erased since.
+  bool is_erased = false;  // True for a deleted room, and for an account that was erased with its messages.
 };
 
 // Selects a conversation by exactly one of the three fields.

@@ -18,6 +18,7 @@
 #include "chat/model/cluster_record.h"
 #include "chat/model/command_result.h"
 #include "chat/model/delivery_types.h"
+#include "chat/model/erasure_types.h"
 #include "chat/model/event.h"
 #include "chat/model/format_limits.h"
 #include "chat/model/import_types.h"
@@ -256,6 +257,13 @@ class Reader {
                                                                        const std::vector<std::string>& keys);
   [[nodiscard]] base::Result<std::optional<ImportTarget>> import_target(const ConversationSelector& selector);
   [[nodiscard]] base::Result<std::vector<ConversationId>> import_locks();
+
+  // Lists the deleted accounts of people, in id order.
+  [[nodiscard]] base::Result<Page<DeletedAccount>> deleted_accounts(const PageRequest& page);
+  // Returns the retention period that applies to the room, or to the chat if `room` is none. 0 means forever.
+  [[nodiscard]] base::Result<std::uint32_t> retention_days(RoomId room);
+  // Lists the rooms that have their own period and that `viewer` can see. `viewer` is none for the operator.
+  [[nodiscard]] base::Result<Page<RoomRetention>> room_retentions(AccountId viewer, const PageRequest& page);
 
   // The queries for second factors and single sign-on (docs/login-design.md).
   [[nodiscard]] base::Result<LoginSettings> login_settings();

@@ -11,7 +11,7 @@ Link to_link(Store& store, const LinkRow& row, AccountId viewer) {
   Link link{row.id, store.name_of(row.reset_account), store.name_of(row.creator), row.expires_at_unix_ms,
             row.uses_left};
   for (const RoomId room : store.access.rooms_of(row.id)) {
-    if (viewer.is_none() || !is_room_hidden_from(store, room, viewer)) {
+    if (viewer.is_none() ? !store.erasures.is_deleted(room) : !is_room_hidden_from(store, room, viewer)) {
       link.rooms.push_back(store.rooms.find(room)->name);
     }
   }

@@ -64,21 +64,19 @@ std::optional<Message> visible_message(Store& store, AccountId caller, MessageId
 // nullopt if there are no such replies.
 std::optional<Message> first_message_placeholder(Store& store, const RoomMembership& member,
                                                  MessageId thread) {
-  constexpr std::size_t kRepliesSearchedForParticipants = 100;
   const auto replies =
       store.threads.replies_after(thread, member.visible_after, kRepliesSearchedForParticipants);
   if (replies.empty()) {
     return std::nullopt;
   }
   const ThreadRow whole = store.threads.find(thread);
-  ThreadSummary summary{.reply_count = whole.reply_count - replies.front().number + 1,
-                        .last_reply = quote_of(store, whole.last_reply)};
-  for (const ReplyRow& reply : replies) {
-    if (summary.participants.size() < kMaxAccountsInSummary &&
-        std::ranges::find(summary.participants, reply.sender) == summary.participants.end()) {
-      summary.participants.push_back(reply.sender);
-    }
+  std::int64_t count = std::ssize(replies);
+  if (replies.size() == kRepliesSearchedForParticipants) {
+    // This count is too low if hidden replies have been erased, because the others keep their numbers.
+    count = std::max(count, std::int64_t{whole.reply_count} - replies.front().number + 1);
   }
+  ThreadSummary summary{static_cast<std::uint32_t>(count), first_senders_of(replies),
+                        quote_of(store, whole.last_reply)};
   return Message{.id = thread,
                  .conversation = member.room,
                  .recipient_name = store.rooms.find(member.room)->name,

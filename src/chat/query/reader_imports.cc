@@ -17,6 +17,9 @@ base::Result<std::vector<ImportedItem>> Reader::imported_items(const ImportScope
       item = {.id = row->id, .fingerprint = row->fingerprint};
       if (scope.kind == ImportKeyKind::account) {
         item.account_name = store.name_of(AccountId(row->id));
+        item.is_erased = store.erasures.are_messages_erased(AccountId(row->id));
+      } else if (scope.kind == ImportKeyKind::conversation) {
+        item.is_erased = store.erasures.is_deleted(RoomId(row->id));
       } else if (scope.kind == ImportKeyKind::message) {
         item.conversation =
             store.messages.location(MessageId(row->id)).value_or(MessageLocation()).conversation;

@@ -10,7 +10,8 @@ namespace parley::chat {
 namespace {
 
 bool may_look_up(Store& store, RoomId room, AccountId caller) {
-  return caller.is_none() ? store.rooms.find(room) != nullptr : !is_room_hidden_from(store, room, caller);
+  return caller.is_none() ? store.rooms.find(room) != nullptr && !store.erasures.is_deleted(room)
+                          : !is_room_hidden_from(store, room, caller);
 }
 
 RoomId find_room_by_key(Store& store, AccountId caller, const std::string& key, bool match_former_name) {
@@ -45,6 +46,7 @@ RoomView Reader::State::room_view(RoomId id, AccountId viewer, const RoomOptions
     // ends.
     if (last > membership.read_up_to && !store.imports.is_locked(id)) {
       UnreadCounter& counter = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
+      counter.set_erasure_version(store.erasures.version());
       (lane == kThreadLane ? in_threads : in_room) = counter.unread(store.messages, membership, last);
       view.mention_count += store.mentions.count_unread(membership, lane);
     }

@@ -2,7 +2,7 @@
 //
 // The count leaves out the member's own messages, and no index contains the sender, so counting from the
 // table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
-// messages instead. A room's messages are never deleted and never change their sender, so the cache stays
+// messages instead. A room's messages are rarely erased and never change their sender, so the cache stays
 // valid from one read snapshot to the next, and all members share it. Each Reader has two UnreadCounters: one
 // for the messages that appear in a room itself (kRoomLane), and one for thread-only replies (kThreadLane).
 #pragma once
@@ -22,6 +22,14 @@ namespace parley::chat {
 class UnreadCounter {
  public:
   explicit UnreadCounter(Lane lane = kRoomLane) : lane_(lane) {}
+
+  // Discards the cache if messages have been erased since the last call. Pass ErasureTable::version().
+  void set_erasure_version(Position version) {
+    if (version != erasure_version_) {
+      erasure_version_ = version;
+      windows_.clear();
+    }
+  }
 
   // Returns the lane's messages after `membership.read_up_to`, newest first, and at most kMaxUnreadCounted.
   // `last` is the lane's last message in the current read snapshot. The result is valid until the next call.
@@ -45,6 +53,7 @@ class UnreadCounter {
   [[nodiscard]] Window& window_of(RoomId room, MessageId last);
 
   Lane lane_;
+  Position erasure_version_;
   // The cached newest messages of each room. The cache can hold all rooms that one account may be in. A full
   // Window takes 16 kB.
   BoundedCache<RoomId, std::shared_ptr<Window>> windows_{base::kMaxRoomsPerAccount};

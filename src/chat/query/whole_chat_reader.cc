@@ -43,10 +43,16 @@ FullConversation full_direct_conversation(ConversationId id, const AccountPair& 
   return conversation;
 }
 
-// Returns nullopt for a direct message that neither of its two accounts can see any longer.
+// Returns nullopt for a direct message that neither of its two accounts can see any longer, and for a message
+// that is waiting to be erased with its room or its author.
 std::optional<FullMessage> full_message(Store& store, MessageRow row) {
   const MessageLocation location = row.location;
   FullMessage full{.id = location.id, .message = to_message(store, std::move(row), {})};
+  const bool is_retracted = full.message.details && full.message.details->is_retracted;
+  if (store.erasures.is_deleted(location.conversation) ||
+      (!is_retracted && store.erasures.are_messages_erased(full.message.sender))) {
+    return std::nullopt;
+  }
   if (!is_room_lane(location.lane)) {
     bool is_visible = false;
     for (const AccountId account : {full.message.sender, full.message.recipient}) {
@@ -129,8 +135,10 @@ StateResult<std::optional<FullConversation>> WholeChatReader::next_conversation(
     };
     const auto direct = state_->conversation_sql.first<DirectRow>(
         "SELECT id, low, high FROM conversation WHERE id > ? ORDER BY id LIMIT 1", after);
-    const auto room =
-        state_->room_sql.first<RoomId>("SELECT id FROM room WHERE id > ? ORDER BY id LIMIT 1", after);
+    std::optional<RoomId> room = after;
+    do {
+      room = state_->room_sql.first<RoomId>("SELECT id FROM room WHERE id > ? ORDER BY id LIMIT 1", *room);
+    } while (room && state_->store.erasures.is_deleted(*room));
     if (room && (!direct || *room < direct->id)) {
       return full_room(state_->store, *state_->store.rooms.find(*room));
     }

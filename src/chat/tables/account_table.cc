@@ -10,6 +10,7 @@ AccountTable::AccountTable(SQLite::Database& db, std::size_t cache_limit)
               "INSERT INTO account (id, name, alive, created_at_unix_ms, password_version, password_hash) "
               "VALUES (?, ?, 1, ?, ?, ?)"),
       set_password_(db, "UPDATE account SET password_version = ?, password_hash = ? WHERE id = ?"),
+      rename_(db, "UPDATE account SET name = ? WHERE id = ?"),
       mark_deleted_(db, "UPDATE account SET alive = 0, password_hash = '' WHERE id = ?"),
       put_deletion_(db, "INSERT OR REPLACE INTO deletion (account, told_all, after_peer) VALUES (?, ?, ?)"),
       erase_deletion_(db, "DELETE FROM deletion WHERE account = ?"),
@@ -125,6 +126,12 @@ std::vector<AccountRow> AccountTable::list_by_name(const std::string& from, cons
 std::optional<AccountId> AccountTable::next_id(AccountId after) {
   StatementRun run(next_id_, after);
   return run.step() ? std::optional(run.id<AccountId>(0)) : std::nullopt;
+}
+
+void AccountTable::rename(const AccountRow& account, const std::string& name) {
+  by_name_.erase(account.name);
+  by_id_.erase(account.id);
+  StatementRun(rename_, name, account.id).execute();
 }
 
 }  // namespace parley::chat

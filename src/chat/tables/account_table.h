@@ -40,6 +40,7 @@ class AccountTable {
 
   void insert(const AccountRow& row, const std::string& password_hash);
   void set_password(AccountId id, PasswordVersion version, const std::string& password_hash);
+  void rename(const AccountRow& account, const std::string& name);
   void mark_deleted(AccountId id);
 
   void put_deletion(const AccountDeletion& deletion);
@@ -61,6 +62,7 @@ class AccountTable {
   PreparedStatement find_hash_;
   PreparedStatement insert_;
   PreparedStatement set_password_;
+  PreparedStatement rename_;
   PreparedStatement mark_deleted_;
   PreparedStatement put_deletion_;
   PreparedStatement erase_deletion_;

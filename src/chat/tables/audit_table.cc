@@ -46,7 +46,7 @@ void interpret_link_column(AuditEntry& entry) {
   if (is_about_bot) {
     entry.link = {};
   }
-  if (!is_about_bot || !entry.room.is_none()) {
+  if (!is_about_bot || (!entry.room.is_none() && entry.action != AuditAction::set_retention)) {
     entry.object = 0;
   }
 }
@@ -85,6 +85,16 @@ std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, 
 std::vector<AccountId> AuditTable::subjects_between(AuditAction action, Position after, Position until) {
   return sql_.all<AccountId>("SELECT subject FROM audit WHERE position > ? AND position <= ? AND action = ?",
                              after, until, action);
+}
+
+Position AuditTable::erase_origins(AccountId account, Position after, std::size_t limit) {
+  const auto last = sql_.first<Position>(
+      "SELECT position FROM audit WHERE position > ? ORDER BY position LIMIT 1 OFFSET ?", after, limit - 1);
+  sql_.execute(
+      "UPDATE audit SET address = '', device = '' WHERE position > ?1 AND position <= ?2 AND (actor = ?3 OR "
+      "(actor = 0 AND subject = ?3))",
+      after, last.value_or(Position(INT64_MAX)), account);
+  return last.value_or(Position());
 }
 
 }  // namespace parley::chat

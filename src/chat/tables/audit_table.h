@@ -21,6 +21,9 @@ class AuditTable {
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
   // Returns the accounts to which `action` was done at a position in (after, until].
   [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
+  // Examines the `limit` entries after `after`, and clears the address and device in those that came from the
+  // account or from a failed login for it. Returns the last position examined, or none at the end of the log.
+  [[nodiscard]] Position erase_origins(AccountId account, Position after, std::size_t limit);
 
  private:
   Statements sql_;

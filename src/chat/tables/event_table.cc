@@ -33,6 +33,10 @@ struct PayloadEncoder {
   void operator()(const EventRecord::DeletedPayload& deleted) {
     out.push_back(static_cast<char>(kKindDeleted));
     append_ids(out, deleted.ids);
+    if (!deleted.conversation.is_none()) {
+      base::append_le(out, deleted.conversation.value());
+      append_ids(out, deleted.changed_ids);
+    }
   }
   void operator()(const EventRecord::AccountDeletedPayload& deleted) {
     out.push_back(static_cast<char>(kKindAccountDeleted));
@@ -84,6 +88,15 @@ EventRecord::ReadPayload decode_read_payload(ByteReader& in) {
   return read;
 }
 
+EventRecord::DeletedPayload decode_deleted_payload(ByteReader& in) {
+  EventRecord::DeletedPayload deleted{in.take_ids<MessageId>()};
+  if (!in.rest().empty()) {
+    deleted.conversation = ConversationId(in.take<std::uint64_t>());
+    deleted.changed_ids = in.take_ids<MessageId>();
+  }
+  return deleted;
+}
+
 void decode_payload(EventRecord& record, std::string_view details) {
   ByteReader in(details);
   switch (in.take<std::uint8_t>()) {
@@ -91,7 +104,7 @@ void decode_payload(EventRecord& record, std::string_view details) {
       record.payload = decode_read_payload(in);
       break;
     case kKindDeleted:
-      record.payload = EventRecord::DeletedPayload{in.take_ids<MessageId>()};
+      record.payload = decode_deleted_payload(in);
       break;
     case kKindAccountDeleted:
       record.payload = EventRecord::AccountDeletedPayload{in.take_ids<AccountId>()};

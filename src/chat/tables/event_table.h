@@ -31,6 +31,9 @@ struct EventRecord {
   };
   struct DeletedPayload {
     std::vector<MessageId> ids;
+    // From format 9 on, set if a task has erased the messages for everybody.
+    ConversationId conversation;
+    std::vector<MessageId> changed_ids;  // The messages that remain, but have lost replies or reactions.
   };
   struct AccountDeletedPayload {
     std::vector<AccountId> notified;

@@ -12,6 +12,10 @@
 
 namespace parley::chat {
 
+// The text that replaces the body of a retracted message. It is not empty, because clients may rely on every
+// message having a body.
+inline constexpr const char* kRetractedBody = "(message deleted)";
+
 struct MessageDetailRow {
   MessageId message;
   Position version;  // The position of the last change to the message.

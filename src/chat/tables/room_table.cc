@@ -254,4 +254,11 @@ std::vector<RoomId> RoomTable::find_by_former_key(const std::string& key) {
   return extras_.all<RoomId>("SELECT room FROM former_name WHERE key = ? ORDER BY position DESC", key);
 }
 
+void RoomTable::clear_for_deletion(RoomId room) {
+  extras_.execute("DELETE FROM former_name WHERE room = ?", room);
+  extras_.execute("DELETE FROM room_group WHERE room = ?", room);
+  set_default(room, false);
+  update({.id = room, .name = "deleted room", .by_invitation = true, .is_archived = true}, "");
+}
+
 }  // namespace parley::chat

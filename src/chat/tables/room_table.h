@@ -49,6 +49,10 @@ class RoomTable {
   // normalized name by which the room is looked up.
   void update(const Room& room, const std::optional<std::string>& key);
 
+  // Turns the room into a private, archived room that nobody can look up, and erases its names and its topic.
+  // It stops being a default room or a group.
+  void clear_for_deletion(RoomId room);
+
   [[nodiscard]] std::optional<RoomMembership> find_membership(RoomId room, AccountId account);
   [[nodiscard]] std::vector<RoomMembership> memberships_in(RoomId room, AccountId after, std::size_t limit);
   [[nodiscard]] std::vector<RoomMembership> memberships_of(AccountId account, RoomId after,

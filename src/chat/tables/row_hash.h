@@ -86,6 +86,12 @@ enum class ReplicatedTable : std::uint8_t {
   login_ticket = 64,
   sso_provider = 65,
   sso_identity = 66,
+  erased = 67,
+  erasure_version = 68,
+  erasure_cursor = 69,
+  retention = 70,
+  retention_mark = 71,
+  retention_clock = 72,
 };
 
 class RowHash {

@@ -546,7 +546,7 @@ CREATE TABLE import_lock (
 CREATE INDEX import_lock_by_version ON import_lock (locked, version);
 )sql";
 
-// The tables of state format 9. The headers in chat/tables/logins describe those for logins.
+// The tables of state format 9. The headers in chat/tables/logins and chat/tables/erasure describe them.
 constexpr const char* kFormat9Tables = R"sql(
 CREATE TABLE login_policy (
   id INTEGER PRIMARY KEY,
@@ -620,6 +620,26 @@ CREATE TABLE sso_identity (
   subject TEXT NOT NULL
 ) STRICT;
 CREATE UNIQUE INDEX sso_identity_by_subject ON sso_identity (issuer, subject);
+
+CREATE TABLE erased (id INTEGER PRIMARY KEY, with_messages INTEGER NOT NULL) STRICT;
+CREATE TABLE erasure_version (id INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
+CREATE TABLE erasure_cursor (
+  account INTEGER PRIMARY KEY,
+  conversation INTEGER NOT NULL,
+  lane INTEGER NOT NULL,
+  message INTEGER NOT NULL
+) STRICT;
+CREATE INDEX saved_by_message ON saved (message);
+CREATE INDEX account_deleted ON account (id) WHERE alive = 0;
+
+CREATE TABLE retention (room INTEGER PRIMARY KEY, days INTEGER NOT NULL) STRICT;
+CREATE TABLE retention_mark (day INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
+CREATE TABLE retention_clock (
+  id INTEGER PRIMARY KEY,
+  unix_ms INTEGER NOT NULL,
+  at_ms INTEGER NOT NULL,
+  next_pass_ms INTEGER NOT NULL
+) STRICT;
 )sql";
 
 // The SQL that each state format adds to the previous format.

@@ -50,7 +50,7 @@ std::optional<ImportTarget> Store::import_target(const ConversationSelector& sel
     id = conversations.find(pair_of(selector.accounts.front(), selector.accounts.back())).value_or(id);
   }
   const auto room = rooms.find(id);
-  if (!room && !conversations.members(id)) {
+  if (room ? erasures.is_deleted(id) : !conversations.members(id)) {
     return std::nullopt;
   }
   MessageId newest_id;

@@ -16,6 +16,8 @@
 #include "chat/tables/attention/preference_table.h"
 #include "chat/tables/attention/thread_table.h"
 #include "chat/tables/audit_table.h"
+#include "chat/tables/erasure/erasure_table.h"
+#include "chat/tables/erasure/retention_table.h"
 #include "chat/tables/event_table.h"
 #include "chat/tables/file_table.h"
 #include "chat/tables/imports/import_table.h"
@@ -78,7 +80,9 @@ struct Store {
         imports(db, format),
         login_policy(db, format),
         factors(db, format),
-        sso(db, format) {}
+        sso(db, format),
+        erasures(db, format),
+        retention(db, format) {}
 
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback.
   void reload() {
@@ -110,6 +114,8 @@ struct Store {
     integration_settings.clear_cache();
     imports.clear_cache();
     login_policy.clear_cache();
+    erasures.clear_cache();
+    retention.clear_cache();
     state_row = state_row_table.load();
     format = state_row_table.load_format();
   }
@@ -195,6 +201,8 @@ struct Store {
   LoginPolicyTable login_policy;
   FactorTable factors;
   SsoTable sso;
+  ErasureTable erasures;
+  RetentionTable retention;
   StateRow state_row;
 };
 

@@ -17,6 +17,13 @@ std::optional<Task> TaskTable::first() {
   return *first_;
 }
 
+bool TaskTable::has_erasure_of(AccountId account) {
+  return sql_
+      .first<int>("SELECT 1 FROM task WHERE kind IN (?, ?, ?) AND subject = ?", TaskKind::erase_audit_origins,
+                  TaskKind::erase_messages_in_rooms, TaskKind::delete_all_files, account)
+      .has_value();
+}
+
 void TaskTable::put(const Task& task) {
   clear_cache();
   sql_.execute("INSERT OR REPLACE INTO task VALUES (?, ?, ?, ?)", task.kind, task.subject, task.cursor,

@@ -37,6 +37,18 @@ enum class TaskKind : std::uint8_t {
   // them records an event, and a command may record only one. So a Sweep whose other work has already
   // recorded an event skips the deferred changes, and stores this marker so that they are not starved.
   reserve_for_deferred_changes = 13,
+
+  // The following kinds exist from state format 9 on (chat/apply/erasure).
+  dismiss_members = 14,   // Removes the members of a deleted room.
+  review_followers = 15,  // Marks a thread as read for the followers whose unread replies were all erased.
+  // The subject of the next five kinds is a renamed or erased account.
+  announce_profile = 16,
+  rename_groups = 17,
+  erase_audit_origins = 18,
+  erase_direct_messages = 19,
+  erase_messages_in_rooms = 20,
+  clear_deleted_room = 21,
+  expire_messages = 22,  // One pass over all conversations that have a retention period.
 };
 
 // The task kinds in this range are urgent: users wait for their results, so the leader proposes Sweeps for
@@ -63,6 +75,8 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
+  // Whether any task of the account's erasure remains.
+  [[nodiscard]] bool has_erasure_of(AccountId account);
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.
   void put(const Task& task);
   // Returns whether the task existed.

@@ -103,7 +103,12 @@ class EventExpander {
     }
   }
   void operator()(const EventRecord::DeletedPayload& deleted) {
-    add({record_.author}, MessagesDeleted{.message_ids = deleted.ids});
+    MessagesDeleted payload{deleted.ids, deleted.conversation, deleted.changed_ids};
+    if (deleted.conversation.is_none()) {
+      add({record_.author}, std::move(payload));
+    } else {
+      add_for_members(deleted.conversation, std::move(payload));
+    }
   }
   void operator()(const EventRecord::AccountDeletedPayload& deleted) {
     add(deleted.notified, AccountDeleted{.account = record_.author, .name = author_name_});
@@ -129,8 +134,12 @@ class EventExpander {
     // Removed accounts are no longer in the member list. They get their own event, which has only the room's
     // id.
     if (changed.change == MemberChange::remove) {
-      add(changed.accounts,
-          RoomChanged{{.id = changed.room}, changed.change, author_name_, changed.accounts});
+      add(changed.accounts, RoomChanged{{.id = changed.room},
+                                        changed.change,
+                                        author_name_,
+                                        changed.accounts,
+                                        FileId(),
+                                        store_.erasures.is_deleted(changed.room)});
     }
   }
   void operator()(const MemberStateChanged& changed) { add({record_.author}, changed); }
@@ -139,12 +148,8 @@ class EventExpander {
     add(late.accounts, PersonalChange{PersonalChangeKind::late_activity, late.room});
   }
   void operator()(const EventRecord::ImportPayload& imported) {
-    const PersonalChange change{PersonalChangeKind::history_imported, imported.conversation};
-    if (const auto pair = store_.conversations.members(imported.conversation)) {
-      add(pair->is_self() ? std::vector{pair->low} : std::vector{pair->low, pair->high}, change);
-    } else if (only_.is_none() || store_.rooms.find_membership(imported.conversation, only_)) {
-      add({}, change, store_.rooms.member_list(imported.conversation));
-    }
+    add_for_members(imported.conversation,
+                    PersonalChange{PersonalChangeKind::history_imported, imported.conversation});
   }
   void operator()(const EventRecord::ProfilePayload&) {
     add({}, ProfileChanged{profile_of(store_, record_.author)});
@@ -152,6 +157,21 @@ class EventExpander {
   [[nodiscard]] std::vector<SharedEvent> take() { return std::move(events_); }
 
  private:
+  void add_for_members(ConversationId conversation, decltype(Event::payload) payload) {
+    if (const auto pair = store_.conversations.members(conversation)) {
+      add(pair->is_self() ? std::vector{pair->low} : std::vector{pair->low, pair->high}, std::move(payload));
+    } else if (only_.is_none() || store_.rooms.find_membership(conversation, only_)) {
+      // The event ring accepts a shared member list only for events that contain a message or a room.
+      const RoomMemberList members = store_.rooms.member_list(conversation);
+      std::vector<AccountId> audience;
+      for (const RoomMember& member : *members) {
+        if (member.joined_at <= record_.position) {
+          audience.push_back(member.account);
+        }
+      }
+      add(std::move(audience), std::move(payload));
+    }
+  }
   void add(std::vector<AccountId> audience, decltype(Event::payload) payload,
            RoomMemberList room_members = {}) {
     events_.push_back(std::make_shared<const Event>(

@@ -83,8 +83,8 @@ importer::Result<std::vector<chat::ImportedItem>> NodeDestination::look_up(
       return std::unexpected(response.error());
     }
     for (const v1::ImportedItem& item : response->items()) {
-      items.push_back(
-          {item.id(), item.fingerprint(), item.account_name(), chat::ConversationId(item.conversation_id())});
+      items.push_back({item.id(), item.fingerprint(), item.account_name(),
+                       chat::ConversationId(item.conversation_id()), item.erased()});
     }
   }
   return items;

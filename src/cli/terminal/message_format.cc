@@ -39,6 +39,9 @@ std::string format_change(const v1::MessageChanged& changed) {
 
 std::string format_change(const v1::RoomChanged& changed) {
   const v1::Room& room = changed.room();
+  if (changed.room_deleted()) {
+    return fmt::format("room {} was deleted", room.id());
+  }
   if (room.name().empty()) {
     return fmt::format("you are no longer in room {}", room.id());
   }
@@ -145,6 +148,9 @@ std::string format_event(const v1::WatchResponse& event) {
       return fmt::format("{} read {}", base::escape_line(event.read().reader()),
                          id_list(event.read().message_ids()));
     case v1::WatchResponse::kDeleted:
+      if (event.deleted().message_ids().empty()) {
+        return fmt::format("erased reactions to {}", id_list(event.deleted().changed_message_ids()));
+      }
       return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
     case v1::WatchResponse::kAccountGone:
       return fmt::format("{} deleted their account", base::escape_line(event.account_gone().name()));

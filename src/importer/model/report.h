@@ -53,6 +53,7 @@ enum class Reason : std::uint8_t {
   download_skipped,
   missing_quote,
   deleted_recipient,
+  erased_content,
   empty_room_exists,
   changed_since_import,
   unsupported,

@@ -108,6 +108,9 @@ Status Accounts::write(const Directory& directory, Counts& counts, Report& repor
 Result<chat::AccountId> Accounts::write_person(const Person& person, Counts& counts, Report& report) {
   if (const auto known = imported_.find(person.key); known != imported_.end()) {
     const chat::AccountId id(known->second.id);
+    if (known->second.is_erased) {
+      erased_.insert(id);
+    }
     if (!existing_.contains(person.name) || existing_.at(person.name).id != id) {
       deleted_.insert(id);
     } else if (known->second.fingerprint != person.fingerprint) {

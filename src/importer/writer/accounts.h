@@ -43,6 +43,8 @@ class Accounts {
   [[nodiscard]] std::vector<chat::AccountId> ids_of(const std::set<PersonId>& people) const;
   // Whether the account has been deleted since an earlier import.
   [[nodiscard]] bool is_deleted(chat::AccountId account) const { return deleted_.contains(account); }
+  // Whether the account has been erased together with its messages.
+  [[nodiscard]] bool is_erased(chat::AccountId account) const { return erased_.contains(account); }
   [[nodiscard]] std::vector<chat::AccountId> mentioned_in(const std::string& text) const;
 
   // The next two functions describe the chat as it was before this import.
@@ -69,6 +71,7 @@ class Accounts {
   std::vector<chat::AccountId> ids_;
   std::map<std::string, chat::AccountId> ids_by_name_;
   std::set<chat::AccountId> deleted_;
+  std::set<chat::AccountId> erased_;
 };
 
 }  // namespace parley::importer

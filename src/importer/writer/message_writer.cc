@@ -82,6 +82,17 @@ chat::ImportedDetails details_of(const Message& message, const Accounts& account
   return details;
 }
 
+// Returns the number of reactions that were dropped.
+std::size_t drop_erased_reactions(chat::ImportedDetails& details, const Accounts& accounts) {
+  std::size_t count = 0;
+  for (chat::ImportedReaction& reaction : details.reactions) {
+    count += std::erase_if(reaction.accounts, [&](chat::AccountId id) { return accounts.is_erased(id); });
+  }
+  std::erase_if(details.reactions,
+                [](const chat::ImportedReaction& reaction) { return reaction.accounts.empty(); });
+  return count;
+}
+
 void count_message(const chat::ImportMessage& message, Counts& counts) {
   ++counts.messages;
   if (const auto& details = message.details) {
@@ -168,6 +179,10 @@ bool MessageWriter::skip(const Message& message, const KnownMessages& known) {
     }
     return true;
   }
+  if (placement_.is_deleted() || context_.accounts.is_erased(context_.accounts.id_of(message.author))) {
+    context_.report.add(Reason::erased_content, title_);
+    return true;
+  }
   if (placement_.is_direct()) {
     const std::vector<chat::AccountId>& pair = placement_.participants();
     if (context_.accounts.is_deleted(
@@ -234,6 +249,7 @@ Result<chat::ImportMessage> MessageWriter::to_command(Message message, const Kno
   fit_to_part(message, known);
   chat::ImportedDetails details = details_of(message, context_.accounts);
   details.files = *std::move(files);
+  context_.report.add(Reason::erased_content, title_, drop_erased_reactions(details, context_.accounts));
   return chat::ImportMessage{
       .key = message.key,
       .fingerprint = fingerprint_of(message),

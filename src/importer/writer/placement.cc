@@ -84,7 +84,8 @@ Status Placement::load() {
       context_.report.add(Reason::changed_since_import, "the name, topic or settings of " + title_);
     }
     // A direct conversation no longer exists if both its accounts were deleted.
-    parts_.push_back({target->value_or(chat::ImportTarget{.id = id, .is_in_use = true}), number});
+    parts_.push_back(
+        {target->value_or(chat::ImportTarget{.id = id, .is_in_use = true}), number, item->is_erased});
   }
 }
 

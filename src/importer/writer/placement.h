@@ -20,6 +20,7 @@ class Placement {
   struct Part {
     chat::ImportTarget target;
     std::size_t archive_number = 0;  // Counted from 1. Zero for the conversation itself.
+    bool is_deleted = false;         // Whether an admin has deleted this room.
 
     [[nodiscard]] bool is_archive() const { return archive_number != 0; }
   };
@@ -34,6 +35,8 @@ class Placement {
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }
+  // Whether the conversation was deleted after an earlier import. Its history must then stay away.
+  [[nodiscard]] bool is_deleted() const { return !parts_.empty() && parts_.front().is_deleted; }
   // The scope of the import keys of all the conversation's messages. There must be at least one part.
   [[nodiscard]] chat::ImportScope message_scope() const {
     return {chat::ImportKeyKind::message, parts_.front().target.id};

@@ -68,7 +68,7 @@ class ConversationWriter {
       done = placement_.create_empty();
     }
     for (const Placement::Part& part : placement_.parts()) {
-      done = done ? finish_part(part) : done;
+      done = done && !part.is_deleted ? finish_part(part) : done;
     }
     return done;
   }

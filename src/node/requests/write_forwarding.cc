@@ -47,6 +47,9 @@ bool frees_space(std::string_view bytes) {
                      std::holds_alternative<chat::DeleteFile>(*command) ||
                      std::holds_alternative<chat::DeleteAccountFiles>(*command) ||
                      std::holds_alternative<chat::DeleteAccount>(*command) ||
+                     std::holds_alternative<chat::EraseAccount>(*command) ||
+                     std::holds_alternative<chat::DeleteRoom>(*command) ||
+                     std::holds_alternative<chat::SetRetention>(*command) ||
                      std::holds_alternative<chat::DeleteBot>(*command));
 }
 

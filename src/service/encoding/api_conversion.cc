@@ -320,6 +320,8 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
           out.mutable_read()->set_reader(content.reader_name);
         } else if constexpr (std::is_same_v<Content, chat::MessagesDeleted>) {
           add_ids(content.message_ids, *out.mutable_deleted()->mutable_message_ids());
+          out.mutable_deleted()->set_conversation_id(content.conversation.value());
+          add_ids(content.changed_ids, *out.mutable_deleted()->mutable_changed_message_ids());
         } else if constexpr (std::is_same_v<Content, chat::AccountDeleted>) {
           out.mutable_account_gone()->set_name(content.name);
           out.mutable_account_gone()->set_account_id(content.account.value());
@@ -335,6 +337,7 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
           changed.set_change(static_cast<v1::MemberChange>(content.change));
           changed.set_actor(content.actor_name);
           add_ids(content.accounts, *changed.mutable_account_ids());
+          changed.set_room_deleted(content.is_room_deleted);
         } else if constexpr (std::is_same_v<Content, chat::MemberStateChanged>) {
           out.mutable_seat_changed()->set_room_id(content.room.value());
           out.mutable_seat_changed()->set_read_up_to(content.read_up_to.value());

@@ -121,6 +121,7 @@ void look_up_import_keys(const CallPtr<v1::LookUpImportKeysRequest, v1::LookUpIm
       out.set_id(item.id);
       out.set_fingerprint(item.fingerprint);
       out.set_account_name(item.account_name);
+      out.set_erased(item.is_erased);
       out.set_conversation_id(item.conversation.value());
     }
     call->succeed(as_of);

@@ -85,9 +85,11 @@ void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
                                         .match_former_name = call->request().match_former_name()};
         const auto view = name ? reader.room(viewer, id, name->key, options)
                                : std::unexpected(chat::error_of(chat::Verdict::no_such_room));
+        const auto retention_days = reader.retention_days(view ? view->id : chat::RoomId());
         if (!view && view.error().code == base::Code::not_found && call->request().allow_missing()) {
           call->succeed(as_of);
-        } else if (!fail_if_error(*call, view)) {
+        } else if (!fail_if_error(*call, view, retention_days)) {
+          call->response().set_retention_days(*retention_days);
           convert(*view, *call->response().mutable_room());
           call->succeed(as_of);
         }

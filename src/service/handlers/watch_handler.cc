@@ -16,7 +16,7 @@ namespace {
 bool is_legacy_event(const chat::Event& event) {
   return (std::holds_alternative<chat::MessageSent>(event.payload) && !event.room_members) ||
          std::holds_alternative<chat::MessagesRead>(event.payload) ||
-         std::holds_alternative<chat::MessagesDeleted>(event.payload) ||
+         (std::holds_alternative<chat::MessagesDeleted>(event.payload) && !event.room_members) ||
          std::holds_alternative<chat::AccountDeleted>(event.payload);
 }
 

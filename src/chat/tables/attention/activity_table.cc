@@ -124,4 +124,20 @@ std::optional<Departure> ActivityTable::first_departure() {
   return sql_.first<Departure>("SELECT * FROM departure ORDER BY account, room");
 }
 
+std::vector<ActivityRow> ActivityTable::of_message(MessageId message, bool is_thread, std::size_t limit) {
+  return sql_.all<ActivityRow>(
+      "SELECT * FROM activity INDEXED BY activity_by_message WHERE message = ? AND is_thread = ? ORDER BY "
+      "account LIMIT ?",
+      message, is_thread, limit);
+}
+
+AccountId ActivityTable::quoted_by(MessageId message) {
+  return sql_
+      .first<AccountId>(
+          "SELECT account FROM activity INDEXED BY activity_by_message WHERE message = ? AND is_thread = 0 "
+          "AND kind = ? ORDER BY account",
+          message, ActivityKind::reply)
+      .value_or(AccountId());
+}
+
 }  // namespace parley::chat

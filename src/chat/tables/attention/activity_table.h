@@ -34,6 +34,10 @@ class ActivityTable {
   ActivityTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
 
   [[nodiscard]] std::optional<ActivityRow> find(AccountId account, MessageId message, bool is_thread);
+  // Returns the items of all accounts for one message or thread, in order of account id.
+  [[nodiscard]] std::vector<ActivityRow> of_message(MessageId message, bool is_thread, std::size_t limit);
+  // Returns the account that has an item because the message quotes it, or none.
+  [[nodiscard]] AccountId quoted_by(MessageId message);
   // Returns the items that sort before (`order`, `is_thread`), newest first.
   [[nodiscard]] std::vector<ActivityRow> before(AccountId account, Position order, bool is_thread,
                                                 bool unread_only, std::size_t limit);

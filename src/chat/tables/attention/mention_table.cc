@@ -57,14 +57,13 @@ void MentionTable::insert(const MessageLocation& message, AccountId account, Acc
   }
 }
 
-void MentionTable::erase(const MessageLocation& message, AccountId account) {
+std::size_t MentionTable::erase(const MessageLocation& message, AccountId account) {
   if (message.lane == kThreadLane) {
-    in_thread_.execute("DELETE FROM thread_mention WHERE room = ? AND account = ? AND message = ?",
-                       message.conversation, account, message.id);
-  } else {
-    in_room_.execute("DELETE FROM mention WHERE room = ? AND account = ? AND message = ?",
-                     message.conversation, account, message.id);
+    return in_thread_.execute("DELETE FROM thread_mention WHERE room = ? AND account = ? AND message = ?",
+                              message.conversation, account, message.id);
   }
+  return in_room_.execute("DELETE FROM mention WHERE room = ? AND account = ? AND message = ?",
+                          message.conversation, account, message.id);
 }
 
 std::uint32_t MentionTable::count_unread(const RoomMembership& membership, Lane lane) {
@@ -82,6 +81,32 @@ std::uint32_t MentionTable::count_unread(const RoomMembership& membership, Lane 
   return count(in_room_,
                "SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, "
                "?1) AND message > ?3 LIMIT ?4)");
+}
+
+AccountId MentionTable::find_other(const MessageLocation& message, const std::vector<AccountId>& known) {
+  struct Key {
+    AccountId account;
+    MessageId message;
+  };
+  const auto seek = [&](AccountId from) {
+    if (message.lane == kThreadLane) {
+      return in_thread_.first<Key>(
+          "SELECT account, message FROM thread_mention WHERE room = ? AND (account, message) >= (?, ?) ORDER "
+          "BY account, message",
+          message.conversation, from, message.id);
+    }
+    return in_room_.first<Key>(
+        "SELECT account, message FROM mention WHERE room = ? AND (account, message) >= (?, ?) ORDER BY "
+        "account, message",
+        message.conversation, from, message.id);
+  };
+  for (auto key = seek(AccountId(1)); key;
+       key = seek(key->message < message.id ? key->account : key->account.next())) {
+    if (key->message == message.id && std::ranges::count(known, key->account) == 0) {
+      return key->account;
+    }
+  }
+  return {};
 }
 
 }  // namespace parley::chat

@@ -38,7 +38,11 @@ class MentionTable {
 
   // Records that `sender` mentioned `account` in the message. For a mention of @all, pass none as `account`.
   void insert(const MessageLocation& message, AccountId account, AccountId sender);
-  void erase(const MessageLocation& message, AccountId account);
+  // Returns the number of rows deleted.
+  std::size_t erase(const MessageLocation& message, AccountId account);
+  // Returns an account that has a row for the message and is not in `known`, or none. The tables have no
+  // index on the message, so this takes up to two index seeks for each account that has mentions in the room.
+  [[nodiscard]] AccountId find_other(const MessageLocation& message, const std::vector<AccountId>& known);
   // Counts the member's unread mentions by other accounts in one lane, up to base::kMaxUnreadCounted.
   [[nodiscard]] std::uint32_t count_unread(const RoomMembership& membership, Lane lane);
 

@@ -147,4 +147,43 @@ void ThreadTable::update_follower(const FollowerRow& row) {
                row.is_unread, row.read_up_to, row.thread, row.account);
 }
 
+void ThreadTable::erase_reply(MessageId thread, MessageId reply) {
+  // If the reply starts a run of replies from one sender, the next reply must take over that role.
+  sql_.execute(
+      "UPDATE thread_reply SET starts_run = 1 WHERE message = (SELECT min(message) FROM thread_reply WHERE "
+      "thread = ?1 AND message > ?2) AND (SELECT starts_run FROM thread_reply WHERE message = ?2)",
+      thread, reply);
+  sql_.execute("DELETE FROM thread_reply WHERE message = ?", reply);
+}
+
+void ThreadTable::summarize_after_erasure(MessageId thread, std::uint32_t erased_count) {
+  const ReplyRow last =
+      sql_.first<ReplyRow>(
+              "SELECT message, sender, number FROM thread_reply WHERE thread = ? ORDER BY message DESC",
+              thread)
+          .value_or(ReplyRow());
+  ThreadRow row = find(thread);
+  row.reply_count = last.message.is_none() ? 0 : row.reply_count - erased_count;
+  row.last_reply = last.message;
+  row.last_sender = last.sender;
+  row.participants = encode_ids(first_senders_of(replies_after(thread, {}, kRepliesSearchedForParticipants)));
+  put(row);
+}
+
+std::vector<FollowerRow> ThreadTable::followers(MessageId thread, AccountId after, std::size_t limit) {
+  return sql_.all<FollowerRow>(
+      "SELECT * FROM follower WHERE thread = ? AND account > ? ORDER BY account LIMIT ?", thread, after,
+      limit);
+}
+
+std::vector<AccountId> first_senders_of(const std::vector<ReplyRow>& replies) {
+  std::vector<AccountId> senders;
+  for (const ReplyRow& reply : replies) {
+    if (senders.size() < kMaxAccountsInSummary && std::ranges::count(senders, reply.sender) == 0) {
+      senders.push_back(reply.sender);
+    }
+  }
+  return senders;
+}
+
 }  // namespace parley::chat

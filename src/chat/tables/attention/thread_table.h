@@ -32,6 +32,11 @@ struct ReplyRow {
   std::uint32_t number = 0;  // 1 for the thread's first reply.
 };
 
+// Where a thread's stored list of participants does not apply, the list is computed from this many replies.
+inline constexpr std::size_t kRepliesSearchedForParticipants = 100;
+// Returns the first kMaxAccountsInSummary distinct senders.
+[[nodiscard]] std::vector<AccountId> first_senders_of(const std::vector<ReplyRow>& replies);
+
 struct FollowerRow {
   MessageId thread;
   AccountId account;
@@ -63,10 +68,14 @@ class ThreadTable {
   [[nodiscard]] MessageId first_message_for(MessageId message);
   // Adds the reply, and updates the summary. Returns whether this is the thread's first reply.
   bool add_reply(MessageId thread, MessageId reply, AccountId sender);
-  // Erases the thread data that belongs to a direct message, after the message itself has been erased.
+  // Erases the thread data that belongs to a message, after the message itself has been erased.
   // Returns the number of rows that were erased.
   std::size_t erase_message(MessageId message);
 
+  // Removes a reply from its thread. Call summarize_after_erasure() after the last such call of a command.
+  void erase_reply(MessageId thread, MessageId reply);
+  // Updates the thread's summary, from which `erased_count` replies are missing now.
+  void summarize_after_erasure(MessageId thread, std::uint32_t erased_count);
   // Returns the replies that follow `from` in the requested order.
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,
                                                std::size_t limit);
@@ -81,6 +90,8 @@ class ThreadTable {
   // fields: `is_following` is false if the account has unfollowed, and `joined_at` differs from that of the
   // current room membership if the account has left the room since.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
+  // Returns the rows after the account `after` in id order, including those of accounts that have unfollowed.
+  [[nodiscard]] std::vector<FollowerRow> followers(MessageId thread, AccountId after, std::size_t limit);
   // Returns the followers who have read the thread, meaning that they have no unread item for it. The result
   // is in id order, and starts after the account `after`.
   [[nodiscard]] std::vector<FollowerRow> read_followers(MessageId thread, AccountId after, std::size_t limit);

@@ -1,8 +1,20 @@
 #include "chat/tables/imports/import_table.h"
 
+#include <sodium.h>
+
 #include <algorithm>
 
 namespace parley::chat {
+namespace {
+
+std::string concealed_import_key(const std::string& key) {
+  std::string hash(crypto_hash_sha256_BYTES, '\0');
+  crypto_hash_sha256(reinterpret_cast<unsigned char*>(hash.data()),
+                     reinterpret_cast<const unsigned char*>(key.data()), key.size());
+  return hash;
+}
+
+}  // namespace
 
 void ImportTable::clear_cache() {
   last_scope_ = {};
@@ -10,9 +22,13 @@ void ImportTable::clear_cache() {
 }
 
 std::optional<ImportKeyRow> ImportTable::find_key(const ImportScope& scope, const std::string& key) {
-  return sql_.first<ImportKeyRow>(
-      "SELECT id, fingerprint FROM import_key WHERE kind = ? AND scope = ? AND key = ?", scope.kind,
-      scope.conversation, SqlBlob{key});
+  const auto find = [&](const std::string& stored) {
+    return sql_.first<ImportKeyRow>(
+        "SELECT id, fingerprint FROM import_key WHERE kind = ? AND scope = ? AND key = ?", scope.kind,
+        scope.conversation, SqlBlob{stored});
+  };
+  const auto row = find(key);
+  return row || scope.kind != ImportKeyKind::conversation ? row : find(concealed_import_key(key));
 }
 
 bool ImportTable::has_key(const ImportScope& scope, const std::string& key) {
@@ -55,6 +71,18 @@ Position ImportTable::end_of_imports(Position applied) {
   return sql_
       .first<Position>("SELECT version FROM import_lock WHERE locked = 0 ORDER BY version DESC LIMIT 1")
       .value_or(Position());
+}
+
+void ImportTable::conceal_key_of(RoomId room) {
+  const auto key =
+      sql_.first<std::string>("SELECT key FROM import_key WHERE kind = ? AND scope = 0 AND id = ?",
+                              ImportKeyKind::conversation, room);
+  if (key) {
+    const ImportKeyRow row = *find_key({ImportKeyKind::conversation}, *key);
+    sql_.execute("DELETE FROM import_key WHERE kind = ? AND scope = 0 AND key = ?",
+                 ImportKeyKind::conversation, SqlBlob{*key});
+    insert_key({ImportKeyKind::conversation}, concealed_import_key(*key), row);
+  }
 }
 
 }  // namespace parley::chat

@@ -36,6 +36,9 @@ class ImportTable {
   // it as its `previous_key`.
   [[nodiscard]] bool has_key(const ImportScope& scope, const std::string& key);
   void insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row);
+  // Replaces the room's key, which can contain the room's name, with a hash that find_key() still finds.
+  // Reads the keys of all imported conversations.
+  void conceal_key_of(RoomId room);
 
   [[nodiscard]] std::optional<ImportLockRow> find_lock(ConversationId conversation);
   void put_lock(const ImportLockRow& row);

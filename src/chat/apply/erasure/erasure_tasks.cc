@@ -1,0 +1,156 @@
+#include "chat/apply/erasure/erasure_tasks.h"
+#include <algorithm>
+#include <vector>
+#include "chat/apply/activity_tasks.h"
+#include "chat/apply/row_budget.h"
+#include "chat/apply/thread_followers.h"
+
+namespace parley::chat {
+
+bool ErasureTasks::advance(Task& task) {
+  store_.messages.flush_pending_rows();
+  switch (task.kind) {
+    case TaskKind::dismiss_members:
+      return dismiss_members(task);
+    case TaskKind::review_followers:
+      return review_followers(task);
+    case TaskKind::announce_profile:
+      event_ = EventRecord{.author = AccountId(task.subject), .payload = EventRecord::ProfilePayload{}};
+      return true;
+    case TaskKind::erase_audit_origins:
+      return erase_audit_origins(task);
+    case TaskKind::erase_direct_messages:
+      return erase_direct_messages(task);
+    case TaskKind::erase_messages_in_rooms:
+      return erase_messages_in_rooms(task);
+    case TaskKind::clear_deleted_room:
+      return clear_deleted_room(RoomId(task.subject));
+    case TaskKind::expire_messages:
+      return expire_messages();
+    default:
+      throw_damaged("a stored task has an unknown kind");
+  }
+}
+
+bool ErasureTasks::dismiss_members(const Task& task) {
+  constexpr std::size_t kRowsPerMember = 5;  // The membership, addition, preference, departure and task.
+  const RoomId room(task.subject);
+  std::vector<AccountId> accounts;
+  for (const RoomMembership& member :
+       store_.rooms.memberships_in(room, {}, affordable_steps(budget_, kRowsPerMember))) {
+    accounts.push_back(member.account);
+    on_departure(store_, {member.account, room, position_});
+  }
+  if (!accounts.empty()) {
+    store_.rooms.erase_memberships(room, accounts);
+    budget_ = spend(budget_, kRowsPerMember * accounts.size());
+    event_ =
+        EventRecord{.author = task.actor,
+                    .payload = EventRecord::RoomPayload{room, MemberChange::remove, std::move(accounts)}};
+  }
+  return store_.rooms.find(room)->member_count == 0;
+}
+
+bool ErasureTasks::review_followers(Task& task) {
+  constexpr std::size_t kRowsPerReview = 4;  // The follower, the old and the new item, and the counters.
+  const MessageId thread(task.subject);
+  const std::size_t limit = affordable_steps(budget_, kRowsPerReview);
+  const auto rows = store_.threads.followers(thread, AccountId(task.cursor), limit);
+  ThreadFollowers followers(store_, limits_, thread);
+  std::vector<AccountId> changed;
+  for (const FollowerRow& follower : rows) {
+    task.cursor = follower.account.value();
+    if (follower.is_unread && followers.mark_read(follower, follower.read_up_to)) {
+      changed.push_back(follower.account);
+    }
+  }
+  budget_ = spend(budget_, kRowsPerReview * rows.size());
+  if (!changed.empty()) {
+    event_ = EventRecord{.payload = EventRecord::LateActivityPayload{rows.front().room, std::move(changed)}};
+  }
+  return rows.size() < limit;
+}
+
+bool ErasureTasks::erase_audit_origins(Task& task) {
+  // No entry about the account is older than the account, whose id is the position of its creation.
+  const Position after(std::max(task.cursor, task.subject - 1));
+  task.cursor =
+      store_.audit.erase_origins(AccountId(task.subject), after, affordable_steps(budget_, 1)).value();
+  budget_ = 0;
+  return task.cursor == 0;
+}
+
+bool ErasureTasks::erase_direct_messages(Task& task) {
+  while (may_continue()) {
+    const auto next = store_.conversations.of_account(AccountId(task.subject), AccountId(task.cursor), 1);
+    if (next.empty()) {
+      return true;
+    }
+    // Each step starts at the first lane, because a direct message can change its lane between two steps.
+    if (ErasureCursor cursor{next.front().conversation}; !erase_messages(kEraseAllMessages, cursor)) {
+      break;
+    }
+    task.cursor = next.front().peer.value();
+  }
+  return false;
+}
+
+// Examines the messages of all rooms. The state does not record which rooms an account has left, and an index
+// on the sender would add to the cost of every send.
+bool ErasureTasks::erase_messages_in_rooms(const Task& task) {
+  const AccountId account(task.subject);
+  ErasureCursor cursor = store_.erasures.cursor(account);
+  while (may_continue() && erase_messages({.account = account}, cursor)) {
+    cursor = {store_.erasures.next_room(cursor.conversation)};
+    if (cursor.conversation.is_none()) {
+      store_.erasures.erase_cursor(account);
+      // The files go last, because deleting a file costs one event for each message that still uses it.
+      store_.tasks.put({TaskKind::delete_all_files, task.subject, position_.value(), task.actor});
+      return true;
+    }
+  }
+  store_.erasures.put_cursor(account, cursor);
+  return false;
+}
+
+bool ErasureTasks::clear_deleted_room(RoomId room) {
+  if (ErasureCursor cursor{room}; !erase_messages(kEraseAllMessages, cursor)) {
+    return false;
+  }
+  budget_ -= store_.erasures.erase_join_notices(room, budget_);
+  return budget_ > 0;
+}
+
+bool ErasureTasks::expire_messages() {
+  ErasureCursor cursor = store_.erasures.cursor({});
+  for (; may_continue(); budget_ = spend(budget_, 1)) {
+    const auto bounds =
+        store_.retention.expiry_bounds(cursor.conversation, store_.state_row.timestamp.wall_unix_ms);
+    if (bounds && !erase_messages({.below = *bounds}, cursor)) {
+      break;
+    }
+    cursor = {next_to_expire(cursor.conversation)};
+    if (cursor.conversation.is_none()) {
+      store_.erasures.erase_cursor({});
+      return true;
+    }
+  }
+  store_.erasures.put_cursor({}, cursor);
+  return false;
+}
+
+ConversationId ErasureTasks::next_to_expire(ConversationId after) {
+  if (store_.retention.days_for({}) == 0) {
+    return store_.retention.next_limited_room(after);
+  }
+  return store_.erasures.first_lane_from(after.next(), 0).value_or(ErasureCursor()).conversation;
+}
+
+bool ErasureTasks::erase_messages(const ErasureRule& rule, ErasureCursor& cursor) {
+  MessageEraser eraser(store_, limits_, position_, rule, budget_);
+  const bool is_finished = eraser.advance(cursor);
+  event_ = eraser.finish(cursor.conversation);
+  return is_finished;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,82 @@
+// ErasureTable records which accounts are erased and which rooms are deleted, and how far the erasure of
+// messages has come. It also holds the SQL with which the erasure finds and deletes rows of other tables, as
+// far as no cache of those tables is affected.
+//
+// The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+#include "chat/model/erasure_types.h"
+#include "chat/model/lanes.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+// A place in the index of the table `message`. Work continues with the lane's first message after `message`.
+struct ErasureCursor {
+  ConversationId conversation;
+  Lane lane = 0;
+  MessageId message;
+};
+
+// The facts that decide whether a message is erased.
+struct ErasureCandidate {
+  MessageId id;
+  AccountId sender;
+  std::int64_t sent_at_unix_ms = 0;
+  bool has_reaction = false;  // Whether the account that is being erased has reacted to the message.
+};
+
+class ErasureTable {
+ public:
+  ErasureTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  void clear_cache();
+
+  // An erased account and a deleted room keep their rows in `account` and `room`, without their names,
+  // because events, the audit log and import keys refer to their ids.
+  void mark_erased(AccountId account, bool with_messages) { put(account.value(), with_messages); }
+  void mark_deleted(RoomId room) { put(room.value(), true); }
+  [[nodiscard]] bool are_messages_erased(AccountId account) { return includes_messages(account.value()); }
+  [[nodiscard]] bool is_deleted(RoomId room) { return includes_messages(room.value()); }
+  // The field `is_in_progress` of the results is not set.
+  [[nodiscard]] std::vector<DeletedAccount> deleted_accounts(AccountId after, std::size_t limit);
+
+  // The last position at which a message was erased from a room, or none. The result is cached.
+  [[nodiscard]] Position version();
+  void set_version(Position position);
+
+  // The progress of erasing an account's messages in rooms or, if `account` is none, of the retention pass.
+  [[nodiscard]] ErasureCursor cursor(AccountId account);
+  void put_cursor(AccountId account, const ErasureCursor& cursor);
+  void erase_cursor(AccountId account);
+
+  // The next two functions do not see messages that are still in the insert buffer.
+  //
+  // Returns the start of the first lane with messages, from the given lane on. It may be in a later
+  // conversation.
+  [[nodiscard]] std::optional<ErasureCursor> first_lane_from(ConversationId conversation, Lane lane);
+  [[nodiscard]] std::vector<ErasureCandidate> candidates_after(const ErasureCursor& cursor,
+                                                               AccountId reacting, std::size_t limit);
+  // Both functions return none after the last room or group.
+  [[nodiscard]] RoomId next_room(RoomId after);
+  [[nodiscard]] RoomId next_group(RoomId after);
+
+  // These functions return the number of rows that they have deleted.
+  std::size_t erase_reactions(MessageId message, std::size_t limit);
+  std::size_t erase_reactions_by(MessageId message, AccountId account);
+  std::size_t erase_saved(MessageId message, std::size_t limit);
+  std::size_t erase_join_notices(RoomId room, std::size_t limit);
+
+ private:
+  void put(std::uint64_t id, bool with_messages);
+  [[nodiscard]] bool includes_messages(std::uint64_t id);
+
+  Statements sql_;
+  std::optional<Position> version_;
+  std::optional<bool> has_erased_any_;  // Saves a query for each imported message in most chats.
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,118 @@
+// The handlers that rename and erase accounts, delete rooms, and set and read retention periods.
+#include "service/auth/authorization.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+
+void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call) {
+  const auto target = check_account_reference(call->request().name(), call->request().account_id());
+  const auto new_name = chat::check_name(call->request().new_name(), "new_name");
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, target, new_name, request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(
+            chat::RenameAccount{{.id = *request_id}, principal, call->origin(), *target, *new_name});
+      },
+      respond_with_position(call), chat::RenameAccount::kSinceFormat);
+}
+
+void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call) {
+  const auto target = check_account_reference(call->request().name(), call->request().account_id());
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, target, request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(chat::EraseAccount{
+            {.id = *request_id}, principal, call->origin(), *target, call->request().erase_messages()});
+      },
+      respond_with_position(call), chat::EraseAccount::kSinceFormat);
+}
+
+void list_deleted_accounts(
+    const CallPtr<v1::ListDeletedAccountsRequest, v1::ListDeletedAccountsResponse>& call) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
+    const auto page = reader.deleted_accounts({call->request().page_size(), call->request().page_token()});
+    if (fail_if_error(*call, page)) {
+      return;
+    }
+    for (const chat::DeletedAccount& account : page->items) {
+      v1::DeletedAccount& out = *call->response().add_accounts();
+      convert(chat::Account{account.id, account.name, account.created_at_unix_ms}, *out.mutable_account());
+      out.set_erased(account.is_erased);
+      out.set_messages_erased(account.are_messages_erased);
+      out.set_in_progress(account.is_in_progress);
+    }
+    call->response().set_next_page_token(page->next_page_token);
+    call->succeed(as_of);
+  });
+}
+
+void delete_room(const CallPtr<v1::DeleteRoomRequest, v1::DeleteRoomResponse>& call) {
+  const chat::RoomId room(call->request().room_id());
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, check_required_id("room_id", room.value()), request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(chat::DeleteRoom{{.id = *request_id}, principal, call->origin(), room});
+      },
+      respond_with_position(call), chat::DeleteRoom::kSinceFormat);
+}
+
+void set_retention(const CallPtr<v1::SetRetentionRequest, v1::SetRetentionResponse>& call) {
+  const chat::RoomId room(call->request().room_id());
+  const auto days =
+      call->request().has_days() ? std::optional<std::uint64_t>(call->request().days()) : std::nullopt;
+  const auto days_check =
+      check_field(days ? *days <= chat::kMaxRetentionDays : !room.is_none(), "days", "from 0 to 36500");
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, check_id("room_id", room.value()), days_check, request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& principal) {
+        return with_content_digest(
+            chat::SetRetention{{.id = *request_id}, principal, call->origin(), room, days});
+      },
+      respond_with_position(call), chat::SetRetention::kSinceFormat);
+}
+
+void get_retention(const CallPtr<v1::GetRetentionRequest, v1::GetRetentionResponse>& call) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_admin_viewer(call, [call](chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of) {
+    const auto days = reader.retention_days({});
+    const auto page =
+        reader.room_retentions(viewer, {call->request().page_size(), call->request().page_token()});
+    if (fail_if_error(*call, days, page)) {
+      return;
+    }
+    call->response().set_days(*days);
+    for (const chat::RoomRetention& retention : page->items) {
+      v1::RoomRetention& out = *call->response().add_rooms();
+      out.set_room_id(retention.room.value());
+      out.set_room(retention.name);
+      out.set_days(retention.days);
+    }
+    call->response().set_next_page_token(page->next_page_token);
+    call->succeed(as_of);
+  });
+}
+
+}  // namespace parley::service
