@@ -30,6 +30,9 @@ nav:
       - rooms.md
       - files.md
       - people.md
+      - second-factor.md
+      - single-sign-on.md
+      - erasure.md
   - Operating Parley:
       - Overview: operating.md
       - operate/one-server.md
@@ -79,6 +82,8 @@ nav:
       - state-machine.md
       - delivery.md
       - import-design.md
+      - login-design.md
+      - purging.md
       - web.md
       - design-decisions.md
       - testing.md

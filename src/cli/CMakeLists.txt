@@ -20,6 +20,8 @@ parley_library(parley_cli
     commands/people_commands.cc commands/preference_commands.cc commands/program.cc commands/room_commands.cc
     commands/tls_commands.cc commands/watch_command.cc
     commands/bot_commands.cc commands/hook_commands.cc commands/push_commands.cc commands/rate_limits_command.cc
+    commands/erasure_commands.cc
+    commands/admin_login_commands.cc commands/second_factor_commands.cc login/login_steps.cc process/open_browser.cc
     context/bot_lookup.cc terminal/integration_format.cc
     commands/invite_command.cc commands/setup_command.cc commands/setup_options.cc
     cluster/stored_backups.cc commands/scheduled_backup_commands.cc

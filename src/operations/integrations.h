@@ -57,6 +57,7 @@ class Integrations final : public service::IntegrationsApi {
   void record_post(chat::HookId hook, service::DeliveryAttempt attempt) override;
   [[nodiscard]] std::expected<void, std::string> check_url(const std::string& url) const override;
 
+  [[nodiscard]] KeyStore& keys() { return keys_; }
   [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
   // Asks the leader, which alone has the figures, for the doctor's findings about delivery. Blocks for up to
   // a second. The result has only findings, and is empty if the leader does not respond.

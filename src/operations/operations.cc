@@ -22,6 +22,7 @@
 #include "operations/health/health_checks.h"
 #include "operations/integrations.h"
 #include "operations/integrations/node_chat_access.h"
+#include "operations/logins.h"
 #include "operations/public_certificate/public_certificate_task.h"
 #include "operations/secrets/secret_records.h"
 #include "outbound/concurrent_client.h"
@@ -75,6 +76,7 @@ class Operations::Parts final : public service::OperationsApi {
         chat_(replica, cluster_),
         concurrent_sender_(settings.outgoing, max_deliveries_in_flight() + TestPushSender::kMaxRunningTests),
         integrations_(cluster_, chat_, concurrent_sender_, integrations_settings(settings, keyring)),
+        logins_(cluster_, integrations_.keys(), settings.outgoing),
         files_(replica.blob_router(), cluster_, settings.file_store, settings.data_folder, settings.outgoing),
         sender_(std::move(settings.outgoing)),
         secrets_(cluster_, keyring),
@@ -130,6 +132,7 @@ class Operations::Parts final : public service::OperationsApi {
     cluster_.stop();
     health_workers_.stop();
     operator_workers_.stop();
+    logins_.stop();
     integrations_.stop();
     files_.stop();
     // The callback of a test push responds to an API call, so it must run before the Service is destroyed.
@@ -138,6 +141,7 @@ class Operations::Parts final : public service::OperationsApi {
   }
 
   [[nodiscard]] service::IntegrationsApi& integrations() { return integrations_; }
+  [[nodiscard]] service::LoginApi& logins() { return logins_; }
 
   void get_health(node::Deadline deadline, Reply<v1::GetHealthResponse> reply) override {
     serve_call(health_workers_, deadline, std::move(reply), [this] { return checks_.get_health(); });
@@ -251,6 +255,7 @@ class Operations::Parts final : public service::OperationsApi {
   NodeChatAccess chat_;
   outbound::ConcurrentClient concurrent_sender_;
   Integrations integrations_;
+  Logins logins_;
   FileStorage files_;
   outbound::Client sender_;
   SecretRecords secrets_;
@@ -282,5 +287,7 @@ void Operations::stop() { parts_->stop(); }
 service::OperationsApi& Operations::api() { return *parts_; }
 
 service::IntegrationsApi& Operations::integrations() { return parts_->integrations(); }
+
+service::LoginApi& Operations::logins() { return parts_->logins(); }
 
 }  // namespace parley::operations

@@ -21,6 +21,7 @@ class Replica;
 }
 namespace parley::service {
 class IntegrationsApi;
+class LoginApi;
 class OperationsApi;
 }  // namespace parley::service
 namespace parley::tls {
@@ -63,6 +64,7 @@ class Operations {
 
   [[nodiscard]] service::OperationsApi& api();
   [[nodiscard]] service::IntegrationsApi& integrations();
+  [[nodiscard]] service::LoginApi& logins();
 
  private:
   class Parts;

@@ -81,7 +81,7 @@ constexpr Flag kFlags[] = {
     {kOutgoingGroup, "--outgoing-allow", "ADDRESS[/BITS],...",
      "Let URLs that are set through the API reach these private networks (default: none)"},
     {kOutgoingGroup, "--outgoing-ca", "FILE",
-     "Trust the CAs in this PEM file, besides the system's, for pushes and webhooks (default: none)"},
+     "Trust the CAs in this PEM file, besides the system's, for push, webhooks and SSO (default: none)"},
     {kOutgoingGroup, "--push-contact", "ADDRESS",
      "Your e-mail address or https:// URL for push services (default: --acme-email or --advertise-http)"},
 

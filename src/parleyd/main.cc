@@ -79,6 +79,7 @@ service::ServiceOptions service_options(gateway::Metrics& metrics, operations::O
   service::ServiceOptions options;
   options.operations = &tasks.api();
   options.integrations = &tasks.integrations();
+  options.logins = &tasks.logins();
   options.version = base::version();
   // Use at most half of the cores, so that password hashing cannot starve message traffic.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);

@@ -17,6 +17,12 @@ parley_test(chat_test
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
   DEPENDS chat_test_harness fmt::fmt)
+parley_test(chat_logins_test
+  SOURCES logins/second_factors_test.cc logins/sso_test.cc
+  DEPENDS chat_test_harness)
+parley_test(chat_erasure_test
+  SOURCES erasure/erasure_test.cc erasure/random_erasure_test.cc
+  DEPENDS chat_test_harness)
 parley_test(chat_reader_cache_test
   SOURCES query/reader_cache_test.cc
   DEPENDS chat_test_harness)

@@ -91,6 +91,11 @@ CommandResult CommandExecutor::apply(const ResetPassword& command) {
   if (!store_.login_policy.get().allows_password(account->id)) {
     return refuse(Verdict::passwords_disabled);
   }
+  // Someone who knew the old password may have linked their own identity, or caused a block of codes.
+  if (!account->password_version.is_none()) {
+    store_.sso.unlink(account->id);
+  }
+  store_.factors.erase_wrong_codes(account->id);
   store_.accounts.set_password(account->id, account->password_version.next(), command.new_password_hash);
   store_.access.erase_links_of(account->id);
   store_.failed_logins.add_known_address(account->id, command.origin.network, position_);

@@ -7,7 +7,10 @@ namespace parley::chat {
 
 bool CommandExecutor::is_recent_login(const Principal& principal) {
   const auto session = store_.sessions.find(principal.session);
-  return session && now_ms() - session->created_ms < kLoginWindow_ms;
+  const auto device = store_.access.device(principal.session);
+  // Check the wall time too, because cluster time can fall behind when an idle cluster changes its leader.
+  return session && now_ms() - session->created_ms < kLoginWindow_ms &&
+         (!device || wall_unix_ms() - device->at_unix_ms < kLoginWindow_ms);
 }
 
 // Admins may not target themselves, because a stolen session token would then be enough to change how that

@@ -38,12 +38,17 @@ CommandResult CommandExecutor::apply(const AddSecondFactor& command) {
                                           [](const StoredFactor& row) { return row.factor.credential_id; });
   const auto same_kind_count = std::ranges::count(factors, command.factor.kind,
                                                   [](const StoredFactor& row) { return row.factor.kind; });
+  // The enrollment has no recovery codes if it began before the account's last factor was removed.
+  if (factors.empty() && command.recovery_hashes.empty()) {
+    return refuse(Verdict::login_expired);
+  }
   if (replaced != factors.end()) {
     store_.factors.erase(replaced->id);
   } else if (same_kind_count >= kMaxPasskeys) {
     return refuse(Verdict::too_many_passkeys);
   }
   store_.factors.insert(*id, {FactorId(position_.value()), wall_unix_ms(), command.factor});
+  store_.factors.erase_wrong_codes(*id);
   if (!command.recovery_hashes.empty()) {
     store_.factors.set_recovery_codes(*id, command.recovery_hashes);
   }

@@ -128,16 +128,17 @@ std::expected<AccountId, Verdict> CommandExecutor::account_to_link(const SetSsoI
 }
 
 CommandResult CommandExecutor::apply(const SetSsoIdentity& command) {
-  const auto provider = store_.sso.provider();
-  if (!provider) {
+  // Unlinking also removes a link to an earlier provider, so it works without a current one.
+  const StoredProvider provider = store_.sso.provider().value_or(StoredProvider());
+  if (provider.version.is_none() && !command.subject.empty()) {
     return refuse(Verdict::sso_not_configured);
   }
-  const auto account = account_to_link(command, provider->version);
+  const auto account = account_to_link(command, provider.version);
   if (!account) {
     return refuse(account.error());
   }
-  const std::string& issuer = provider->settings.issuer;
-  if (store_.sso.subject_of(*account, issuer) == command.subject) {
+  const std::string& issuer = provider.settings.issuer;
+  if (!command.subject.empty() && store_.sso.subject_of(*account, issuer) == command.subject) {
     return done(actor_of(command));
   }
   if (command.subject.empty()) {

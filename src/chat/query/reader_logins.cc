@@ -47,11 +47,12 @@ base::Result<std::optional<SessionLogin>> Reader::session_login(const SessionHas
     const std::int64_t wall_offset_ms = store.state_row.timestamp.wall_unix_ms - state_->now_ms();
     const std::int64_t ends_ms =
         std::min(session->expires_ms, store.login_policy.forced_end_ms(hash, session->created_ms));
+    const DeviceRow device = store.access.device(hash).value_or(DeviceRow{.at_unix_ms = INT64_MAX});
     return SessionLogin{
         .account = session->account,
         .position = session->position,
         .is_from_sso = store.login_policy.deadline(hash).value_or(SessionDeadline()).is_from_sso,
-        .logged_in_at_unix_ms = session->created_ms + wall_offset_ms,
+        .logged_in_at_unix_ms = std::min(session->created_ms + wall_offset_ms, device.at_unix_ms),
         .expires_at_unix_ms = ends_ms + wall_offset_ms};
   });
 }

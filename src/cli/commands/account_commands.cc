@@ -2,12 +2,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
+#include <tuple>
 
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
+#include "cli/login/login_steps.h"
 
 namespace parley::cli {
 namespace {
@@ -90,13 +93,48 @@ ExitCode register_account(CliContext& context, const std::string& name, const st
     outcome = context.client().create_account(request, call);
     saved = save_login_if_done(context, *profile_file, outcome);
   }
-  const ExitCode code = context.finish_write(outcome, [](const v1::CreateAccountResponse& response) {
+  const ExitCode code = context.finish_write(outcome, [&context](const v1::CreateAccountResponse& response) {
     print_line(fmt::format("registered {}", base::escape_line(response.account().name())));
+    // Only a missing second factor makes a session shorter than an hour.
+    const std::chrono::seconds lifetime(response.expires_at().seconds() -
+                                        response.account().created_at().seconds());
+    if (response.has_expires_at() && lifetime < std::chrono::hours(1)) {
+      print_diagnostic(
+          fmt::format("this chat requires a second factor; to stay logged in, run within 15 minutes: {} "
+                      "second-factor add",
+                      context.command_prefix()));
+    }
   });
   return report_if_not_saved(context, saved, code);
 }
 
-ExitCode log_in(CliContext& context, const std::string& name) {
+void print_login(const auto& session) {
+  print_line(fmt::format("logged in as {} until {}", base::escape_line(session.account().name()),
+                         local_time(session.expires_at())));
+}
+
+// Saves and reports the session from a login that had interactive steps.
+ExitCode finish_login(CliContext& context, const StepResult<v1::NewSession>& session) {
+  if (!session) {
+    return session.error();
+  }
+  const client::WriteOutcome<v1::NewSession> outcome = client::Done<v1::NewSession>{*session};
+  base::Result<void> saved;
+  {
+    const Progress progress("saving the session");
+    auto profile_file = context.reserve_profile_file();
+    saved = profile_file ? save_login_if_done(context, *profile_file, outcome)
+                         : std::unexpected(profile_file.error());
+  }
+  return report_if_not_saved(context, saved, context.finish_write(outcome, print_login<v1::NewSession>));
+}
+
+const v1::PendingLogin* pending_login_of(const client::WriteOutcome<v1::LogInResponse>& outcome) {
+  const auto* const done = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
+  return done != nullptr && done->response.has_pending() ? &done->response.pending() : nullptr;
+}
+
+ExitCode log_in_with_password(CliContext& context, const std::string& name) {
   if (const auto valid = check_name(name); !valid) {
     return context.fail(valid.error());
   }
@@ -108,6 +146,7 @@ ExitCode log_in(CliContext& context, const std::string& name) {
     return context.fail(password.error());
   }
   v1::LogInRequest request;
+  request.set_supports_second_factor(true);
   request.set_name(name);
   client::WriteOutcome<v1::LogInResponse> outcome;
   base::Result<void> saved;
@@ -122,13 +161,68 @@ ExitCode log_in(CliContext& context, const std::string& name) {
       request.set_password(text);
       return context.client().log_in(request, context.call_options(progress));
     });
-    saved = save_login_if_done(context, *profile_file, outcome);
+    if (pending_login_of(outcome) == nullptr) {
+      saved = save_login_if_done(context, *profile_file, outcome);
+    }
   }
-  const ExitCode code = context.finish_write(outcome, [](const v1::LogInResponse& response) {
-    print_line(fmt::format("logged in as {} until {}", base::escape_line(response.account().name()),
-                           local_time(response.expires_at())));
-  });
+  if (const v1::PendingLogin* const pending = pending_login_of(outcome)) {
+    return finish_login(context, complete_pending_login(context, *pending));
+  }
+  const ExitCode code = context.finish_write(outcome, print_login<v1::LogInResponse>);
+  if (const auto* const refused = std::get_if<client::Refused>(&outcome);
+      refused != nullptr && refused->error.reason == "PASSWORDS_DISABLED" && !context.json()) {
+    print_diagnostic(fmt::format("to use single sign-on, run: {} login --browser", context.command_prefix()));
+  }
   return report_if_not_saved(context, saved, code);
+}
+
+// Ends the session that a new login has replaced in the profile, but only if the chat limits the lifetime of
+// sessions. In other chats, a script may rely on a copy of the old token.
+void end_replaced_session(CliContext& context, const std::string& old_token) {
+  Progress progress("ending the previous session");
+  const client::CallOptions call = context.call_options(progress);
+  const auto policy = context.client().read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest(), call);
+  if (policy && policy->max_session_hours() != 0) {
+    context.client().set_token(old_token);
+    std::ignore =
+        context.client().log_out({}, call);  // If this fails, the session still ends with its lifetime.
+  }
+}
+
+ExitCode log_in(CliContext& context, const std::string& name, bool uses_browser) {
+  if (!uses_browser && name.empty()) {
+    return context.fail_usage("NAME is required, unless you log in with --browser");
+  }
+  if (uses_browser && !name.empty()) {
+    return context.fail_usage("--browser takes no NAME, because you choose the account in the browser");
+  }
+  if (const auto writable = uses_browser ? context.check_profile_writable() : base::Result<void>();
+      !writable) {
+    return context.fail(writable.error());
+  }
+  const Profile before = context.profile();
+  const ExitCode code = uses_browser ? finish_login(context, log_in_through_browser(context))
+                                     : log_in_with_password(context, name);
+  if (code == ExitCode::done && !before.token.empty() && before.servers == context.profile().servers) {
+    end_replaced_session(context, before.token);
+  }
+  return code;
+}
+
+void add_login_command(Command& program) {
+  const auto name = std::make_shared<std::string>();
+  const auto uses_browser = std::make_shared<bool>(false);
+  Command& login = add_command(program, "login", "Log in and save the session in the profile",
+                               "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
+  login.arguments = {{.name = "NAME",
+                      .arity = args::Arity::optional,
+                      .help = "The account name; required without --browser",
+                      .parse = name_into(*name)}};
+  login.options = {{.name = "--browser",
+                    .help = "Log in through the web app, for example with single sign-on or a passkey",
+                    .parse = flag_into(*uses_browser)}};
+  set_handler(login,
+              [name, uses_browser](CliContext& context) { return log_in(context, *name, *uses_browser); });
 }
 
 // True if the logout succeeded or the session had already ended. In both cases the saved token is useless.
@@ -322,10 +416,7 @@ void add_account_commands(Command& program) {
     return register_account(context, *name, *code, *request_id);
   });
 
-  Command& login = add_command(program, "login", "Log in and save the session in the profile",
-                               "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
-  login.arguments = {{.name = "NAME", .help = "The account name", .parse = name_into(*name)}};
-  set_handler(login, [name](CliContext& context) { return log_in(context, *name); });
+  add_login_command(program);
 
   Command& logout = add_command(program, "logout", "Log out of this profile's session", "parley logout");
   add_request_id_option(logout, *request_id);

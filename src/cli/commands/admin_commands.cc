@@ -143,10 +143,12 @@ ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
   v1::ListPeopleRequest request;
   request.set_pattern(args.pattern);
   return rpc.list(request, &v1::ListPeopleResponse::people, [](const v1::Person& person) {
-    return fmt::format("{:<16}  {:<8}  since {}{}{}", base::escape_line(person.account().name()),
+    return fmt::format("{:<16}  {:<8}  since {}{}{}{}{}", base::escape_line(person.account().name()),
                        enumerator_to_words(v1::Standing_Name(person.standing())),
                        local_time(person.account().created_at()), person.bot() ? " (bot)" : "",
-                       person.unclaimed() ? " (unclaimed)" : "");
+                       person.unclaimed() ? " (unclaimed)" : "",
+                       person.has_second_factor() ? " (second factor)" : "",
+                       person.sso_subject().empty() ? "" : " (single sign-on)");
   });
 }
 
@@ -173,7 +175,7 @@ ExitCode list_or_end_sessions(RpcHelper& rpc, const AdminArgs& args) {
 
 // Returns the text to show as the actor of an audit entry if no account performed the action.
 const char* actor_without_account(v1::Action action) {
-  if (action == v1::ACTION_WRONG_PASSWORD) {
+  if (action == v1::ACTION_WRONG_PASSWORD || action == v1::ACTION_WRONG_SECOND_FACTOR) {
     return "(somebody)";
   }
   return action == v1::ACTION_HOOK_GONE ? "(cluster)" : "(operator)";
@@ -191,7 +193,11 @@ std::string audit_line(const v1::AuditEntry& entry) {
     action += ": " + escaped_or(entry.subject(), "an unknown name");
   }
   if (entry.room_id() != 0) {
-    action += entry.room().empty() ? ": a room that is now private" : ": #" + base::escape_line(entry.room());
+    action += entry.room().empty() ? ": a room that is now private or deleted"
+                                   : ": #" + base::escape_line(entry.room());
+  }
+  if (entry.action() == v1::ACTION_SET_RETENTION) {
+    action += entry.retention_days() == 0 ? " (forever)" : fmt::format(" (days: {})", entry.retention_days());
   }
   if (entry.link_id() != 0) {
     action += fmt::format(" (link {})", entry.link_id());
@@ -561,6 +567,8 @@ void add_admin_commands(Command& program) {
   add_registration_and_link_commands(admin, args);
   add_chat_setup_commands(admin, args);
   add_account_admin_commands(admin, args);
+  add_erasure_commands(admin, args->data);
+  add_admin_login_commands(admin, args->data);
   add_limits_command(admin, args);
   add_account_file_commands(admin, args);
   add_bot_commands(admin, args->data);

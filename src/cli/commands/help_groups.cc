@@ -13,8 +13,8 @@ void group_commands(Command& program) {
     std::vector<std::string_view> names;
   } groups[] = {
       {"Your account",
-       {"register", "login", "logout", "me", "sessions", "passwd", "reset-password", "delete-account",
-        "export"}},
+       {"register", "login", "logout", "me", "sessions", "passwd", "second-factor", "reset-password",
+        "delete-account", "export"}},
       {"Chatting", {"chat", "open", "send", "inbox", "history", "thread", "unread", "search", "watch"}},
       {"Working with messages",
        {"show", "link", "edit", "react", "pin", "read", "mark-unread", "retract", "delete"}},

@@ -1,13 +1,7 @@
 // The `open` command: finds a running node and opens its web app in the browser.
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,6 +10,7 @@
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/web_app_probe.h"
+#include "cli/process/open_browser.h"
 
 namespace parley::cli {
 namespace {
@@ -25,9 +20,6 @@ constexpr std::chrono::milliseconds kWebAppProbeTimeout{3'000};
 // The ports on which parleyd and local clusters serve the web app by default.
 constexpr std::uint16_t kFirstPort = 8080;
 constexpr std::uint16_t kLastPort = 8088;
-
-constexpr int kBrowserPoll_ms = 20;
-constexpr int kBrowserPolls = 75;
 
 struct OpenOptions {
   std::vector<std::string> http;
@@ -79,45 +71,6 @@ std::vector<base::WebAddress> default_web_addresses(const CliContext& context) {
     }
   }
   return addresses;
-}
-
-bool has_display() {
-  const auto is_set = [](const char* name) {
-    const char* const value = std::getenv(name);
-    return value != nullptr && *value != '\0';
-  };
-  return is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
-}
-
-// Runs xdg-open with its output discarded. Returns false if there is no display, or if xdg-open is missing or
-// fails.
-bool open_in_browser(std::string url) {
-  if (!has_display()) {
-    return false;
-  }
-  posix_spawn_file_actions_t file_actions;
-  ::posix_spawn_file_actions_init(&file_actions);
-  ::posix_spawn_file_actions_addopen(&file_actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  ::posix_spawn_file_actions_addopen(&file_actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  std::string word = "xdg-open";
-  std::vector<char*> argv = {word.data(), url.data(), nullptr};
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);  // Ctrl-C must not reach the browser.
-  pid_t pid = -1;
-  const int failed = ::posix_spawnp(&pid, word.c_str(), &file_actions, &attributes, argv.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&file_actions);
-  // On some desktops xdg-open does not exit, because it becomes the browser process. So wait only briefly,
-  // and assume success if it has not failed by then.
-  int status = 0;
-  for (int attempt = 0; failed == 0 && attempt < kBrowserPolls; ++attempt) {
-    if (::waitpid(pid, &status, WNOHANG) == pid) {
-      return WIFEXITED(status) && WEXITSTATUS(status) == 0;
-    }
-    ::poll(nullptr, 0, kBrowserPoll_ms);
-  }
-  return failed == 0;
 }
 
 ExitCode open_web_app(CliContext& context, const OpenOptions& options) {

@@ -67,7 +67,7 @@ void add_global_options(Command& program, Settings& settings) {
        .parse = flag_into(settings.json)},
       {.name = "--password-stdin",
        .value_name = {},
-       .help = "Read passwords from standard input, one per line",
+       .help = "Read passwords and one-time codes from standard input, one per line",
        .parse = flag_into(settings.password_stdin),
        .may_follow_text = false}};
 }
@@ -196,6 +196,7 @@ ExitCode run(int argc, char** argv) {
                   .version = base::version()};
   add_global_options(program, settings);
   add_account_commands(program);
+  add_second_factor_commands(program);
   add_message_commands(program);
   add_edit_and_search_commands(program);
   add_activity_commands(program);

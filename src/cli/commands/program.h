@@ -13,6 +13,7 @@ namespace parley::cli {
 
 // Each of these functions adds one or more top-level commands to the program.
 void add_account_commands(Command& program);
+void add_second_factor_commands(Command& program);
 void add_message_commands(Command& program);
 void add_edit_and_search_commands(Command& program);
 void add_activity_commands(Command& program);
@@ -34,9 +35,11 @@ void add_demo_command(Command& program);
 // Each of these functions adds a subcommand to `parley admin`. `data` is the variable that receives the value
 // of `admin --data`, and must stay alive as long as `admin`.
 void add_claim_links_command(Command& admin, const std::string& data);
+void add_erasure_commands(Command& admin, const std::string& data);
 void add_bot_commands(Command& admin, const std::string& data);
 void add_hook_commands(Command& admin, const std::string& data);
 void add_admin_push_command(Command& admin, const std::string& data);
+void add_admin_login_commands(Command& admin, const std::string& data);
 void add_rate_limits_command(Command& admin, const std::string& data);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);

@@ -146,6 +146,12 @@ std::string CliContext::command_prefix() const {
   return prefix;
 }
 
+void CliContext::allow_slow_attempts() {
+  client::ClientOptions options = client_options();
+  options.attempt_timeout = options.timeout;
+  client_ = std::make_unique<client::Client>(std::move(options));
+}
+
 bool CliContext::require_login() const {
   if (can_be_sent_as_token(profile_.token)) {
     return true;

@@ -58,6 +58,9 @@ class CliContext {
   // Returns the client, which is created on first use from client_options().
   [[nodiscard]] client::Client& client();
   [[nodiscard]] client::ClientOptions client_options() const;
+  // Lets a single attempt use the whole timeout, for a call in which the node waits for another server.
+  // Invalidates references to client().
+  void allow_slow_attempts();
 
   // Returns "parley" with the profile, server and TLS options of this run, for messages that suggest a
   // command.

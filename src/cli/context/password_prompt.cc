@@ -14,6 +14,7 @@
 
 #include "base/limits.h"
 #include "base/text/normalize_text.h"
+#include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/process/exit_code.h"
 #include "cli/process/signal_fd.h"
@@ -153,27 +154,45 @@ std::optional<std::string> prompt_without_echo(int terminal, const std::string& 
   return std::nullopt;
 }
 
-}  // namespace
-
-base::Result<Password> read_password(PasswordSource source, const std::string& prompt) {
+// `what` names the secret in error messages.
+base::Result<std::string> read_secret_line(PasswordSource source, const std::string& prompt,
+                                           const std::string& what) {
   if (source == PasswordSource::standard_input) {
     auto line = read_stdin_line();
     if (!line) {
-      return std::unexpected(usage_error("expected a line with a password on standard input"));
+      return std::unexpected(usage_error("expected a line with a " + what + " on standard input"));
     }
-    return parse_password(*std::move(line));
+    return *std::move(line);
   }
   const int terminal = ::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
   if (terminal < 0) {
     return std::unexpected(
-        usage_error("cannot prompt for the password without a terminal; use --password-stdin"));
+        usage_error("cannot prompt for the " + what + " without a terminal; use --password-stdin"));
   }
   auto line = prompt_without_echo(terminal, prompt);
   ::close(terminal);
   if (!line) {
-    return std::unexpected(usage_error("no password was given"));
+    return std::unexpected(usage_error("no " + what + " was given"));
+  }
+  return *std::move(line);
+}
+
+}  // namespace
+
+base::Result<Password> read_password(PasswordSource source, const std::string& prompt) {
+  auto line = read_secret_line(source, prompt, "password");
+  if (!line) {
+    return std::unexpected(line.error());
   }
   return parse_password(*std::move(line));
+}
+
+base::Result<std::string> read_code(PasswordSource source, const std::string& prompt) {
+  auto line = read_secret_line(source, prompt, "one-time code");
+  if (line && (line->empty() || !base::is_utf8(*line))) {
+    return std::unexpected(usage_error("the one-time code is empty or is not UTF-8 text"));
+  }
+  return line;
 }
 
 base::Result<std::string> read_new_password(PasswordSource source, const std::string& prompt) {

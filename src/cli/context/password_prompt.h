@@ -26,4 +26,7 @@ struct Password {
 // Reads a new password and checks it with check_new_password(). On a terminal, the user must type it twice.
 [[nodiscard]] base::Result<std::string> read_new_password(PasswordSource source, const std::string& prompt);
 
+// Reads a one-time code or a recovery code in the same way as a password.
+[[nodiscard]] base::Result<std::string> read_code(PasswordSource source, const std::string& prompt);
+
 }  // namespace parley::cli

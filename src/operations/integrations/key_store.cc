@@ -22,7 +22,7 @@ std::string keys_record_name() { return std::string(kSecretRecordPrefix).append(
 base::Error keys_unreadable() {
   return base::refused(
       base::Code::failed_precondition, "KEYS_UNREADABLE",
-      "The keys for push and outgoing webhooks cannot be decrypted, because this cluster has "
+      "The keys for push, outgoing webhooks and logins cannot be decrypted, because this cluster has "
       "another CA than the one that stored them. Ask the operator to run parley cluster doctor.");
 }
 

@@ -1,5 +1,5 @@
 // KeyStore keeps the IntegrationKeys in a cluster record. It creates them when they are first needed, so a
-// cluster that uses neither push nor outgoing hooks has no such record.
+// cluster that uses no push, outgoing hooks, second factors or single sign-on has no such record.
 //
 // The record is sealed with the cluster key. A cluster without TLS has no cluster key, and stores the record
 // unsealed. If the operator has set a backup key, a second record holds the restore copy (restore_copy.h).

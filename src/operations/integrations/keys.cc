@@ -49,4 +49,11 @@ webhooks::SigningSecret IntegrationKeys::signing_secret(const chat::LinkHash& sa
   return *std::move(secret);
 }
 
+// The state holds secrets that are encrypted with this key, so the derivation must not change.
+std::string IntegrationKeys::login_key() const {
+  constexpr std::size_t kLoginKeyBytes = 32;
+  return tls::hkdf_sha256(std::string_view(encoded_).substr(0, kRootKeyBytes), "logins", "Parley login key 1",
+                          kLoginKeyBytes);
+}
+
 }  // namespace parley::operations

@@ -65,21 +65,23 @@ void verify_password(const CallBasePtr& call, chat::Reader& reader, const Passwo
 }
 
 // Like write_command(), but fails the call with `wrong_password_error` if the state machine finds that the
-// password is wrong or has changed since it was verified.
+// password is wrong or has changed since it was verified. A login that needs a second factor counts as a
+// success.
 void propose_attempt(const CallBasePtr& call, chat::Command command, base::Error wrong_password_error,
                      WriteCallback on_success) {
-  propose(call, std::move(command),
-          [call, wrong_password_error = std::move(wrong_password_error),
-           on_success = std::move(on_success)](const chat::CommandResult& result) mutable {
-            if (result.verdict == chat::Verdict::done) {
-              on_success(result);
-            } else if (result.verdict == chat::Verdict::too_many_failed_logins) {
-              call->fail(login_rate_limit_error(chat::kFailedLoginLifetime_ms));
-            } else {
-              call->fail(result.verdict == chat::Verdict::password_rejected ? std::move(wrong_password_error)
-                                                                            : chat::to_error(result));
-            }
-          });
+  propose(
+      call, std::move(command),
+      [call, wrong_password_error = std::move(wrong_password_error),
+       on_success = std::move(on_success)](const chat::CommandResult& result) mutable {
+        if (result.verdict == chat::Verdict::done || result.verdict == chat::Verdict::second_factor_needed) {
+          on_success(result);
+        } else if (result.verdict == chat::Verdict::too_many_failed_logins) {
+          call->fail(login_rate_limit_error(chat::kFailedLoginLifetime_ms));
+        } else {
+          call->fail(result.verdict == chat::Verdict::password_rejected ? std::move(wrong_password_error)
+                                                                        : chat::to_error(result));
+        }
+      });
 }
 
 struct PendingLogin {
@@ -109,7 +111,9 @@ void propose_login(const std::shared_ptr<PendingLogin>& pending_login, const Pas
                        chat::WrongPassword{request, {}, *attempt.origin, attempt.name, attempt.account()});
   propose_attempt(call, std::move(command), pending_login->wrong_password_error,
                   [pending_login, token = *std::move(token)](const chat::CommandResult& result) {
-                    pending_login->call->service().session_cache.add(token.hash, result.account);
+                    if (result.verdict == chat::Verdict::done) {
+                      pending_login->call->service().session_cache.add(token.hash, result.account);
+                    }
                     pending_login->on_opened({token.text, result});
                   });
 }
@@ -173,9 +177,11 @@ void verify_password_write(const std::shared_ptr<PendingPasswordWrite>& pending,
     pending->write.on_success(**stored_result);
   } else if (*stored_result) {
     call->fail(chat::to_error(**stored_result));
+  } else if (!*info) {
+    call->fail(chat::session_ended());
   } else if (!*credentials) {
-    // A valid token whose account has no password belongs to a bot.
-    call->fail(*info ? chat::error_of(chat::Verdict::not_for_bots) : chat::session_ended());
+    const bool is_bot = reader.is_bot(account).value_or(false);
+    call->fail(chat::error_of(is_bot ? chat::Verdict::not_for_bots : chat::Verdict::no_password));
   } else {
     const PasswordAttempt attempt{chat::login_name_key((*credentials)->account.name), *credentials,
                                   origin_if_supported(*call)};

@@ -20,6 +20,9 @@ using FindCredentials = std::function<base::Result<std::optional<chat::Credentia
 struct OpenedSession {
   std::string token;
   chat::CommandResult result;
+
+  // If true, there is no session yet, and `token` is the ticket of a login that needs a second factor.
+  [[nodiscard]] bool is_pending() const { return result.verdict == chat::Verdict::second_factor_needed; }
 };
 // Opens a session for the account that `find_credentials` returns, if `password` is correct. A missing
 // account and a wrong password both fail the call with `wrong_password_error`. Failed logins are counted

@@ -43,7 +43,13 @@ void handle_create_retry(const CreateAccountCall& call, const chat::CommandResul
   open_session(call, chat::login_name_key(first.account_name), std::move(find_credentials),
                call->request().password(), chat::request_id_reused(),
                [call, account, position = first.position](const OpenedSession& session) {
-                 respond_account_created(call, session.token, session.result, *account, position);
+                 if (session.is_pending()) {
+                   base::Error error = chat::to_error(session.result);
+                   error.message = "Your account was created, and needs a second factor. Log in to continue.";
+                   call->fail(std::move(error));
+                 } else {
+                   respond_account_created(call, session.token, session.result, *account, position);
+                 }
                });
 }
 

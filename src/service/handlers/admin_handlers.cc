@@ -12,7 +12,12 @@ void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrat
   read_unauthenticated(call, call->request().stale(), [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto mode = reader.registration();
     const auto chat_info = reader.chat_info();
-    if (!fail_if_error(*call, mode, chat_info)) {
+    const auto logins = reader.login_settings();
+    if (!fail_if_error(*call, mode, chat_info, logins)) {
+      call->response().set_sso_label(logins->provider ? logins->provider->settings.label : "");
+      call->response().set_passwords_disabled(!logins->policy.allows_password({}));
+      call->response().set_second_factor_required(logins->policy.requires_second_factor);
+      call->response().set_max_session_hours(logins->policy.max_session_hours);
       call->response().set_no_accounts(!chat_info->has_accounts);
       call->response().set_chat_name(chat_info->name);
       call->response().set_registration(static_cast<v1::Registration>(*mode));
@@ -52,15 +57,17 @@ void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& c
     for (const chat::Account& account : page->items) {
       const auto standing = reader.standing(account.id);
       const auto is_bot = reader.is_bot(account.id);
-      const auto credentials = reader.credentials(account.id);
-      if (fail_if_error(*call, standing, is_bot, credentials)) {
+      const auto methods = reader.login_methods(account.id);
+      if (fail_if_error(*call, standing, is_bot, methods)) {
         return;
       }
       v1::Person& person = *call->response().add_people();
       convert(account, *person.mutable_account());
       person.set_standing(static_cast<v1::Standing>(*standing));
       person.set_bot(*is_bot);
-      person.set_unclaimed(!*is_bot && !*credentials);
+      person.set_unclaimed(!*is_bot && !methods->has_password && methods->sso_subject.empty());
+      person.set_has_second_factor(!methods->factors.empty());
+      person.set_sso_subject(methods->sso_subject);
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);
@@ -109,7 +116,11 @@ void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogRespo
       out.set_device(entry.device);
       out.set_room_id(entry.room.value());
       out.set_room(entry.room_name);
-      out.set_object_id(entry.object);
+      if (entry.action == chat::AuditAction::set_retention) {
+        out.set_retention_days(static_cast<std::uint32_t>(entry.object));
+      } else {
+        out.set_object_id(entry.object);
+      }
     }
     call->response().set_next_page_token(page->next_page_token);
     call->succeed(as_of);

@@ -14,6 +14,7 @@
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
+#include "service/logins/pending_login.h"
 #include "service/request_validation.h"
 
 namespace parley::service {
@@ -47,6 +48,26 @@ void respond_with_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessio
   call->succeed(as_of);
 }
 
+void respond_to_login(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call,
+                      const OpenedSession& session) {
+  if (session.is_pending()) {
+    if (call->request().supports_second_factor()) {
+      respond_with_pending_login(call, session.token);
+    } else {
+      call->fail(chat::to_error(session.result));
+    }
+    return;
+  }
+  auto& response = call->response();
+  const auto& result = session.result;
+  convert(chat::Account{result.account, result.account_name, result.created_at_unix_ms},
+          *response.mutable_account());
+  response.set_token(session.token);
+  set_time(*response.mutable_expires_at(), result.session_expires_at_unix_ms);
+  response.set_position(result.position.value());
+  call->succeed();
+}
+
 }  // namespace
 
 void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call) {
@@ -59,16 +80,8 @@ void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call) {
     return reader.credentials(std::string_view(name));
   };
   open_session(call, chat::login_name_key(*name), std::move(find_credentials), call->request().password(),
-               chat::wrong_name_or_password(), [call](const OpenedSession& session) {
-                 auto& response = call->response();
-                 const auto& result = session.result;
-                 convert(chat::Account{result.account, result.account_name, result.created_at_unix_ms},
-                         *response.mutable_account());
-                 response.set_token(session.token);
-                 set_time(*response.mutable_expires_at(), result.session_expires_at_unix_ms);
-                 response.set_position(result.position.value());
-                 call->succeed();
-               });
+               chat::wrong_name_or_password(),
+               [call](const OpenedSession& session) { respond_to_login(call, session); });
 }
 
 void log_out(const CallPtr<v1::LogOutRequest, v1::LogOutResponse>& call) {

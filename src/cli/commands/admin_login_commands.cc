@@ -1,0 +1,281 @@
+// The commands with which admins manage logins: `admin login-policy`, `admin sso` and `admin
+// reset-second-factor`.
+#include <fmt/format.h>
+
+#include <memory>
+#include <optional>
+
+#include "base/os/read_file.h"
+#include "base/text/terminal_escaping.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/context/rpc_helper.h"
+
+namespace parley::cli {
+namespace {
+
+struct AdminLoginArgs {
+  const std::string& data;  // The value of `admin --data`.
+  std::string request_id;
+  std::string name;
+  std::optional<std::string> subject;
+  // The options of `login-policy`. An empty value leaves the setting unchanged.
+  std::string second_factor;
+  std::string passwords;
+  std::optional<std::uint32_t> hours;
+  // The options of `sso set`, which also uses `hours`.
+  std::optional<std::string> issuer;
+  std::optional<std::string> client_id;
+  std::optional<std::string> label;
+  std::optional<std::string> scopes;
+  std::optional<std::string> admission_rule;
+  std::optional<std::string> admin_rule;
+  std::string invitation;
+  std::string secret_file;
+};
+
+// Accepts a number of hours, whose upper limit the cluster checks. If `min` is 0, also accepts "off" for 0.
+ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min) {
+  return [&into, min](const std::string& value) {
+    const auto store = [&into](std::uint64_t hours) { into = static_cast<std::uint32_t>(hours); };
+    return args::whole_number(min, UINT32_MAX, store)(min == 0 && value == "off" ? "0" : value);
+  };
+}
+
+void print_login_setting(const char* name, const std::string& value) {
+  print_line(fmt::format("{:<17}  {}", name, value.empty() ? "none" : base::escape_line(value)));
+}
+
+void print_login_policy(const v1::GetLoginSettingsResponse& settings) {
+  print_login_setting("second factor", settings.second_factor_required() ? "required" : "optional");
+  print_login_setting("max session hours", settings.max_session_hours() == 0
+                                               ? "off"
+                                               : std::to_string(settings.max_session_hours()));
+  print_login_setting("passwords", settings.emergency_admin().empty()
+                                       ? "on"
+                                       : "off, except for " + settings.emergency_admin());
+}
+
+void print_sso_provider(const v1::GetLoginSettingsResponse& settings) {
+  if (!settings.has_provider()) {
+    print_line("single sign-on is off");
+    return;
+  }
+  const v1::SsoProvider& provider = settings.provider();
+  print_login_setting("issuer", provider.issuer());
+  print_login_setting("client id", provider.client_id());
+  print_login_setting("client secret", settings.has_client_secret() ? "stored" : "");
+  print_login_setting("label", provider.label());
+  print_login_setting("further scopes", provider.scopes());
+  print_login_setting("admission rule", provider.admission_rule());
+  print_login_setting("admin rule", provider.admin_rule());
+  print_login_setting("invitation", provider.skip_invitation() || !provider.admission_rule().empty()
+                                        ? "not needed"
+                                        : "as for other new accounts");
+  print_login_setting("session hours", std::to_string(provider.session_hours()));
+}
+
+ExitCode show_login_settings(RpcHelper& rpc, void (*print)(const v1::GetLoginSettingsResponse&)) {
+  const auto settings = rpc.read<v1::GetLoginSettingsResponse>(v1::GetLoginSettingsRequest());
+  if (!settings) {
+    return settings.error();
+  }
+  if (rpc.context().json()) {
+    print_line(to_json(*settings));
+  } else {
+    print(*settings);
+  }
+  return ExitCode::done;
+}
+
+ExitCode show_or_set_login_policy(RpcHelper& rpc, const AdminLoginArgs& args) {
+  if ((args.passwords == "off") == args.name.empty()) {
+    return rpc.context().fail_usage("--passwords off and --emergency-admin NAME must be given together");
+  }
+  if (args.second_factor.empty() && args.passwords.empty() && !args.hours) {
+    return show_login_settings(rpc, print_login_policy);
+  }
+  v1::SetLoginPolicyRequest request;
+  if (!args.second_factor.empty()) {
+    request.set_second_factor_required(args.second_factor == "required");
+  }
+  if (!args.passwords.empty()) {
+    request.set_emergency_admin(args.name);
+  }
+  if (args.hours) {
+    request.set_max_session_hours(*args.hours);
+  }
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::SetLoginPolicyResponse>(request, "the login policy is saved");
+}
+
+ExitCode show_sso(RpcHelper& rpc, const AdminLoginArgs&) {
+  return show_login_settings(rpc, print_sso_provider);
+}
+
+ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
+  v1::SetSsoProviderRequest request;
+  if (!args.secret_file.empty()) {
+    const auto secret = base::read_text_file(args.secret_file);
+    if (!secret || !base::is_utf8(*secret)) {
+      return rpc.context().fail_usage("--client-secret-file: " +
+                                      (secret ? "the file is not UTF-8 text" : secret.error()));
+    }
+    request.set_client_secret(*secret);
+  }
+  const auto settings = rpc.read<v1::GetLoginSettingsResponse>(v1::GetLoginSettingsRequest());
+  if (!settings) {
+    return settings.error();
+  }
+  if (!settings->has_provider() && (!args.issuer || !args.client_id)) {
+    return rpc.context().fail_usage("--issuer and --client-id are needed to turn single sign-on on");
+  }
+  const auto url = rpc.find_web_app_url();
+  if (!url) {
+    return url.error();
+  }
+  const v1::SsoProvider& before = settings->provider();
+  v1::SsoProvider& provider = *request.mutable_provider();
+  provider.set_issuer(args.issuer.value_or(before.issuer()));
+  provider.set_client_id(args.client_id.value_or(before.client_id()));
+  provider.set_label(args.label.value_or(before.label()));
+  provider.set_scopes(args.scopes.value_or(before.scopes()));
+  provider.set_admission_rule(args.admission_rule.value_or(before.admission_rule()));
+  provider.set_admin_rule(args.admin_rule.value_or(before.admin_rule()));
+  provider.set_skip_invitation(args.invitation.empty() ? before.skip_invitation()
+                                                       : args.invitation == "skip");
+  provider.set_session_hours(args.hours.value_or(before.session_hours()));
+  request.set_request_id(args.request_id);
+  rpc.context().allow_slow_attempts();
+  return rpc.write<v1::SetSsoProviderResponse>(
+      request,
+      "single sign-on is on" +
+          (url->empty() ? "" : "; the provider must allow the redirect URI " + base::escape_line(*url)));
+}
+
+ExitCode turn_sso_off(RpcHelper& rpc, const AdminLoginArgs& args) {
+  v1::SetSsoProviderRequest request;
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::SetSsoProviderResponse>(request, "single sign-on is off");
+}
+
+ExitCode link_or_unlink(RpcHelper& rpc, const AdminLoginArgs& args) {
+  if (args.subject && args.subject->empty()) {
+    return rpc.context().fail_usage("SUBJECT is empty");
+  }
+  v1::SetSsoIdentityRequest request;
+  request.set_name(args.name);
+  request.set_subject(args.subject.value_or(""));
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::SetSsoIdentityResponse>(
+      request,
+      fmt::format("{} is {} single sign-on", args.name, args.subject ? "linked to" : "unlinked from"));
+}
+
+ExitCode reset_second_factor(RpcHelper& rpc, const AdminLoginArgs& args) {
+  v1::ResetSecondFactorsRequest request;
+  request.set_name(args.name);
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::ResetSecondFactorsResponse>(
+      request, args.name + " has no second factor now, and is logged out everywhere");
+}
+
+std::vector<Option> sso_options(AdminLoginArgs& args) {
+  return {{.name = "--issuer",
+           .value_name = "URL",
+           .help = "The provider's issuer URL",
+           .parse = line_into(args.issuer)},
+          {.name = "--client-id",
+           .value_name = "ID",
+           .help = "The id under which this chat is registered at the provider",
+           .parse = line_into(args.client_id)},
+          {.name = "--client-secret-file",
+           .value_name = "FILE",
+           .help = "A file with the client secret; needed again if the issuer or the client id changes",
+           .parse = path_into(args.secret_file)},
+          {.name = "--label",
+           .value_name = "TEXT",
+           .help = "The provider's name on the login button (default: the issuer's host)",
+           .parse = line_into(args.label)},
+          {.name = "--scopes",
+           .value_name = "TEXT",
+           .help = "Scopes to request besides openid, profile and email, separated by spaces",
+           .parse = line_into(args.scopes)},
+          {.name = "--admit",
+           .value_name = "CLAIM=VALUE",
+           .help = "Admit only people with this claim, without an invitation; '' removes the rule",
+           .parse = line_into(args.admission_rule)},
+          {.name = "--admins",
+           .value_name = "CLAIM=VALUE",
+           .help = "At each login, give or remove admin rights by this claim; '' removes the rule",
+           .parse = line_into(args.admin_rule)},
+          {.name = "--invitation",
+           .value_name = "usual|skip",
+           .help = "With skip, anyone who can log in at the provider gets an account (default usual)",
+           .parse = choice_into(args.invitation, {"usual", "skip"})},
+          {.name = "--session-hours",
+           .value_name = "N",
+           .help = "End sessions from single sign-on after N hours (default 24)",
+           .parse = hours_into(args.hours, 1)}};
+}
+
+}  // namespace
+
+void add_admin_login_commands(Command& admin, const std::string& data) {
+  const auto args = std::make_shared<AdminLoginArgs>(AdminLoginArgs{.data = data});
+  const args::Argument name{
+      .name = "NAME", .help = "The account name", .parse = checked_name_into(args->name)};
+  const auto set_writer = [&args](Command& command, auto handler) {
+    add_request_id_option(command, args->request_id);
+    set_handler(command, with_rpc_helper(args, handler));
+  };
+
+  Command& policy =
+      add_command(admin, "login-policy", "Show or set the rules for second factors, sessions and passwords",
+                  "parley admin login-policy --second-factor required --max-session-hours 720");
+  policy.options = {{.name = "--second-factor",
+                     .value_name = "required|optional",
+                     .help = "Whether every login with a password needs a second factor",
+                     .parse = choice_into(args->second_factor, {"required", "optional"})},
+                    {.name = "--max-session-hours",
+                     .value_name = "N|off",
+                     .help = "End each person's sessions N hours after the login, even if they are in use",
+                     .parse = hours_into(args->hours, 0)},
+                    {.name = "--passwords",
+                     .value_name = "on|off",
+                     .help = "With off, everyone except the emergency admin must use single sign-on",
+                     .parse = choice_into(args->passwords, {"on", "off"})},
+                    {.name = "--emergency-admin",
+                     .value_name = "NAME",
+                     .help = "The admin who can still log in with a password",
+                     .parse = checked_name_into(args->name)}};
+  set_writer(policy, show_or_set_login_policy);
+
+  Command& reset =
+      add_command(admin, "reset-second-factor", "Remove an account's second factors and end its sessions",
+                  "parley admin reset-second-factor bob");
+  reset.arguments = {name};
+  set_writer(reset, reset_second_factor);
+
+  Command& sso =
+      add_command(admin, "sso", "Manage single sign-on by OpenID Connect", "parley admin sso show");
+  set_handler(add_command(sso, "show", "Show the provider's settings", "parley admin sso show"),
+              with_rpc_helper(args, show_sso));
+  Command& set = add_command(
+      sso, "set", "Turn single sign-on on, or change some of its settings",
+      "parley admin sso set --issuer https://id.example.org --client-id parley --client-secret-file secret");
+  set.options = sso_options(*args);
+  set_writer(set, set_sso);
+  set_writer(add_command(sso, "off", "Turn single sign-on off", "parley admin sso off"), turn_sso_off);
+  Command& link = add_command(sso, "link", "Link an account to an identity at the provider",
+                              "parley admin sso link bob 248289761001");
+  link.arguments = {
+      name, {.name = "SUBJECT", .help = "The identity's sub claim", .parse = line_into(args->subject)}};
+  set_writer(link, link_or_unlink);
+  Command& unlink = add_command(sso, "unlink", "Unlink an account, and end its sessions from single sign-on",
+                                "parley admin sso unlink bob");
+  unlink.arguments = {name};
+  set_writer(unlink, link_or_unlink);
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,27 @@
+// The interactive steps of a login that needs more than a password. If a step fails, it prints the error and
+// returns the exit code. Instructions go to standard error. Used only on the main thread.
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "cli/context/cli_context.h"
+
+namespace parley::cli {
+
+template <class T>
+using StepResult = std::expected<T, ExitCode>;
+
+// Asks for a code. If the account must have a second factor and has none, sets up an authenticator app
+// instead.
+[[nodiscard]] StepResult<v1::NewSession> complete_pending_login(CliContext& context,
+                                                                const v1::PendingLogin& pending);
+// Shows a code, and waits until the user has entered it in the web app.
+[[nodiscard]] StepResult<v1::NewSession> log_in_through_browser(CliContext& context);
+// Shows a QR code, and asks for the app's first code. `ticket` is empty if the user is logged in.
+[[nodiscard]] StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& context,
+                                                                               const std::string& ticket);
+
+[[nodiscard]] std::string format_recovery_codes(const google::protobuf::RepeatedPtrField<std::string>& codes);
+
+}  // namespace parley::cli

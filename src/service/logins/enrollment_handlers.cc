@@ -1,0 +1,237 @@
+// The handlers with which users manage their own second factors: GetLoginMethods, BeginEnrollment,
+// AddSecondFactor, RemoveSecondFactor and CreateRecoveryCodes.
+#include "chat/model/text_normalization.h"
+#include "identity/passkeys.h"
+#include "identity/recovery_codes.h"
+#include "identity/totp.h"
+#include "parley/internal/v1/login.pb.h"
+#include "service/auth/state_format_gate.h"
+#include "service/handlers.h"
+#include "service/logins/login_calls.h"
+
+namespace parley::service {
+namespace {
+
+using AddFactorCall = CallPtr<v1::AddSecondFactorRequest, v1::AddSecondFactorResponse>;
+using internal::v1::Enrollment;
+
+static_assert(identity::kRecoveryCodeCount == chat::kRecoveryCodes);
+static_assert(identity::kMaxPublicKeyBytes <= chat::kMaxLoginKeyBytes);
+
+// Adds the recovery codes that `seed` determines to `codes`, and returns their concatenated hashes.
+std::string add_recovery_codes(const std::string& seed,
+                               google::protobuf::RepeatedPtrField<std::string>& codes) {
+  std::string hashes;
+  for (const std::string& code : identity::derive_recovery_codes(seed)) {
+    hashes += *identity::recovery_code_hash(code);
+    *codes.Add() = code;
+  }
+  return hashes;
+}
+
+// Returns the account of the pending login with this ticket or, if `ticket` is empty, of the caller's recent
+// login.
+base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat::Reader& reader,
+                                                     const std::string& ticket) {
+  if (ticket.empty()) {
+    const auto login = find_recent_login(call, reader);
+    if (!login) {
+      return std::unexpected(login.error());
+    }
+    return login->account;
+  }
+  const auto stored = reader.login_ticket(parse_ticket(call, ticket).value_or(chat::TicketHash()));
+  if (!stored) {
+    return std::unexpected(stored.error());
+  }
+  if (!*stored) {
+    return std::unexpected(chat::error_of(chat::Verdict::login_expired));
+  }
+  return (*stored)->account;
+}
+
+base::Result<chat::SecondFactor> verify_new_factor(const v1::AddSecondFactorRequest& request,
+                                                   const Enrollment& enrollment, const LoginKey& key) {
+  const auto label = chat::check_line(request.label(), "label", kMaxLoginLabelChars);
+  if (!label) {
+    return std::unexpected(label.error());
+  }
+  if (!request.has_passkey()) {
+    const auto step = match_current_totp(enrollment.totp_secret(), request.code());
+    if (!step) {
+      return std::unexpected(chat::error_of(chat::Verdict::wrong_code));
+    }
+    return chat::SecondFactor{.kind = chat::FactorKind::totp,
+                              .label = *label,
+                              .key = seal(key, SealPurpose::totp_secret, enrollment.totp_secret()),
+                              .counter = *step};
+  }
+  const v1::PasskeyRegistration& created = request.passkey();
+  const auto party = identity::relying_party_of(created.origin());
+  if (!party) {
+    return std::unexpected(passkey_rejected(party.error()));
+  }
+  // Check the normalized origin, which can be longer than the given one.
+  if (const auto valid = check_field(party->origin.size() <= chat::kMaxLoginTextBytes, "passkey.origin",
+                                     "at most 1,024 bytes");
+      !valid) {
+    return std::unexpected(valid.error());
+  }
+  const auto passkey = identity::verify_registration(
+      *party, enrollment.passkey_challenge(), created.client_data_json(), created.attestation_object());
+  if (!passkey) {
+    return std::unexpected(passkey_rejected(passkey.error()));
+  }
+  return chat::SecondFactor{.kind = chat::FactorKind::passkey,
+                            .label = *label,
+                            .key = passkey->public_key,
+                            .credential_id = passkey->credential_id,
+                            .web_origin = party->origin,
+                            .counter = passkey->sign_count};
+}
+
+void add_factor_with_ticket(const AddFactorCall& call, chat::AddSecondFactor command) {
+  const auto ticket = parse_ticket(*call, call->request().ticket());
+  if (fail_if_error(*call, ticket)) {
+    return;
+  }
+  const chat::NewToken token = derive_token(*call, call->request().ticket(), call->request().enrollment());
+  command.ticket = *ticket;
+  command.session = token.hash;
+  write_command(call, with_content_digest(std::move(command)),
+                [call, token](const chat::CommandResult& result) {
+                  fill_session(token, result, *call->response().mutable_session());
+                  call->response().set_position(result.position.value());
+                  call->succeed();
+                });
+}
+
+// `account` is the caller's account. It is none if the request's ticket is unknown, in which case only the
+// retry of a successful request can succeed.
+void add_verified_factor(const AddFactorCall& call, chat::AccountId account, const LoginKey& key) {
+  Enrollment enrollment;
+  const bool is_authentic =
+      unseal_from_client(key, SealPurpose::enrollment, call->request().enrollment(), enrollment);
+  const auto id = base::parse_request_id(enrollment.request_id());
+  if (!is_authentic || !id || !is_within_login_window(*call, id->unix_ms()) ||
+      (!account.is_none() && account.value() != enrollment.account())) {
+    call->fail(chat::error_of(chat::Verdict::login_expired));
+    return;
+  }
+  const auto factor = verify_new_factor(call->request(), enrollment, key);
+  if (fail_if_error(*call, factor)) {
+    return;
+  }
+  chat::AddSecondFactor command{.request = {.id = *id}, .origin = call->origin(), .factor = *factor};
+  if (!enrollment.recovery_seed().empty()) {
+    command.recovery_hashes =
+        add_recovery_codes(enrollment.recovery_seed(), *call->response().mutable_recovery_codes());
+  }
+  if (call->request().ticket().empty()) {
+    write_session_command(call, enrollment.request_id(), std::move(command), respond_with_position(call));
+  } else {
+    add_factor_with_ticket(call, std::move(command));
+  }
+}
+
+}  // namespace
+
+void get_login_methods(const CallPtr<v1::GetLoginMethodsRequest, v1::GetLoginMethodsResponse>& call) {
+  read_as_session(call, false,
+                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    const auto login = find_callers_login(*call, reader);
+                    const auto methods = reader.login_methods(caller.account);
+                    const auto settings = reader.login_settings();
+                    if (fail_if_error(*call, login, methods, settings)) {
+                      return;
+                    }
+                    auto& response = call->response();
+                    response.set_has_password(methods->has_password);
+                    response.set_sso_linked(!methods->sso_subject.empty());
+                    response.set_recovery_codes_left(methods->recovery_codes_left);
+                    response.set_must_add_factor(settings->policy.requires_second_factor &&
+                                                 methods->factors.empty() && !login->is_from_sso);
+                    for (const chat::StoredFactor& row : methods->factors) {
+                      v1::SecondFactor& out = *response.add_factors();
+                      out.set_id(row.id.value());
+                      out.set_passkey(row.factor.kind == chat::FactorKind::passkey);
+                      out.set_label(row.factor.label);
+                      set_time(*out.mutable_created_at(), row.created_at_unix_ms);
+                    }
+                    call->succeed(as_of);
+                  });
+}
+
+void begin_enrollment(const CallPtr<v1::BeginEnrollmentRequest, v1::BeginEnrollmentResponse>& call) {
+  read_unauthenticated(call, false, [call](chat::Reader& reader, const node::AsOf&) {
+    const auto account = find_enrolling_account(*call, reader, call->request().ticket());
+    const auto methods = reader.login_methods(account.value_or(chat::AccountId()));
+    const auto chat_info = reader.chat_info();
+    if (fail_if_error(*call, account, methods, chat_info, check_format(*call, kLoginFormat))) {
+      return;
+    }
+    if (!methods->has_password) {
+      call->fail(chat::error_of(chat::Verdict::no_password));
+      return;
+    }
+    if (!call->request().ticket().empty() && !methods->factors.empty()) {
+      call->fail(chat::error_of(chat::Verdict::login_expired));
+      return;
+    }
+    Enrollment enrollment;
+    enrollment.set_request_id(base::to_string(new_request_id(call->node())));
+    enrollment.set_account(account->value());
+    enrollment.set_totp_secret(identity::new_totp_secret());
+    enrollment.set_passkey_challenge(new_login_secret());
+    enrollment.set_recovery_seed(methods->factors.empty() ? new_login_secret() : "");
+
+    auto& response = call->response();
+    response.set_totp_secret(identity::totp_secret_text(enrollment.totp_secret()));
+    response.set_totp_uri(identity::totp_uri(enrollment.totp_secret(),
+                                             chat_info->name.empty() ? "Parley" : chat_info->name,
+                                             methods->account.name));
+    response.set_passkey_challenge(enrollment.passkey_challenge());
+    // An authenticator replaces a passkey that has the same host and user id. The creation time keeps the ids
+    // of two chats on one host apart.
+    response.set_passkey_user_id(std::to_string(account->value()) + "-" +
+                                 std::to_string(methods->account.created_at_unix_ms));
+    add_passkey_ids(*methods, *response.mutable_passkey_ids());
+    with_login_key(call, [call, enrollment](const LoginKey& key, LoginApi&) {
+      call->response().set_enrollment(seal_for_client(key, SealPurpose::enrollment, enrollment));
+      call->succeed();
+    });
+  });
+}
+
+void add_second_factor(const AddFactorCall& call) {
+  read_unauthenticated(call, false, [call](chat::Reader& reader, const node::AsOf&) {
+    const std::string& ticket = call->request().ticket();
+    const auto account = find_enrolling_account(*call, reader, ticket);
+    const bool may_be_retry = parse_ticket(*call, ticket).has_value();
+    if ((!may_be_retry && fail_if_error(*call, account)) ||
+        fail_if_error(*call, check_format(*call, kLoginFormat))) {
+      return;
+    }
+    with_login_key(call, [call, account = account.value_or(chat::AccountId())](
+                             const LoginKey& key, LoginApi&) { add_verified_factor(call, account, key); });
+  });
+}
+
+void remove_second_factor(
+    const CallPtr<v1::RemoveSecondFactorRequest, v1::RemoveSecondFactorResponse>& call) {
+  const std::uint64_t id = call->request().factor_id();
+  if (!fail_if_error(*call, check_required_id("factor_id", id))) {
+    write_session_command(call,
+                          chat::RemoveSecondFactors{.origin = call->origin(), .factor = chat::FactorId(id)});
+  }
+}
+
+void create_recovery_codes(
+    const CallPtr<v1::CreateRecoveryCodesRequest, v1::CreateRecoveryCodesResponse>& call) {
+  const std::string hashes =
+      add_recovery_codes(new_login_secret(), *call->response().mutable_recovery_codes());
+  write_session_command(call, {}, chat::SetRecoveryCodes{.origin = call->origin(), .recovery_hashes = hashes},
+                        respond_with_position(call));
+}
+
+}  // namespace parley::service

@@ -1,0 +1,102 @@
+// The steps that the handlers of LoginService share (docs/login-design.md). A function that takes a callback
+// either runs it or fails the call. The functions may be called on any thread. Internal to src/service.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "identity/error.h"
+#include "service/auth/authorization.h"
+#include "service/logins/sealing.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+
+inline constexpr chat::StateFormat kLoginFormat = chat::StateFormat::ninth;
+inline constexpr std::size_t kMaxLoginLabelChars = 64;
+
+// Runs `then` with the login key. `then` runs on a worker thread, and must not keep the LoginApi.
+void with_login_key(const CallBasePtr& call, std::move_only_function<void(const LoginKey&, LoginApi&)> then);
+
+// Convert between a message of login.proto and the sealed text that the client keeps.
+[[nodiscard]] std::string seal_for_client(const LoginKey& key, SealPurpose purpose,
+                                          const google::protobuf::Message& message);
+[[nodiscard]] bool unseal_from_client(const LoginKey& key, SealPurpose purpose, std::string_view text,
+                                      google::protobuf::Message& message);
+// Whether a login or enrollment that started at this wall time may still continue.
+[[nodiscard]] bool is_within_login_window(const CallBase& call, std::int64_t started_at_unix_ms);
+
+// Returns the login of the caller's session, if the caller is a person.
+[[nodiscard]] base::Result<chat::SessionLogin> find_callers_login(const CallBase& call, chat::Reader& reader);
+// Like find_callers_login(), but also requires a recent login. The state machine checks that again. This
+// early check keeps users from going through a setup that would be refused at its end.
+[[nodiscard]] base::Result<chat::SessionLogin> find_recent_login(const CallBase& call, chat::Reader& reader);
+
+// Fails with LOGIN_EXPIRED if `ticket` was not issued by this cluster.
+[[nodiscard]] base::Result<chat::TicketHash> parse_ticket(const CallBase& call, const std::string& ticket);
+// Derives a session's token from a ticket that parse_ticket() has accepted, and from the proof that came with
+// it. A retry thus arrives at the same token, even though the first attempt has used up the ticket.
+[[nodiscard]] chat::NewToken derive_token(const CallBase& call, const std::string& ticket,
+                                          std::string_view proof);
+void fill_session(const chat::NewToken& token, const chat::CommandResult& result, v1::NewSession& out);
+// Returns the token's session if an earlier attempt has opened it within the last two minutes. After that
+// time, a leaked ticket must no longer lead to the session.
+[[nodiscard]] base::Result<std::optional<v1::NewSession>> find_opened_session(const CallBase& call,
+                                                                              chat::Reader& reader,
+                                                                              const chat::NewToken& token);
+
+// Returns the 30-second step of `code` if the code is correct now.
+[[nodiscard]] std::optional<std::uint32_t> match_current_totp(std::string_view secret, std::string_view code);
+[[nodiscard]] base::Error passkey_rejected(const identity::Error& cause);
+void add_passkey_ids(const chat::LoginMethods& methods, google::protobuf::RepeatedPtrField<std::string>& out);
+
+// Handles a ticket that no longer exists. An earlier attempt of the same request may have used it.
+void respond_to_used_ticket(const auto& call, chat::Reader& reader, const chat::NewToken& token) {
+  const auto session = find_opened_session(*call, reader, token);
+  if (session && *session) {
+    *call->response().mutable_session() = **session;
+    call->succeed();
+  } else {
+    call->fail(session ? chat::error_of(chat::Verdict::login_expired) : session.error());
+  }
+}
+
+// Proposes the command, and responds with the session that it opens.
+void propose_completion(const auto& call, const chat::CompleteLogin& command, const chat::NewToken& token) {
+  propose(call, with_content_digest(command), [call, token](const chat::CommandResult& result) {
+    if (result.verdict == chat::Verdict::done) {
+      fill_session(token, result, *call->response().mutable_session());
+      call->succeed();
+    } else if (result.verdict == chat::Verdict::login_expired) {
+      read_unauthenticated(call, false, [call, token](chat::Reader& reader, const node::AsOf&) {
+        respond_to_used_ticket(call, reader, token);
+      });
+    } else {
+      call->fail(chat::to_error(result));
+    }
+  });
+}
+
+// Fills in the request key, the principal and the origin of a command that an admin or the operator may give,
+// proposes the command, and responds with its position.
+void write_login_command(const auto& call, auto command) {
+  const auto id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, id)) {
+    return;
+  }
+  command.request.id = *id;
+  command.origin = call->origin();
+  write_as_admin(
+      call,
+      [command = std::move(command)](const std::optional<chat::Principal>& principal) mutable {
+        command.principal = principal;
+        return with_content_digest(command);
+      },
+      respond_with_position(call), kLoginFormat);
+}
+
+}  // namespace parley::service

@@ -1,0 +1,198 @@
+"""Tests second factors, device logins and single sign-on on real nodes, through the API and the CLI."""
+import base64
+import re
+import socket
+import subprocess
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from fixtures import BUILD, PASSWORD, TIMEOUT_S, Refused, register, retry_while_unavailable, wait_until
+from integration_fixture import IntegrationTest
+from lenient_provider import CLIENT_SECRET, LenientProvider
+
+RECOVERY_CODE = r"\w{4}(?:-\w{4}){5}"
+
+
+class LoginTest(IntegrationTest):
+    def totp(self, secret, seconds_ahead=0):
+        return self.command("oathtool", "--totp", "--base32", f"--now=@{int(time.time()) + seconds_ahead}", secret).strip()
+
+    def enroll(self, token):
+        """Sets up an authenticator app, and returns its secret and the recovery codes."""
+        offer = self.call("LoginService/BeginEnrollment", token)
+        request = {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
+        added = self.call("LoginService/AddSecondFactor", token, **request)
+        self.assertEqual(self.call("LoginService/AddSecondFactor", token, **request), added, "a retry")
+        return offer["totpSecret"], added["recoveryCodes"]
+
+    def ticket(self, name="ann"):
+        return self.call("AccountService/LogIn", name=name, password=PASSWORD, supportsSecondFactor=True)["pending"]["ticket"]
+
+    def assert_refused(self, words, method, token="", **fields):
+        with self.assertRaisesRegex(Refused, words):
+            self.call(method, token, **fields)
+
+    def log_in_with_code(self, name, typed, code=0):
+        return self.command(BUILD / "parley", "--password-stdin", "--timeout", 60, "login", name, code=code,
+                            stdin=f"{PASSWORD}\n{typed}\r\n")
+
+    def start_cli(self, *arguments, stdin="", until):
+        """Starts the CLI, and waits until its output matches `until`. Returns the process and the pattern's group."""
+        output = self.folder / "output"
+        with output.open("w") as file:
+            process = self.enterContext(subprocess.Popen(
+                [BUILD / "parley", "--password-stdin", "--timeout", "60", *arguments], text=True,
+                env={"XDG_CONFIG_HOME": str(self.folder)}, stdin=subprocess.PIPE, stdout=file, stderr=file))
+        self.addCleanup(process.kill)
+        process.stdin.write(stdin)
+        process.stdin.flush()
+        return process, wait_until(lambda: re.search(until, output.read_text(errors="replace")), "the CLI's instructions")[1]
+
+    def finish_cli(self, process, stdin=""):
+        process.communicate(stdin, TIMEOUT_S)
+        output = (self.folder / "output").read_text()
+        self.assertEqual(process.returncode, 0, output)
+        return output
+
+    def set_up_provider(self):
+        self.provider = LenientProvider(self.folder, self.receiver_pem)
+        self.addCleanup(self.provider.stop)
+        (self.folder / "secret").write_text(f"\ufeff{CLIENT_SECRET}\r\n")
+        self.cli("admin", "sso", "set", "--issuer", self.provider.issuer, "--client-id", "parley", "--client-secret-file", "secret")
+
+    def callback(self, token="", **claims):
+        """Begins a login, or the linking of the account with `token`. Returns the request for FinishSso."""
+        begun = self.call("LoginService/BeginSso", token, redirectUri="https://chat.example.org/", linkAccount=bool(token))
+        return self.provider.authorize(begun["url"], **claims) | {"attempt": begun["attempt"]}
+
+    def sso_name(self, **claims):
+        return self.call("LoginService/FinishSso", **self.callback(**claims))["session"]["account"]["name"]
+
+
+class SecondFactors(LoginTest):
+    def test_a_code_is_accepted_once_across_all_nodes(self):
+        self.start_chat(3)
+        secret, recovery_codes = self.enroll(self.ann)
+        self.assert_refused("needs a second factor", "AccountService/LogIn", name="ann", password=PASSWORD)
+        tickets = {node: self.ticket() for node in self.nodes.ids}
+        self.assert_refused("ended", "LoginService/GetLoginMethods", tickets[1])
+        self.assert_refused("Start again", "LoginService/BeginEnrollment", ticket=tickets[1])
+        code = self.totp(secret, 30)
+
+        def complete(node):
+            try:
+                return retry_while_unavailable(
+                    lambda: self.nodes.call("LoginService/CompleteLogin", "", node, ticket=tickets[node], code=code))
+            except Refused as error:
+                self.assertIn("code was already used", str(error))
+                return None
+        with ThreadPoolExecutor() as pool:
+            winners = [(node, result) for node, result in zip(tickets, pool.map(complete, tickets)) if result]
+        self.assertEqual(len(winners), 1)
+
+        self.kill_leader()
+        node, result = winners[0]
+        retry = self.call("LoginService/CompleteLogin", ticket=tickets[node], code=code)
+        self.assertEqual(retry["session"]["token"], result["session"]["token"])
+        self.assertIn("already used", self.log_in_with_code("ann", f"{code[:3]} {code[3:]}", code=1))
+        self.assertIn("logged in as ann", self.log_in_with_code("ann", recovery_codes[0].upper()))
+        self.assertIn("recovery codes left: 9", self.cli("second-factor", "list"))
+        for stored in (base64.b32decode(secret), secret.encode(), recovery_codes[1].encode()):
+            self.assertFalse(self.data_folders_contain(stored))
+
+    def test_the_cli_sets_up_a_required_factor_and_the_operator_resets_it(self):
+        self.start_chat(1)
+        bob = register(self.nodes, "bob")
+        self.cli("admin", "login-policy", "--second-factor", "required", "--max-session-hours", 12)
+        self.assertRegex(self.cli("admin", "login-policy"), r"required\n.* 12\n.* on")
+        self.assertTrue(self.call("LoginService/GetLoginMethods", bob)["mustAddFactor"])
+        offer = self.call("LoginService/BeginEnrollment", self.ann)
+        self.assert_refused("Start again", "LoginService/AddSecondFactor", bob, enrollment=offer["enrollment"],
+                            code=self.totp(offer["totpSecret"]))
+        self.assert_refused("1,024 bytes", "LoginService/AddSecondFactor", self.ann, enrollment=offer["enrollment"],
+                            passkey={"origin": "https:/" + "a" * 1017})
+
+        process, secret = self.start_cli("login", "bob", stdin=PASSWORD + "\n", until=r"this key: (\w+)\n")
+        self.assertEqual(len(re.findall(RECOVERY_CODE, self.finish_cli(process, self.totp(secret) + "\n"))), 10)
+        self.assertEqual(len(self.call("AccountService/ListSessions", self.ann)["sessions"]), 1, "the replaced session")
+        self.assertIn("logged in as bob", self.log_in_with_code("bob", self.totp(secret, 30)))
+
+        self.cli("admin", "reset-second-factor", "bob", "--data", "n1")
+        self.assertIn("ended", self.cli("second-factor", "list", code=1))
+        self.assertRegex(self.cli("admin", "audit", "--admins", "--data", "n1"), r"\(operator\) +reset second factors: bob")
+
+    def test_the_cli_logs_in_with_a_code_that_another_session_approves(self):
+        self.start_chat(1)
+        bob = register(self.nodes, "bob")
+        process, code = self.start_cli("login", "--browser", until=r"https://\S+/#/device .* code: (\S+)\n")
+        mistyped = ("1" if code[0] == "0" else "0") + code[1:]
+        self.assert_refused("mistyped", "LoginService/ApproveDeviceLogin", bob, userCode=mistyped)
+        self.write("LoginService/ApproveDeviceLogin", bob, userCode=code.lower().replace("-", " ").replace("0", "o"))
+        self.assertIn("logged in as bob", self.finish_cli(process))
+        self.assertEqual(self.cli("second-factor", "list"), "you have no second factor")
+        self.assertEqual(len(self.call("AccountService/ListSessions", self.ann)["sessions"]), 2, "the replaced session")
+
+
+class SingleSignOn(LoginTest):
+    def test_an_attempt_works_once_and_only_for_the_client_that_began_it(self):
+        self.start_chat(1)
+        self.set_up_provider()
+        callback = self.callback(sub="1", preferred_username="Cy.Young@example.org")
+        for change in ({"state": "other"}, {"attempt": callback["attempt"][4:]}):
+            self.assert_refused("Start again", "LoginService/FinishSso", **callback | change)
+        self.assertEqual(self.call("LoginService/FinishSso", **callback)["session"]["account"]["name"], "cy.young")
+        self.assert_refused("already used", "LoginService/FinishSso", **callback)
+
+        choice = self.call("LoginService/FinishSso", **self.callback(sub="2", preferred_username="ann"))
+        self.assertEqual(choice["takenName"], "ann")
+        other_ann = self.call("LoginService/FinishSso", attempt=choice["attempt"], name="ann2")["session"]["token"]
+        self.assert_refused("already used", "LoginService/FinishSso", attempt=choice["attempt"], name="ann3")
+
+        linking = self.callback(self.ann, sub="3")
+        self.assert_refused("Start again", "LoginService/FinishSso", other_ann, **linking)
+        self.call("LoginService/FinishSso", self.ann, **linking)
+        self.assertEqual(self.sso_name(sub="3"), "ann")
+
+    def test_an_admin_sets_rules_and_turns_passwords_off(self):
+        self.start_chat(1)
+        register(self.nodes, "bob")
+        self.set_up_provider()
+        self.assertIn("CLAIM=VALUE", self.cli("admin", "sso", "set", "--admit", "staff", code=1))
+        self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss")
+        self.assertRegex(self.cli("admin", "sso", "show"), "client secret +stored")
+        self.assertFalse(self.data_folders_contain(CLIENT_SECRET.encode()))
+        self.cli("admin", "sso", "link", "bob", "1")
+        self.assert_refused("not allowed", "LoginService/FinishSso", **self.callback(sub="1", groups=["guests"]))
+        self.assertEqual(self.sso_name(sub="1", groups=["cn=staff"], realm={"roles": ["boss"]}), "bob")
+        self.assertRegex(self.cli("admin", "people"), r"bob +admin .*single sign-on")
+
+        self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann")
+        self.assertIn("login --browser", self.cli("login", "bob", code=1))
+        self.assertIn("entered again", self.cli("admin", "sso", "set", "--client-id", "another", code=1))
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            issuer = f"https://127.0.0.1:{silent.getsockname()[1]}"
+            self.assertIn("provider", self.cli("admin", "sso", "set", "--issuer", issuer, "--client-secret-file", "secret", code=1))
+        self.provider.stop()
+        self.assertIn("logged in as ann", self.cli("login", "ann"))
+
+    def test_after_a_restore_without_the_keys_people_can_still_get_in(self):
+        self.start_chat(1)
+        self.set_up_provider()
+        self.assertEqual(self.sso_name(sub="1", name="Cy"), "cy")
+        secret, recovery_codes = self.enroll(self.ann)
+        self.cli("cluster", "backup", "file", "--data", "n1")
+        self.nodes = self.sending_cluster(1, name="new")
+        self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file")
+        self.nodes.start()
+        self.assertIn("session", self.call("LoginService/CompleteLogin", ticket=self.ticket(), code=recovery_codes[0]))
+
+        self.cli("cluster", "confirm-restore", "--data", "new/n1")
+        self.assert_refused("Use a recovery code", "LoginService/CompleteLogin", ticket=self.ticket(), code=self.totp(secret))
+        self.assert_refused("client secret again", "LoginService/BeginSso", redirectUri="https://chat.example.org/")
+        self.cli("admin", "sso", "set", "--client-secret-file", "secret", "--data", "new/n1")
+        self.assertEqual(self.sso_name(sub="1"), "cy")
+
+
+if __name__ == "__main__":
+    unittest.main()
