@@ -603,8 +603,11 @@ bool StateMachine::has_sweep_work() const {
 
 bool StateMachine::has_urgent_sweep_work() const {
   return state_
-      ->query_or_defer_error(
-          [&] { return state_->store.tasks.has_urgent() || !state_->store.deferred_changes.is_empty(); })
+      ->query_or_defer_error([&] {
+        // Erasure must finish within hours even under constant load.
+        return state_->store.tasks.has_urgent() || state_->store.tasks.is_erasing() ||
+               !state_->store.deferred_changes.is_empty();
+      })
       .value_or(false);
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+
 #include "chat/commands/command_validator.h"
 #include "chat/commands/common_fields.h"
 #include "chat/commands/field_list.h"

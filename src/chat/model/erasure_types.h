@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+
 #include "chat/model/types.h"
 
 namespace parley::chat {

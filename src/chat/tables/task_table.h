@@ -75,6 +75,11 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
+  // Whether the next task belongs to an erasure, a room's deletion or a retention pass.
+  [[nodiscard]] bool is_erasing() {
+    const auto task = first();
+    return task && task->kind >= TaskKind::dismiss_members && task->kind <= TaskKind::expire_messages;
+  }
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.

@@ -161,15 +161,7 @@ class EventExpander {
     if (const auto pair = store_.conversations.members(conversation)) {
       add(pair->is_self() ? std::vector{pair->low} : std::vector{pair->low, pair->high}, std::move(payload));
     } else if (only_.is_none() || store_.rooms.find_membership(conversation, only_)) {
-      // The event ring accepts a shared member list only for events that contain a message or a room.
-      const RoomMemberList members = store_.rooms.member_list(conversation);
-      std::vector<AccountId> audience;
-      for (const RoomMember& member : *members) {
-        if (member.joined_at <= record_.position) {
-          audience.push_back(member.account);
-        }
-      }
-      add(std::move(audience), std::move(payload));
+      add({}, std::move(payload), store_.rooms.member_list(conversation));
     }
   }
   void add(std::vector<AccountId> audience, decltype(Event::payload) payload,

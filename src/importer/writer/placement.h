@@ -6,6 +6,7 @@
 // thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -35,8 +36,9 @@ class Placement {
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }
-  // Whether the conversation was deleted after an earlier import. Its history must then stay away.
-  [[nodiscard]] bool is_deleted() const { return !parts_.empty() && parts_.front().is_deleted; }
+  // Whether an admin has deleted the conversation or one of its archives. A later import then adds no
+  // messages.
+  [[nodiscard]] bool is_deleted() const { return std::ranges::any_of(parts_, &Part::is_deleted); }
   // The scope of the import keys of all the conversation's messages. There must be at least one part.
   [[nodiscard]] chat::ImportScope message_scope() const {
     return {chat::ImportKeyKind::message, parts_.front().target.id};

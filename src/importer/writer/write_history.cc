@@ -58,7 +58,10 @@ class ConversationWriter {
   Status begin() { return placement_.load(); }
 
   Status add(Message message) {
-    members_.observe(message);
+    // A message of an erased person is skipped, so it cannot mark where a member's hidden past ends.
+    if (!context_.accounts.is_erased(context_.accounts.id_of(message.author))) {
+      members_.observe(message);
+    }
     return messages_.add(std::move(message));
   }
 

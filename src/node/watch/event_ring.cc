@@ -86,6 +86,40 @@ bool deletes_content(const chat::MessageChanged& changed) {
           std::ranges::any_of(details->files, &chat::File::is_deleted));
 }
 
+// Returns the room to whose members `event` is addressed.
+chat::RoomId room_of(const chat::Event& event) {
+  if (const chat::Message* const message = message_in(event)) {
+    return message->conversation;
+  }
+  if (const auto* const deleted = std::get_if<chat::MessagesDeleted>(&event.payload)) {
+    return deleted->conversation;
+  }
+  if (const auto* const change = std::get_if<chat::PersonalChange>(&event.payload)) {
+    return change->conversation;
+  }
+  return std::get<chat::RoomChanged>(event.payload).room.id;
+}
+
+// If `event` reports an erasure, returns the last position whose events can hold the erased content.
+base::Position last_erased_copy(const chat::Event& event,
+                                const std::set<std::pair<chat::MessageId, base::Position>>& references) {
+  if (const auto* const changed = std::get_if<chat::ProfileChanged>(&event.payload);
+      changed != nullptr && !changed->profile.is_alive) {
+    return base::Position(event.position.value() - 1);  // Any event can hold an erased person's name.
+  }
+  base::Position last;
+  if (const auto* const deleted = std::get_if<chat::MessagesDeleted>(&event.payload);
+      deleted != nullptr && !deleted->conversation.is_none()) {
+    for (const chat::MessageId id : deleted->message_ids) {
+      last = std::max(last, base::Position(id.value()));
+      for (auto it = references.lower_bound({id, {}}); it != references.end() && it->first == id; ++it) {
+        last = std::max(last, it->second);
+      }
+    }
+  }
+  return last;
+}
+
 base::Position position_of_event(const chat::SharedEvent& event) { return event->position; }
 
 }  // namespace
@@ -117,14 +151,13 @@ bool Departures::hides(const chat::Event& event, chat::AccountId account) const 
   if (!event.room_members) {
     return false;
   }
-  const chat::Message* const message = message_in(event);
-  const chat::RoomId room =
-      message != nullptr ? message->conversation : std::get<chat::RoomChanged>(event.payload).room.id;
-  const auto found = last_.find({account, room});
+  const auto found = last_.find({account, room_of(event)});
   return found != last_.end() && event.position < found->second;
 }
 
 void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
+  // Events with erased content are dropped, so that a resuming watch replays them from the state instead.
+  base::Position erased_through;
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),
                  "events must be added in order of position, and each position only once");
@@ -132,10 +165,12 @@ void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> even
         changed != nullptr && deletes_content(*changed)) {
       replace_copies(changed->message);
     }
+    erased_through = std::max(erased_through, last_erased_copy(*event, references_));
     append(std::move(event));
   }
   end_ = applied;
-  while (!events_.empty() && (events_.size() > max_events_ || bytes_ > max_bytes_)) {
+  while (!events_.empty() && (events_.size() > max_events_ || bytes_ > max_bytes_ ||
+                              events_.front()->position <= erased_through)) {
     // All events of one position are dropped together, so that the ring has every event after `floor_`.
     floor_ = events_.front()->position;
     while (!events_.empty() && events_.front()->position == floor_) {

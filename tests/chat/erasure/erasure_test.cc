@@ -231,6 +231,19 @@ TEST_F(Erasure, WallClockThatJumpsNeitherExpiresNorPreservesMessages) {
   EXPECT_EQ(listed(), Ids{});
 }
 
+TEST_F(Erasure, MessageSentWhileTheClockIsBehindDoesNotExpireEarly) {
+  finish<SetRetention>(RoomId(), 30U);
+  pass_hours(25);
+  harness_.timestamp().wall_unix_ms -= kYear_ms;
+  // The cluster refuses ids from its wrong clock as too old, and tells the client which time to use.
+  const RequestKey key{harness_.request_id_at(harness_.apply(Tick{}).server_time_unix_ms)};
+  ASSERT_EQ(harness_.apply(SendMessage{key, bob_.principal(), "", {}, "misdated", room_}).verdict,
+            Verdict::done);
+  harness_.timestamp().wall_unix_ms += kYear_ms;
+  pass_hours(8);
+  EXPECT_TRUE(state_has("misdated"));
+}
+
 TEST_F(Erasure, RetentionCatchesUpAfterDowntime) {
   post(bob_);
   finish<SetRetention>(RoomId(), 2U);

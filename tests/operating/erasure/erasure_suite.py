@@ -113,18 +113,28 @@ class Erasure(CliTest):
         self.addCleanup(watch.terminate)
         found = []
         for event in map(json.loads, watch.stdout):
+            self.assertNotRegex(str(event), "firstlogin|secret")
             if event.get("message", {}).get("body") == "last":
                 return found
             found += event.get("deleted", {}).get("messageIds", [])
         self.fail("the watch has ended")
 
-    def test_resumed_watch_reports_erasures(self) -> None:
-        direct, public = (self.json_rows("bob", "send", place, "text")[0]["message"]["id"] for place in ("ann", "#general"))
+    def test_only_a_watch_of_all_events_reports_erasures_in_rooms(self) -> None:
+        direct, public = (self.json_rows("bob", "send", place, "secret")[0]["message"]["id"] for place in ("ann", "#general"))
         self.admin("erase firstlogin --with-messages --yes")
         wait_until(lambda: "in progress" not in self.admin("deleted-accounts"), "the erasure has finished")
         self.run_as("ann", "send", "ann", "last")
-        self.assertIn(direct, self.deletions_before_last_message())
+        self.assertEqual(self.deletions_before_last_message(), [direct])
         self.assertEqual(self.deletions_before_last_message("--all"), [direct, public])
+
+    def test_resumed_watch_gets_no_expired_text(self) -> None:
+        self.nodes.call("AdminService/EraseAccount", self.token("ann"), name="firstlogin")
+        self.admin("retention 1 --yes")
+        expired = self.json_rows("ann", "send", "#general", "secret")[0]["message"]["id"]
+        self.pass_hours(29)
+        wait_until(lambda: not has_message_row(self.nodes, "secret"), "the message has expired")
+        self.run_as("ann", "send", "ann", "last")
+        self.assertEqual(self.deletions_before_last_message("--all"), [expired])
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+
 #include "chat/apply/command_executor.h"
 #include "chat/apply/erasure/erasure_tasks.h"
 #include "chat/apply/row_budget.h"

@@ -1,6 +1,8 @@
 #include "chat/apply/erasure/erasure_tasks.h"
+
 #include <algorithm>
 #include <vector>
+
 #include "chat/apply/activity_tasks.h"
 #include "chat/apply/row_budget.h"
 #include "chat/apply/thread_followers.h"

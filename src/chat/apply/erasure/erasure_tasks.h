@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <optional>
 #include <utility>
+
 #include "chat/apply/erasure/message_eraser.h"
 #include "chat/model/format_limits.h"
 #include "chat/tables/store.h"

@@ -1,6 +1,8 @@
 #include "chat/apply/erasure/message_eraser.h"
+
 #include <algorithm>
 #include <utility>
+
 #include "chat/apply/activity_items.h"
 #include "chat/apply/addressees.h"
 #include "chat/apply/row_budget.h"
@@ -76,7 +78,7 @@ bool MessageEraser::erase_with_replies(MessageId id) {
     if (!reply) {
       return false;  // The reply is a deleted direct message, whose other rows the next Sweep erases.
     }
-    if (!rule_.selects({reply->location.id, reply->sender, reply->sent_at_unix_ms})) {
+    if (!rule_.selects({reply->location.id, reply->sender, reply->sent_at_unix_ms, reply->request_id})) {
       return retract(*message);
     }
     if (!erase(*reply)) {

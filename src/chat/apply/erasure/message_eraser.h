@@ -5,11 +5,13 @@
 // simply start with the same message again. Private to chat, and used only on the apply thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
+
 #include "chat/model/format_limits.h"
 #include "chat/tables/store.h"
 
@@ -21,7 +23,9 @@ struct ErasureRule {
   ExpiryBounds below;
 
   [[nodiscard]] bool selects(const ErasureCandidate& message) const {
-    return message.sender == account || message.id < below.id || message.sent_at_unix_ms < below.unix_ms;
+    // The request id's time protects a message that was sent while the leader's clock was far behind.
+    const std::int64_t sent_unix_ms = std::max(message.sent_at_unix_ms, message.request_id.unix_ms());
+    return message.sender == account || message.id < below.id || sent_unix_ms < below.unix_ms;
   }
 };
 

@@ -66,7 +66,8 @@ std::optional<ErasureCursor> ErasureTable::first_lane_from(ConversationId conver
 std::vector<ErasureCandidate> ErasureTable::candidates_after(const ErasureCursor& cursor, AccountId reacting,
                                                              std::size_t limit) {
   return sql_.all<ErasureCandidate>(
-      "SELECT id, sender, sent_at_unix_ms, EXISTS (SELECT 1 FROM reaction WHERE reaction.message = id AND "
+      "SELECT id, sender, sent_at_unix_ms, request_id, EXISTS (SELECT 1 FROM reaction WHERE reaction.message "
+      "= id AND "
       "account = ?) FROM message WHERE conversation = ? AND lane = ? AND id > ? ORDER BY id LIMIT ?",
       reacting, cursor.conversation, cursor.lane, cursor.message, limit);
 }

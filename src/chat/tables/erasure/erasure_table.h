@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <optional>
 #include <vector>
+
+#include "base/request_id.h"
 #include "chat/model/erasure_types.h"
 #include "chat/model/lanes.h"
 #include "chat/sqlite/statements.h"
@@ -27,7 +29,8 @@ struct ErasureCandidate {
   MessageId id;
   AccountId sender;
   std::int64_t sent_at_unix_ms = 0;
-  bool has_reaction = false;  // Whether the account that is being erased has reacted to the message.
+  base::RequestId request_id;  // None for an imported message.
+  bool has_reaction = false;   // Whether the account that is being erased has reacted to the message.
 };
 
 class ErasureTable {

@@ -1,4 +1,5 @@
 #include "chat/tables/erasure/retention_table.h"
+
 #include <algorithm>
 
 namespace parley::chat {

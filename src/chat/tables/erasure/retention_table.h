@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <vector>
+
 #include "chat/model/erasure_types.h"
 #include "chat/sqlite/statements.h"
 
