@@ -73,6 +73,7 @@ Measurements
   import [N [PART]]         import N messages (default 1,000,000); Speed: compare the rate with batched sends; Kills:
                             kill the importer and the leader ten times each (default: both parts)
   export [N]                measure the export of a chat with N messages (default 1,000,000)
+  erasure [N]               erase a person, delete a room and expire all of N messages (default 1,000,000)
   scale [N]                 compare CPU time and memory per operation with N and 10 N messages (default 200,000)
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
                             cost of Activity and the room list; replies: the cost of a thread reply (default: all)
@@ -290,6 +291,7 @@ soak_rooms() { run_python_soak rooms "$@"; }
 soak_search() { run_python_soak search "$@"; }
 soak_import() { require_packages gnu_time && run_python_soak import "${1:-1000000}" "${@:2}"; }
 soak_export() { require_packages gnu_time && run_python_soak export "${1:-1000000}"; }
+soak_erasure() { run_python_soak erasure "${1:-1000000}"; }
 soak_disk() { run_python_soak disk "$@"; }
 soak_scale() { run_python_soak scale "$@"; }
 soak_activity() { run_python_soak activity "$@"; }

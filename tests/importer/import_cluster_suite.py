@@ -1,10 +1,13 @@
 """Runs `parley import` on real nodes."""
 import base64
 import json
+import os
+import subprocess
 import unittest
 from collections import defaultdict
+from itertools import takewhile
 
-from fixtures import PASSWORD, ProgramTest, Refused, register, wait_until, write
+from fixtures import BUILD, PASSWORD, TIMEOUT_S, ProgramTest, Refused, register, wait_until, write
 from import_suite import MATTERMOST, SLACK
 from sample_chat import SampleChat
 from soak.generated_export import ImportWithKills
@@ -100,6 +103,16 @@ class OneNode(ProgramTest):
         self.assertEqual(self.account_names(), ["ann", "bjorn"])
         self.assertIn("linked imported person", self.admin("audit"))
         self.assertIn("gave that user the account bjorn", self.run_import(SLACK, "--link", "björn=ann", code=1))
+
+    def test_watch_resumes_across_the_end_of_an_import(self):
+        self.parley("--servers", self.node.client_addresses(), "register", "ann")
+        self.run_import(SLACK, "--link", "ann")
+        self.parley("send", "ann", "last")
+        watch = self.enterContext(subprocess.Popen(
+            ["timeout", str(TIMEOUT_S), BUILD / "parley", "watch", "--all", "--after", "1"], stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL, text=True, env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)}))
+        self.addCleanup(watch.terminate)
+        self.assertIn("history was imported", "".join(takewhile(lambda line: "last" not in line, watch.stdout)))
 
     def test_sources_with_equal_user_names_are_kept_apart(self):
         self.run_import(MATTERMOST)
