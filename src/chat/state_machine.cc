@@ -508,7 +508,7 @@ StateResult<bool> StateMachine::purge_wal() {
     if (state.wal_generation == generation) {
       return false;
     }
-    // Drop the cached pages. They are not cleared, so changing one would write deleted rows to the WAL again.
+    // Drop the cached pages. They may still hold deleted rows, which a later write would copy to the WAL.
     sqlite3_db_release_memory(state.db->getHandle());
     // Start a new WAL with a write that changes nothing. The stored page checksums are tied to the WAL's
     // header, so a restart with an empty WAL would discard them.

@@ -91,7 +91,7 @@ Addressees addressees_of(Store& store, const MessageRow& message, const MessageD
   if (const auto quoted = details.reply_to.is_none() ? std::nullopt : store.messages.find(details.reply_to)) {
     addressees.quoted = quoted->sender;
   } else if (!details.reply_to.is_none() && !message.is_imported()) {
-    // The quoted message has been erased. Only the rows that the quote has caused still show its author.
+    // The quoted message was erased, so find its author from this message's activity items or mention rows.
     addressees.quoted = store.activity.quoted_by(message.location.id);
     if (addressees.quoted.is_none()) {
       addressees.quoted = store.mentions.find_other(message.location, addressees.mentions.accounts());

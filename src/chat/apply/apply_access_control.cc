@@ -91,7 +91,8 @@ CommandResult CommandExecutor::apply(const ResetPassword& command) {
   if (!store_.login_policy.get().allows_password(account->id)) {
     return refuse(Verdict::passwords_disabled);
   }
-  // Someone who knew the old password may have linked their own identity, or caused a block of codes.
+  // Undo what someone who knew the old password may have done: linking their own single sign-on identity, or
+  // blocking the authenticator app by entering wrong codes.
   if (!account->password_version.is_none()) {
     store_.sso.unlink(account->id);
   }

@@ -38,7 +38,8 @@ CommandResult CommandExecutor::apply(const AddSecondFactor& command) {
                                           [](const StoredFactor& row) { return row.factor.credential_id; });
   const auto same_kind_count = std::ranges::count(factors, command.factor.kind,
                                                   [](const StoredFactor& row) { return row.factor.kind; });
-  // The enrollment has no recovery codes if it began before the account's last factor was removed.
+  // A first factor must come with recovery codes. The command has none if the account still had another
+  // factor when the enrollment began. The user must then start again.
   if (factors.empty() && command.recovery_hashes.empty()) {
     return refuse(Verdict::login_expired);
   }
@@ -52,7 +53,7 @@ CommandResult CommandExecutor::apply(const AddSecondFactor& command) {
   if (!command.recovery_hashes.empty()) {
     store_.factors.set_recovery_codes(*id, command.recovery_hashes);
   }
-  // The session from a new account's registration was limited only until the account had a factor.
+  // A new account's session has a deadline for adding a required second factor. Remove that deadline now.
   for (const SessionRow& session : store_.sessions.of_account(*id)) {
     if (const auto deadline = store_.login_policy.deadline(session.hash);
         deadline && !deadline->is_from_sso) {

@@ -68,7 +68,8 @@ CommandResult CommandExecutor::apply(const LogInWithSso& command) {
 
 std::expected<AccountId, Verdict> CommandExecutor::register_with_sso(const LogInWithSso& command,
                                                                      const SsoProvider& provider) {
-  // The link may have been meant to claim an existing account, so do not create a second account instead.
+  // Refuse an unknown or expired link. It may have been a reset link for an existing account, and registering
+  // would then give the person a second account.
   if (command.link && !store_.access.link(*command.link, now_ms())) {
     return std::unexpected(Verdict::no_such_link);
   }
@@ -128,7 +129,7 @@ std::expected<AccountId, Verdict> CommandExecutor::account_to_link(const SetSsoI
 }
 
 CommandResult CommandExecutor::apply(const SetSsoIdentity& command) {
-  // Unlinking also removes a link to an earlier provider, so it works without a current one.
+  // Unlinking needs no configured provider, because the account may still be linked to an earlier provider.
   const StoredProvider provider = store_.sso.provider().value_or(StoredProvider());
   if (provider.version.is_none() && !command.subject.empty()) {
     return refuse(Verdict::sso_not_configured);

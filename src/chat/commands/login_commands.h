@@ -72,7 +72,7 @@ struct AddSecondFactor {
   RequestKey request;
   std::optional<Principal> principal;  // Present if the caller is logged in.
   Origin origin;
-  std::optional<TicketHash> ticket;    // The pending login, if there is no principal.
+  std::optional<TicketHash> ticket;    // The hash of the pending login's ticket, if not logged in.
   std::optional<SessionHash> session;  // The session to open for the pending login.
   SecondFactor factor;                 // The factor to add.
   // The concatenated hashes of new recovery codes. Empty keeps the existing codes.

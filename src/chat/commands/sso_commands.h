@@ -74,7 +74,7 @@ struct LogInWithSso {
   std::string name;             // The name for a new account. Empty if the provider suggested no usable name.
   NormalizedName display_name;  // The display name for a new account.
   std::optional<bool> is_admin;  // The result of the admin rule, if there is such a rule.
-  // An invitation, or a reset link for the account that the identity claims.
+  // An invitation, or the reset link of an existing account to which the identity is to be linked.
   std::optional<LinkHash> link;
 
   using Fields = FieldList<Field<1, &LogInWithSso::request>, Field<2, &LogInWithSso::origin>,
@@ -100,7 +100,7 @@ struct SetSsoIdentity {
   Origin origin;
   std::optional<AccountRef> target;  // If absent, the caller's own account.
   std::string subject;               // The identity's `sub` claim. Empty unlinks the account.
-  // Set as in LogInWithSso if callers link their own account, which requires a verified ID token.
+  // If callers link their own account, the version of the provider's settings used to verify their ID token.
   Position provider_version;
 
   using Fields = FieldList<Field<1, &SetSsoIdentity::request>, Field<2, &SetSsoIdentity::principal>,

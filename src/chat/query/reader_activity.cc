@@ -72,7 +72,7 @@ std::optional<Message> first_message_placeholder(Store& store, const RoomMembers
   const ThreadRow whole = store.threads.find(thread);
   std::int64_t count = std::ssize(replies);
   if (replies.size() == kRepliesSearchedForParticipants) {
-    // This count is too low if hidden replies have been erased, because the others keep their numbers.
+    // Erasure does not renumber replies, so this count is too low if earlier, hidden replies were erased.
     count = std::max(count, std::int64_t{whole.reply_count} - replies.front().number + 1);
   }
   ThreadSummary summary{static_cast<std::uint32_t>(count), first_senders_of(replies),

@@ -331,8 +331,8 @@ class SearchIndex::IndexFile {
     transaction.commit();
   }
 
-  // Compares one batch of indexed messages with the state: the newest with an id under `below`. Returns the
-  // bound for the next batch, or none after the last one.
+  // Compares a batch of the newest indexed messages with ids less than `below` with the state, and removes
+  // deleted content from the index. Returns `below` for the next batch, or none after the last batch.
   MessageId recheck(Store& store, MessageId below) {
     const std::vector<MessageId> ids = shards_.newest_ids(below, kRowsPerClear);
     SQLite::Transaction transaction(*db_);

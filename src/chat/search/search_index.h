@@ -48,7 +48,7 @@ class SearchIndex {
   [[nodiscard]] base::Result<Progress> advance(Reader& reader, Scope scope = Scope::everything);
 
   // Makes the following calls of advance() compare every indexed message with the state. This removes the
-  // messages and file names that were deleted without an event, as a sweep deletes them.
+  // messages and file names from the index that were deleted without an event, for example by a Sweep.
   void begin_recheck();
 
   // Whether the file still contains words that advance() has removed from the search results.

@@ -86,8 +86,8 @@ std::optional<std::size_t> frame_at(std::size_t at, std::size_t size) {
   return is_page ? std::optional((at - begin) / kFrameBytes) : std::nullopt;
 }
 
-// Returns the bytes to store in place of `bytes` as this page of the database, or nullopt if they are the
-// same.
+// Returns the page's `bytes` with zeros in the unallocated space, or nullopt if nothing would change or
+// clearing is off. Turns clearing off if the database has grown beyond kMaxClearablePages.
 std::optional<std::string> cleared_page(DatabaseChecksums& database, std::size_t page,
                                         std::string_view bytes) {
   if (page >= kMaxClearablePages) {
@@ -96,9 +96,9 @@ std::optional<std::string> cleared_page(DatabaseChecksums& database, std::size_t
   return database.clears_pages ? with_unallocated_space_cleared(bytes) : std::nullopt;
 }
 
-// Also accepts a page that matches its checksum once it is cleared. ChecksumVfs::clear_stored_pages() relies
-// on this: a concurrent read, or a read after a crash, may see the page before or partway through its
-// rewrite.
+// Returns whether the page matches its checksum, either as it is or with its unallocated space zeroed.
+// ChecksumVfs::clear_stored_pages() saves the new checksum before it rewrites a page, so a concurrent read,
+// or a read after a crash, may find the new checksum with an old or partly rewritten page.
 bool verify_page(DatabaseChecksums& database, std::size_t page, std::string_view bytes) {
   if (database.pages.verify(page, bytes)) {
     return true;
@@ -530,7 +530,7 @@ std::expected<bool, int> ChecksumVfs::clear_stored_pages(sqlite3& writer, std::s
       return std::unexpected(code);
     } else if (auto cleared = cleared_page(database, page, bytes);
                cleared && verify_page(database, page, bytes)) {
-      // The page was verified first, because a new checksum would hide any damage.
+      // Rewrite only verified pages, because giving a damaged page a new checksum would hide the damage.
       changed.emplace(page, *std::move(cleared));
     }
   }

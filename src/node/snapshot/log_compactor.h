@@ -44,7 +44,7 @@ class LogCompactor {
 
   // Makes the entries up to `index` due for compaction, unless a reachable member still needs them.
   void expire_up_to(raft::Index index) { expired_ = index; }
-  // Stops keeping the entries that have expired so far for members that need them.
+  // Allows compaction of the entries that have expired so far, even if a member still needs them.
   void end_grace_period() { overdue_ = expired_; }
 
   // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.

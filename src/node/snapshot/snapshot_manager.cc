@@ -8,7 +8,7 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCompactionInterval{1000};
-// A member that is catching up can keep expired entries in the log for this fraction of the purge interval.
+// Expired entries are kept for a member that needs them for at most the purge interval divided by this.
 constexpr int kGracePeriodDivisor = 4;
 
 }  // namespace
@@ -23,7 +23,8 @@ SnapshotManager::SnapshotManager(RaftLog& log, SnapshotPorts& ports, const Apply
       compactor_(retention),
       sender_(ports, first_id),
       purge_timer_(retention.purge_interval, now),
-      // The previous process run may have ended a segment in its last round, so all but the newest expire.
+      // The first purge round expires all segments but the one that is current now, because a round before
+      // the restart may already have ended them.
       expires_next_(ports.compaction_limit_keeping(1)) {}
 
 void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact,

@@ -100,7 +100,7 @@ chat::RoomId room_of(const chat::Event& event) {
   return std::get<chat::RoomChanged>(event.payload).room.id;
 }
 
-// If `event` reports an erasure, returns the last position whose events can hold the erased content.
+// Returns the position of the last event that may contain content that `event` reports as erased, or none.
 base::Position last_erased_copy(const chat::Event& event,
                                 const std::set<std::pair<chat::MessageId, base::Position>>& references) {
   if (const auto* const changed = std::get_if<chat::ProfileChanged>(&event.payload);

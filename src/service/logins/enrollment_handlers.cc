@@ -18,7 +18,7 @@ using internal::v1::Enrollment;
 static_assert(identity::kRecoveryCodeCount == chat::kRecoveryCodes);
 static_assert(identity::kMaxPublicKeyBytes <= chat::kMaxLoginKeyBytes);
 
-// Adds the recovery codes that `seed` determines to `codes`, and returns their concatenated hashes.
+// Derives recovery codes from `seed`, appends them to `codes`, and returns their concatenated hashes.
 std::string add_recovery_codes(const std::string& seed,
                                google::protobuf::RepeatedPtrField<std::string>& codes) {
   std::string hashes;

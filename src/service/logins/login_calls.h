@@ -38,13 +38,13 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 
 // Fails with LOGIN_EXPIRED if `ticket` was not issued by this cluster.
 [[nodiscard]] base::Result<chat::TicketHash> parse_ticket(const CallBase& call, const std::string& ticket);
-// Derives a session's token from a ticket that parse_ticket() has accepted, and from the proof that came with
-// it. A retry thus arrives at the same token, even though the first attempt has used up the ticket.
+// Derives a session token from a ticket that parse_ticket() has accepted, and from `proof`: the request's
+// code, passkey signature or enrollment, if any. A retry thus gets the same token after the ticket is used.
 [[nodiscard]] chat::NewToken derive_token(const CallBase& call, const std::string& ticket,
                                           std::string_view proof);
 void fill_session(const chat::NewToken& token, const chat::CommandResult& result, v1::NewSession& out);
-// Returns the token's session if an earlier attempt has opened it within the last two minutes. After that
-// time, a leaked ticket must no longer lead to the session.
+// Returns the token's session if an earlier attempt opened it within the last two minutes. The time limit
+// allows retries, but keeps someone who obtains the used ticket later from getting the session.
 [[nodiscard]] base::Result<std::optional<v1::NewSession>> find_opened_session(const CallBase& call,
                                                                               chat::Reader& reader,
                                                                               const chat::NewToken& token);

@@ -14,7 +14,7 @@ namespace {
 
 using CompleteLoginCall = CallPtr<v1::CompleteLoginRequest, v1::CompleteLoginResponse>;
 
-// A ticket can be used only once, so the same holds for a challenge that is derived from it.
+// Derives the passkey challenge from the single-use ticket, so that a signature is valid for only one login.
 std::string passkey_challenge_of(const std::string& ticket) {
   const auto hash = sha256_of("Parley passkey challenge " + ticket);
   return {hash.begin(), hash.end()};

@@ -103,7 +103,7 @@ void log_in_identity(const FinishSsoCall& call, SsoAttempt attempt, const LoginK
               call->response().set_taken_name(name);
               call->succeed();
             } else if (result.verdict == chat::Verdict::request_id_reused) {
-              // A replayed attempt has the same request id as its first use, but a different session.
+              // This SsoAttempt was already used: its request id is stored with a different session.
               call->fail(chat::error_of(chat::Verdict::login_expired));
             } else {
               call->fail(chat::to_error(result));

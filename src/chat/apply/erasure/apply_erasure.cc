@@ -10,7 +10,7 @@
 namespace parley::chat {
 namespace {
 
-// Whether the room exists for the admin `actor`, or for the operator if `actor` is none.
+// Whether the room exists and the admin `actor` can see it. The operator (`actor` is none) sees all rooms.
 bool is_room_administrable(Store& store, RoomId room, AccountId actor) {
   return store.rooms.find(room) && !store.erasures.is_deleted(room) &&
          (actor.is_none() || !is_room_hidden_from(store, room, actor));
@@ -59,7 +59,7 @@ CommandResult CommandExecutor::apply(const EraseAccount& command) {
   if (const Verdict verdict = check_may_lose_admin_rights(id); verdict != Verdict::done) {
     return refuse(verdict);
   }
-  // Mark the account as deleted first, because another account may have taken the anonymous name.
+  // Delete before renaming: another account may be named "erased-ID", and only deleted ones may share a name.
   store_.accounts.mark_deleted(id);
   store_.accounts.rename(*account, "erased-" + std::to_string(id.value()));
   store_.erasures.mark_erased(id, command.erases_messages);
@@ -134,8 +134,8 @@ CommandResult CommandExecutor::apply(const SetRetention& command) {
     return done(actor);
   }
   store_.retention.set_days(command.room, command.days);
-  // The time in the request id comes from the client's clock, which guards against a wall time that is
-  // already far ahead.
+  // If the retention clock is stopped, start it at the earlier of the leader's time and the client's time
+  // (from the request id). Otherwise a leader whose clock is far ahead would expire messages too early.
   store_.retention.schedule_pass(now_ms(), std::min(wall_unix_ms(), command.request.id.unix_ms()));
   store_.erasures.erase_cursor({});
   complete_and_append(

@@ -74,7 +74,7 @@ bool ErasureTasks::review_followers(Task& task) {
 }
 
 bool ErasureTasks::erase_audit_origins(Task& task) {
-  // No entry about the account is older than the account, whose id is the position of its creation.
+  // Skip the audit entries from before the account existed. An account's id is the position that created it.
   const Position after(std::max(task.cursor, task.subject - 1));
   task.cursor =
       store_.audit.erase_origins(AccountId(task.subject), after, affordable_steps(budget_, 1)).value();
@@ -97,8 +97,8 @@ bool ErasureTasks::erase_direct_messages(Task& task) {
   return false;
 }
 
-// Examines the messages of all rooms. The state does not record which rooms an account has left, and an index
-// on the sender would add to the cost of every send.
+// Erases the account's messages and reactions by scanning all rooms. The state does not record which rooms an
+// account has left, and has no index on the sender, because such an index would slow down every send.
 bool ErasureTasks::erase_messages_in_rooms(const Task& task) {
   const AccountId account(task.subject);
   ErasureCursor cursor = store_.erasures.cursor(account);

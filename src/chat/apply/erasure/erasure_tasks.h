@@ -33,7 +33,7 @@ class ErasureTasks {
   [[nodiscard]] bool expire_messages();
   // Returns the next conversation that a retention pass must examine, or none.
   [[nodiscard]] ConversationId next_to_expire(ConversationId after);
-  // Returns whether the cursor's conversation is finished.
+  // Erases the messages that `rule` selects in the cursor's conversation. Returns false if work remains.
   [[nodiscard]] bool erase_messages(const ErasureRule& rule, ErasureCursor& cursor);
   [[nodiscard]] bool may_continue() const { return budget_ > 0 && !event_; }
 

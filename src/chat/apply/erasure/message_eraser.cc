@@ -46,8 +46,8 @@ bool MessageEraser::advance_in_lane(ErasureCursor& cursor) {
         note_change(message.id, 0);
       } else if (rule_.account.is_none() &&
                  message.sent_at_unix_ms <= store_.state_row.timestamp.wall_unix_ms) {
-        // A lane is in order of time, even with imported messages, so its later messages have not expired
-        // either. A date in the future is wrong, and allows no such conclusion.
+        // This message has not expired. A lane is sorted by time, even with imports, so stop here. A message
+        // that is dated in the future does not stop the scan, because its date must be wrong.
         return true;
       }
       cursor.message = message.id;
@@ -62,8 +62,8 @@ bool MessageEraser::advance_in_lane(ErasureCursor& cursor) {
   return false;
 }
 
-// If the message starts a thread in which a reply stays, the message is only retracted, because clients reach
-// the replies through it.
+// Erases the message's thread replies, oldest first, and then the message. On reaching a reply that the rule
+// does not select, it retracts the message instead, because clients need the message to open the thread.
 bool MessageEraser::erase_with_replies(MessageId id) {
   const auto message = store_.messages.find(id);
   if (!message) {
@@ -101,7 +101,7 @@ bool MessageEraser::erase(const MessageRow& message) {
   }
   erase_details(id);
   store_.messages.erase(id);
-  // The message counts twice, to pay for the searches for its dependent rows.
+  // Charge one row for the message, and one more for the queries that looked for its dependent rows.
   charge(2 + store_.threads.erase_message(id));
   erased_.push_back(id);
   return true;
@@ -170,7 +170,8 @@ void MessageEraser::erase_details(MessageId id) {
   if (!details) {
     return;
   }
-  // For a quote of an erased message, addressees_of() may have searched the mentions of the whole room.
+  // If this message quotes an erased message, the earlier call of addressees_of() may have searched the
+  // room's mentions for the quoted author. Charge that search to the row budget.
   constexpr std::size_t kRowsPerMentionSearch = 50;
   if (!details->reply_to.is_none() && !store_.messages.location(details->reply_to)) {
     charge(kRowsPerMentionSearch);

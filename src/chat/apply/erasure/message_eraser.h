@@ -23,7 +23,8 @@ struct ErasureRule {
   ExpiryBounds below;
 
   [[nodiscard]] bool selects(const ErasureCandidate& message) const {
-    // The request id's time protects a message that was sent while the leader's clock was far behind.
+    // Use the client's time (from the request id) if it is later, so that a message does not expire early
+    // because the leader's clock was behind when the message was sent.
     const std::int64_t sent_unix_ms = std::max(message.sent_at_unix_ms, message.request_id.unix_ms());
     return message.sender == account || message.id < below.id || sent_unix_ms < below.unix_ms;
   }

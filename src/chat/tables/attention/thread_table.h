@@ -32,7 +32,8 @@ struct ReplyRow {
   std::uint32_t number = 0;  // 1 for the thread's first reply.
 };
 
-// Where a thread's stored list of participants does not apply, the list is computed from this many replies.
+// How many replies are read to recompute a thread's participants, after an erasure or for a member who cannot
+// see the thread's first message.
 inline constexpr std::size_t kRepliesSearchedForParticipants = 100;
 // Returns the first kMaxAccountsInSummary distinct senders.
 [[nodiscard]] std::vector<AccountId> first_senders_of(const std::vector<ReplyRow>& replies);
@@ -74,7 +75,7 @@ class ThreadTable {
 
   // Removes a reply from its thread. Call summarize_after_erasure() after the last such call of a command.
   void erase_reply(MessageId thread, MessageId reply);
-  // Updates the thread's summary, from which `erased_count` replies are missing now.
+  // Updates the thread's reply count, last reply and participants after `erased_count` replies were erased.
   void summarize_after_erasure(MessageId thread, std::uint32_t erased_count);
   // Returns the replies that follow `from` in the requested order.
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,

@@ -17,7 +17,7 @@
 
 namespace parley::chat {
 
-// A place in the index of the table `message`. Work continues with the lane's first message after `message`.
+// How far an erasure has come. The erasure continues with the first message after `message` in this lane.
 struct ErasureCursor {
   ConversationId conversation;
   Lane lane = 0;
@@ -79,7 +79,7 @@ class ErasureTable {
 
   Statements sql_;
   std::optional<Position> version_;
-  std::optional<bool> has_erased_any_;  // Saves a query for each imported message in most chats.
+  std::optional<bool> has_erased_any_;  // Cached. If false, includes_messages() needs no query.
 };
 
 }  // namespace parley::chat

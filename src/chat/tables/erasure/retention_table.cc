@@ -65,8 +65,8 @@ void RetentionTable::begin_pass(const Timestamp& now, Position position) {
       std::clamp(now.wall_unix_ms, before.unix_ms,
                  before.unix_ms + kMaxRetentionClockSpeed * (now.cluster_time_ms - before.at_ms));
   put_clock({unix_ms, now.cluster_time_ms, now.cluster_time_ms + kRetentionPassInterval_ms});
-  // A mark says that all messages up to its position were sent before the end of its day. Of the two clocks,
-  // the later one is the safe choice for that claim.
+  // Record that all messages before `position` were sent on or before this day. Take the day from the later
+  // of the retention clock and wall time, because a day that is too early would expire messages too soon.
   sql_.execute("INSERT OR REPLACE INTO retention_mark VALUES (?, ?)",
                std::max(unix_ms, now.wall_unix_ms) / kRetentionDay_ms, position);
 }

@@ -17,7 +17,7 @@ namespace parley::chat {
 // A message has expired if it is below either of these bounds. By default no message is.
 struct ExpiryBounds {
   std::int64_t unix_ms = INT64_MIN;
-  MessageId id;  // Catches the messages that a wrong clock has dated in the future.
+  MessageId id;  // Lets a message expire even if a wrong clock dated it in the future.
 };
 
 class RetentionTable {
@@ -29,14 +29,14 @@ class RetentionTable {
   [[nodiscard]] std::optional<std::uint32_t> own_days(RoomId room);
   // Returns the conversation's own period, or else the chat's.
   [[nodiscard]] std::uint32_t days_for(ConversationId conversation);
-  // Also stops the clock if no limited period remains.
+  // Sets or, with nullopt, removes the period. Stops the retention clock if everything is now kept forever.
   void set_days(RoomId room, std::optional<std::uint64_t> days);
   // Returns the first room after `after` that has a limited period of its own, or none.
   [[nodiscard]] RoomId next_limited_room(RoomId after);
   [[nodiscard]] std::vector<RoomRetention> visible_to(AccountId viewer, RoomId after, std::size_t limit);
 
-  // Makes a pass due at the cluster time `now_ms`, if any period is limited. A stopped clock starts at
-  // `unix_ms`.
+  // Schedules a retention pass (a scan for expired messages) for the cluster time `now_ms`, unless all
+  // messages are kept forever. If the retention clock is stopped, starts it at `unix_ms`.
   void schedule_pass(std::int64_t now_ms, std::int64_t unix_ms);
   // Returns the cluster time of the next pass, or nullopt if the clock is stopped. The result is cached.
   [[nodiscard]] std::optional<std::int64_t> next_pass_ms();
