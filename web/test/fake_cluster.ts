@@ -84,6 +84,7 @@ export class FakeCluster {
   readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
   readonly sends: string[] = []; // The request id of every send that reached a node.
   readonly logOuts: string[] = []; // The names of the accounts that logged out.
+  private logIns = 0; // Gives each login a different token.
   readonly team = new FakeTeam({
     people: this.people,
     position: () => this.position,
@@ -290,7 +291,7 @@ export class FakeCluster {
   }
 
   private caller(context: HandlerContext): Person {
-    const name = (context.requestHeader.get('authorization') ?? '').replace('Bearer token-', '');
+    const name = (context.requestHeader.get('authorization') ?? '').replace(/^Bearer token\d*-/u, '');
     const person = this.people.find((each) => each.name === name && !each.gone);
     if (!person) throw refusal(Code.Unauthenticated, 'SESSION_ENDED');
     return person;
@@ -432,7 +433,11 @@ export class FakeCluster {
           (each) => each.name === request.name && !each.gone && each.password === request.password,
         );
         if (!person) throw refusal(Code.Unauthenticated, 'WRONG_NAME_OR_PASSWORD');
-        return { account: account(person), token: `token-${person.name}`, position: this.position };
+        return {
+          account: account(person),
+          token: `token${++this.logIns}-${person.name}`,
+          position: this.position,
+        };
       });
       rpc(AccountService.method.logOut, async (_request, context) => {
         await this.arrive(node, 'logOut', context);

@@ -107,7 +107,7 @@ export class FakeTeam {
     });
     this.mention(message, version);
     const change = body === '' ? api.MessageChange.RETRACTED : api.MessageChange.EDITED;
-    const value = { message: clone(api.MessageSchema, message), change };
+    const value = { message: clone(api.MessageSchema, message), change, actor: message.sender };
     this.host.emit(this.everyone, message.senderId, { case: 'messageChanged', value });
   }
 

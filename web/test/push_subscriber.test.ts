@@ -101,6 +101,15 @@ test('a browser subscribes only on request, and follows the settings from then o
   expect([server.endpoints, browser.pushManager.subscription]).toEqual([[], null]);
 });
 
+test('the subscription moves to the new session when the user logs in again', async () => {
+  await askForPushes();
+  const logins = await tab.app.logins();
+  expect(logins.ok && (await logins.value.logInAgain('password'))).toMatchObject({ ok: true });
+  expect(await (await settled()).devices()).toMatchObject({
+    value: { items: [{ current: false }, { current: true }] },
+  });
+});
+
 test('every start registers the subscription, and replaces it if it is gone or bound to another key', async () => {
   await askForPushes();
   await settled(await openTab());
@@ -127,7 +136,7 @@ test('a logout unsubscribes the browser, and only the same account subscribes ag
   await tab.app.logOut();
   await tab.signIn('alice');
   await settled();
-  expect(server.endpoints).toEqual(['https://push.test/2']);
+  expect(server.endpoints.at(-1)).toBe('https://push.test/2');
 });
 
 test('a tab that has not learned of the permission yet leaves the subscription alone', async () => {

@@ -185,6 +185,7 @@ test('profiles on screen are fetched, and an event changes the name but not the 
     { read } as unknown as ClusterReader,
     await openStore(undefined),
     kMe,
+    () => undefined,
   );
   people.show([2n]);
   const hide = people.show([2n, 3n]);

@@ -36,6 +36,11 @@ export class ChatPage {
     await this.page.getByRole('button', { name: 'Log in', exact: true }).click();
   }
 
+  async logOut(): Promise<void> {
+    await (await this.openSettings()).getByRole('button', { name: 'Log out' }).click();
+    await expect(this.loginScreen).toBeVisible();
+  }
+
   get loginScreen(): Locator {
     return this.page.getByRole('heading', { name: 'Log in' });
   }

@@ -106,6 +106,10 @@ export class Cluster {
     return (this.observer ??= await this.makeObserver());
   }
 
+  clientAddress(id: number): string {
+    return this.node(id).process.settings.client;
+  }
+
   dataFolder(id: number): string {
     return this.node(id).process.dataFolder;
   }

@@ -1,8 +1,8 @@
 // Runs tests/web_push/push_service.mjs on loopback, and lets a browser subscribe there instead of at its vendor's push
 // service.
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 
 import type { Page } from '@playwright/test';
 
+import { createLoopbackCertificate, flagsToTrust } from './loopback_certificate';
 import { until } from './wait';
 
 const kProgram = fileURLToPath(new URL('../../../tests/web_push/push_service.mjs', import.meta.url));
@@ -59,15 +60,7 @@ export class PushService {
 
   static async start(): Promise<PushService> {
     const folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
-    const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'key.pem'];
-    const names = ['-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1'];
-    execFileSync('openssl', ['req', '-x509', ...key, ...names, '-out', 'certificate.pem'], {
-      cwd: folder,
-      stdio: 'pipe',
-    });
-    const pem = ['certificate.pem', 'key.pem']
-      .map((name) => readFileSync(join(folder, name), 'utf8'))
-      .join('');
+    const pem = createLoopbackCertificate(folder);
     writeFileSync(join(folder, 'both.pem'), pem);
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', process.execPath, kProgram, 'both.pem'], {
       cwd: folder,
@@ -81,7 +74,7 @@ export class PushService {
 
   // The flags that let a node call servers on 127.0.0.1 that present the certificate in `pem`.
   get nodeFlags(): string[] {
-    return ['--outgoing-allow', '127.0.0.1', '--outgoing-ca', join(this.folder, 'certificate.pem')];
+    return flagsToTrust(this.folder);
   }
 
   // Makes this page, and every later page of its browser context, subscribe at this service.

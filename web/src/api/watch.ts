@@ -78,7 +78,7 @@ export class Watch {
   async #run(): Promise<void> {
     const tried = new Set<string>();
     while (!this.stopped.signal.aborted) {
-      const { nodes } = this.caller;
+      const { nodes, token } = this.caller;
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
       tried.add(node);
@@ -90,8 +90,12 @@ export class Watch {
         continue;
       }
       if (streamEnd.info && (isSessionEnd(streamEnd) || !isRetryable(streamEnd))) {
-        this.handler.onEnd(streamEnd);
-        return;
+        // If the user has logged in again, the watch continues in the new session. The token is compared twice,
+        // because the handler may find a session that another tab has stored.
+        if (this.caller.token === token) this.handler.onEnd(streamEnd);
+        if (this.caller.token === token) return;
+        tried.clear();
+        continue;
       }
       if (failuresBefore > 0 && this.failures === 0) tried.clear();
       this.failures += 1;

@@ -9,6 +9,7 @@ import {
   PersonalChangeKind,
   type GetStatusResponse,
   type Message,
+  type Profile,
   type WatchResponse,
 } from '../gen/parley/v1/api_pb';
 import { Profiles } from './accounts/profiles_and_presence';
@@ -38,12 +39,14 @@ import { Notifier, type PlainText } from './notifier';
 import { Outbox } from './outbox/outbox';
 import { createRooms } from './rooms/room_actions';
 import { RoomList } from './rooms/room_list';
+import { ignoreDatabaseError } from './storage/database';
 import type { Store } from './storage/store';
 
 const kFirstPause_ms = 200;
 const kMaxPause_ms = 2_000;
 const kBatchDelay_ms = 30;
-const kImportDelay_ms = 1_000;
+const kReloadDelay_ms = 1_000;
+const kMessageCacheLifetime_ms = 86_400_000;
 
 type List = 'conversations' | 'unread' | 'rooms';
 
@@ -55,6 +58,7 @@ export interface AccountContext {
   readonly settings: App['settings'];
   readonly plainText: PlainText;
   readonly onStatus: (status: GetStatusResponse) => void;
+  readonly onOwnName: (name: string) => void;
   readonly onSessionEnd: () => void;
 }
 
@@ -120,7 +124,7 @@ export class AccountModel implements FeedHandler {
       caller,
       () => feed.mayWrite.peek() && this.activity.isAvailable.peek(),
     );
-    this.profiles = new Profiles(caller, reader, store, account);
+    this.profiles = new Profiles(caller, reader, store, account, this.#onName.bind(this));
     this.linked = new LinkedMessages(caller, account);
     this.files = new ClusterFiles(
       caller,
@@ -323,8 +327,8 @@ export class AccountModel implements FeedHandler {
       for (const timeline of this.timelines) timeline.apply(event);
       const { case: kind, value } = event.event;
       if (kind === 'message') this.typing.onMessage(value);
-      if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED)
-        this.#reloadAfterImport();
+      if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED) this.#reloadSoon();
+      this.#applyErasure(event);
       if (kind === 'messageChanged' && value.message && changesText(value))
         this.drafts.onTextChanged(value.message);
     });
@@ -369,6 +373,7 @@ export class AccountModel implements FeedHandler {
             this.activity.restart(asOf);
             this.preferences.restart(asOf);
             this.linked.clear();
+            this.#expireMessageCache();
             for (const timeline of this.timelines) void timeline.refresh();
             if (!unread.isComplete) this.#refreshLater('unread');
             if (!conversations.isComplete) this.#refreshLater('conversations');
@@ -384,14 +389,61 @@ export class AccountModel implements FeedHandler {
     })();
   }
 
-  // Imported messages have no events of their own, so everything must be reloaded. The delay combines the reloads for
-  // the many conversations that an import can finish within a second.
-  #reloadAfterImport(): void {
+  #onName({ accountId, name, gone }: Profile, oldName: string | undefined): void {
+    if (this.lifetime.signal.aborted) return;
+    if (accountId === this.context.account) this.context.onOwnName(name);
+    if (oldName === undefined) return;
+    this.#discardCopies();
+    // The old name of a deleted account may already belong to another account, whose drafts must stay.
+    if (gone) return;
+    this.drafts.onRenamed(oldName, name);
+    this.files.onRenamed(oldName, name);
+  }
+
+  #applyErasure({ event: { case: kind, value } }: WatchResponse): void {
+    const areMessagesErased = kind === 'deleted' && value.conversationId !== 0n;
+    // The first message of a thread with remaining replies is retracted instead, without an actor.
+    const isThreadStartErased = kind === 'messageChanged' && value.actor === '' && changesText(value);
+    const isRoomDeleted = kind === 'roomChanged' && value.roomDeleted;
+    const isPersonErased = kind === 'profileChanged' && value.gone;
+    if (areMessagesErased) this.drafts.onDeleted(value.messageIds);
+    if (isRoomDeleted) this.drafts.onDeleted([], value.room?.id);
+    if (areMessagesErased || isThreadStartErased || isRoomDeleted || isPersonErased) this.#discardCopies();
+  }
+
+  // Names and texts are copied into quotes, previews, activity items and cached pages. After a rename or an erasure,
+  // this replaces them all instead of searching for the affected ones.
+  #discardCopies(): void {
+    this.context.platform.keyValue.set(this.#cacheTimeKey, null);
+    this.#reloadSoon();
+  }
+
+  // Deletes the cached pages of messages once a day, and after #discardCopies(). No event reports the messages that
+  // were erased while the web app was closed.
+  #expireMessageCache(): void {
+    const {
+      platform: { keyValue },
+      store,
+      account,
+    } = this.context;
+    if (Math.abs(Date.now() - Number(keyValue.get(this.#cacheTimeKey))) < kMessageCacheLifetime_ms) return;
+    store
+      .clearCache(account.toString(), true)
+      .then(() => keyValue.set(this.#cacheTimeKey, String(Date.now())), ignoreDatabaseError);
+  }
+
+  get #cacheTimeKey(): string {
+    return `parley.cacheClearedAt.${this.context.account.toString()}`;
+  }
+
+  // Reloads everything, for changes that their events do not describe in full, such as imported messages. The delay
+  // combines the reloads for the many conversations that an import or an erasure can change within a second.
+  #reloadSoon(): void {
     if (this.timers.has('all')) return;
     const timer = setTimeout(() => {
       this.timers.delete('all');
       this.reload(0n);
-    }, kImportDelay_ms);
+    }, kReloadDelay_ms);
     this.timers.set('all', timer);
   }
 

@@ -8,14 +8,15 @@ import { RequestIds } from '../api/request_ids';
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
 import { AccountModel } from './account_model';
 import { createAccess } from './accounts/access';
-import { SessionManager } from './accounts/login_session';
+import { accountIdOf, SessionManager } from './accounts/login_session';
 import { isolateByPath } from './browser/path_isolation';
-import { browserPlatform, type KeyValueStore, type Platform } from './browser/platform';
+import { browserPlatform, readJson, type KeyValueStore, type Platform } from './browser/platform';
 import { ClusterReader } from './common/cluster_reader';
 import type { PeopleSearch } from './contract/accounts';
 import type { App, Connection, Peer, Theme } from './contract/app';
 import type { Outcome } from './contract/common';
 import type { Integrations } from './contract/integrations';
+import type { Logins, PendingLogin } from './contract/logins';
 import type { OpenOptions, ThreadTimeline, Timeline } from './contract/messages';
 import { forgetDrafts } from './messages/drafts';
 import type { PlainText } from './notifier';
@@ -130,7 +131,7 @@ class ParleyApp implements RunningApp {
   register(name: string, password: string, invitation = ''): Promise<Outcome> {
     return this.sessionManager.register(name, password, invitation);
   }
-  logIn(name: string, password: string): Promise<Outcome> {
+  logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>> {
     return this.sessionManager.logIn(name, password);
   }
   async logOut(): Promise<Outcome> {
@@ -187,13 +188,24 @@ class ParleyApp implements RunningApp {
     return { ok: true, value: this.loadedIntegrations };
   }
 
+  async logins(): Promise<Outcome<Logins>> {
+    const parts = await this.helpers.loadRarelyUsed();
+    const { platform, caller, sessionManager: sessions } = this;
+    return parts ? { ok: true, value: parts.createLogins({ platform, caller, sessions }) } : kNotLoaded;
+  }
+
   #start(store: Store): void {
+    // The account's model continues when the account gets a new session or a new name.
+    const accountId = computed(() => accountIdOf(this.session.value));
     this.stops.push(
       effect(() => {
-        const session = this.sessionManager.session.value;
+        const id = accountId.value;
         untracked(() => {
-          this.account.peek()?.close();
-          this.account.value = session.kind === 'signed_in' ? this.#signIn(store, session.id) : undefined;
+          const previous = this.account.peek();
+          previous?.close();
+          // Without a session, no event can report that cached content has been erased.
+          if (previous) store.clearCache(previous.team.me.toString()).catch(ignoreDatabaseError);
+          this.account.value = id === undefined ? undefined : this.#signIn(store, id);
         });
       }),
       // Once an account has asked for pushes in this browser, load the integrations right away, because they
@@ -216,6 +228,7 @@ class ParleyApp implements RunningApp {
       settings: this.settings,
       plainText: this.helpers.plainText,
       onStatus: (status) => this.#saveNodes(status),
+      onOwnName: (name) => this.sessionManager.setName(name),
       onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
     });
   }
@@ -238,14 +251,6 @@ class ParleyApp implements RunningApp {
     this.nodes.update(status.nodes.map((node) => node.httpAddr));
     const origins = JSON.stringify(this.nodes.origins());
     if (this.platform.keyValue.get(kNodesKey) !== origins) this.platform.keyValue.set(kNodesKey, origins);
-  }
-}
-
-function readJson<T>(keyValue: KeyValueStore, name: string, fallback: T): T {
-  try {
-    return (JSON.parse(keyValue.get(name) ?? 'null') as T) ?? fallback;
-  } catch {
-    return fallback;
   }
 }
 

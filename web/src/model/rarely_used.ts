@@ -3,3 +3,4 @@ export { createAdmin } from './accounts/admin';
 export { UserSearch } from './accounts/user_search';
 export { ClusterStatusPoller } from './connection/cluster_status_poller';
 export { createIntegrations } from './integrations/integrations';
+export { createLogins } from './login/logins';

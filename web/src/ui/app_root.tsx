@@ -25,6 +25,7 @@ import { showInTab } from './tab_badge';
 const MainPane = lazyComponent(async () => (await import('./conversation_pane')).MainPane);
 const SavedScreen = lazyComponent(async () => (await import('./activity/saved_screen')).SavedScreen);
 const SearchPanel = lazyComponent(async () => (await import('./search/search_panel')).SearchPanel);
+const SsoReturn = lazyComponent(async () => (await import('./account/sso_return')).SsoReturn);
 const ClusterPane = lazyComponent(async () => (await import('./cluster/cluster_view')).ClusterPane);
 
 // Rejects dropped or pasted files that no composer accepted. The browser would otherwise open them in place
@@ -123,7 +124,9 @@ function Shell() {
   // keeps the effect below from running each time.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => {
-    if (isLive.value) void view.app.access.refreshAdminStatus();
+    // The status is looked up by name, so the lookup is repeated when the session's name changes.
+    if (isLive.value && view.app.session.value.kind === 'signed_in')
+      void view.app.access.refreshAdminStatus();
   });
   useWindowEvents();
   useEffect(preloadWithoutServiceWorker, []);
@@ -177,7 +180,9 @@ function Screens() {
   const team = app.team.value;
   return (
     <>
-      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? (
+      {session.kind === 'loading' ? null : view.isSsoReturn.value ? (
+        <SsoReturn />
+      ) : session.kind === 'signed_out' ? (
         <LoginScreen />
       ) : (
         team && (

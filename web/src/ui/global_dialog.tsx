@@ -1,10 +1,14 @@
 // Shows the open dialog or profile card. Each is downloaded when it is first needed.
-import { AccountLinkDialog } from './account/login_screen';
 // The switcher is not loaded on demand, because people type into it right after pressing its shortcut.
 import { QuickSwitcher } from './search/quick_switcher';
 import { lazyComponent } from './state/on_demand';
 import { useView } from './state/view_state';
 
+const AccountLinkDialog = lazyComponent(
+  async () => (await import('./account/account_link')).AccountLinkDialog,
+);
+const DeviceLogin = lazyComponent(async () => (await import('./login/device_login')).DeviceLogin);
+const FactorPrompt = lazyComponent(async () => (await import('./login/add_factor')).FactorPrompt);
 const Settings = lazyComponent(async () => (await import('./account/settings_dialog')).SettingsDialog);
 const ProfileDialog = lazyComponent(async () => (await import('./account/profile_form')).ProfileDialog);
 const ProfileCard = lazyComponent(async () => (await import('./account/profile_card')).ProfileCard);
@@ -29,6 +33,8 @@ function NamedDialog() {
     case 'chat':
     case 'invitations':
     case 'people':
+    case 'manage_rooms':
+    case 'login':
     case 'bots':
     case 'hooks':
     case 'log':
@@ -57,7 +63,8 @@ export function GlobalDialog() {
   if (view.accountLink.value !== null) return <AccountLinkDialog accountLink={view.accountLink.value} />;
   return (
     <>
-      <NamedDialog />
+      {view.isDeviceLogin.value ? <DeviceLogin /> : <NamedDialog />}
+      {view.app.access.chat.value?.secondFactorRequired && <FactorPrompt />}
       {card && <ProfileCard key={card.person.name} {...card} />}
     </>
   );

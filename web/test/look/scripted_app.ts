@@ -279,6 +279,7 @@ const team: Team = {
   rooms: {
     isLoaded: signal(true),
     changes: signal(0),
+    wasDeleted: () => false,
     refresh: () => Promise.resolve(),
     browse: refuse,
     find: refuse,
@@ -360,6 +361,7 @@ export class ScriptedApp implements App {
     registration: () => Promise.resolve('open'),
     chatInfo: () => Promise.resolve({ registration: 'open', hasNoAccounts: false, name: '' }),
     chatName: signal(''),
+    chat: signal(undefined),
     link: () =>
       Promise.resolve({
         ok: false,
@@ -415,6 +417,7 @@ export class ScriptedApp implements App {
       message: 'Wrong name or password.',
     });
   }
+  readonly logins = refuse;
   logOut(): Promise<Outcome> {
     this.session.value = { kind: 'signed_out' };
     return Promise.resolve(ok);

@@ -9,6 +9,7 @@ import { dateOf } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Access, Admin, ChatInfo, Link, Session } from '../contract/accounts';
 import type { Person } from '../contract/common';
+import { accountIdOf } from './login_session';
 
 export const kRegistrations = {
   open: api.Registration.OPEN,
@@ -35,22 +36,28 @@ export function createAccess(
   createAdmin: (chatName: Signal<string>) => Admin,
 ): Access {
   const chatName = signal('');
+  const chat = signal<ChatInfo>();
   const admin = createAdmin(chatName);
-  // Reports open registration if the call fails, because nodes of older releases lack GetRegistration and let
+  // Reports open registration if no call has succeeded, because nodes of older releases lack GetRegistration and let
   // anyone register.
   const chatInfo = async (): Promise<ChatInfo> => {
     const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
-    if (response) chatName.value = response.chatName;
-    return {
-      registration: keyOf(kRegistrations, response?.registration) ?? 'open',
-      hasNoAccounts: response?.noAccounts ?? false,
-      name: chatName.peek(),
-    };
+    if (response) {
+      chatName.value = response.chatName;
+      chat.value = {
+        ...response,
+        registration: keyOf(kRegistrations, response.registration) ?? 'open',
+        hasNoAccounts: response.noAccounts,
+        name: response.chatName,
+      };
+    }
+    return chat.peek() ?? { registration: 'open', hasNoAccounts: false, name: '' };
   };
-  const adminSession = signal<Session | undefined>(undefined);
+  const adminId = signal<bigint | null>(null); // The account that is known to be an admin.
   return {
     chatInfo,
     chatName,
+    chat,
     registration: () => chatInfo().then(({ registration }) => registration),
     link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
     resetPassword: (code, newPassword) =>
@@ -65,7 +72,7 @@ export function createAccess(
       toEmptyOutcome(
         caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId })),
       ),
-    admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
+    admin: computed(() => (adminId.value === accountIdOf(session.value) ? admin : undefined)),
     async refreshAdminStatus() {
       const checkedSession = session.peek();
       if (checkedSession.kind !== 'signed_in') return;
@@ -73,8 +80,8 @@ export function createAccess(
         caller.read(accounts.getAccount, { name: checkedSession.name }),
         ({ standing }) => standing === api.Standing.ADMIN,
       );
-      if (isAdmin.ok && checkedSession === session.peek())
-        adminSession.value = isAdmin.value ? checkedSession : undefined;
+      if (isAdmin.ok && checkedSession.id === accountIdOf(session.peek()))
+        adminId.value = isAdmin.value ? checkedSession.id : null;
     },
   };
 }

@@ -16,6 +16,8 @@ import type { Admin, NewLink } from '../contract/accounts';
 import { accountRef, keyOf, kRegistrations, linkOf } from './access';
 import { describeAuditEntry } from './audit_log_text';
 import { clusterHealthOf } from './cluster_health';
+import { erasureAdminMethods } from './erasure_admin';
+import { loginAdminMethods } from './login_admin';
 
 const kPageSize = 50;
 const kMaxGlobChars = 64;
@@ -75,6 +77,8 @@ function settingsMethods(caller: FailoverCaller, chatName: Signal<string>) {
 export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): Admin {
   return {
     ...settingsMethods(caller, chatName),
+    ...loginAdminMethods(caller),
+    ...erasureAdminMethods(caller),
     // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
     // behind, which is harmless because its code was never shown.
     invite: (uses, days, roomIds = []) =>
@@ -88,12 +92,14 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
       toOutcome(
         caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }),
         (response) => ({
-          items: response.people.flatMap(({ account, standing, bot }) =>
+          items: response.people.flatMap(({ account, standing, bot, hasSecondFactor, ssoSubject }) =>
             account
               ? {
                   name: account.name,
                   id: account.id,
                   bot,
+                  hasSecondFactor,
+                  ssoSubject,
                   status: keyOf(kAccountStatuses, standing) ?? 'member',
                 }
               : [],

@@ -1,5 +1,6 @@
 // Describes an audit log entry in a sentence.
 import { Action, type AuditEntry } from '../../gen/parley/v1/on_demand_pb';
+import { retentionLabel } from '../common/retention';
 
 // Describes the actions on bots, hooks, push, rate limits and imports. Returns undefined for any other action.
 function describeIntegrationEntry(
@@ -49,12 +50,76 @@ function describeIntegrationEntry(
   }
 }
 
+// Describes the actions on single sign-on and second factors. Returns undefined for any other action.
+function describeLoginEntry({ action, actor, subject }: AuditEntry, who: string): string | undefined {
+  const owner = subject || actor;
+  const account = owner === actor ? 'their account' : `${owner}'s account`;
+  switch (action) {
+    case Action.SET_LOGIN_POLICY:
+      return `${who} changed the login policy.`;
+    case Action.SET_SSO_PROVIDER:
+      return `${who} configured single sign-on.`;
+    case Action.REMOVED_SSO_PROVIDER:
+      return `${who} turned off single sign-on.`;
+    case Action.LINKED_SSO:
+      return `${who} linked ${account} to single sign-on.`;
+    case Action.UNLINKED_SSO:
+      return `${who} unlinked ${account} from single sign-on.`;
+    case Action.LOGGED_IN_WITH_SSO:
+      return `${owner} logged in with single sign-on.`;
+    case Action.MADE_ADMIN_BY_SSO:
+      return `${owner} became an admin through the admin rule of single sign-on.`;
+    case Action.MADE_MEMBER_BY_SSO:
+      return `${owner} stopped being an admin through the admin rule of single sign-on.`;
+    case Action.ADDED_SECOND_FACTOR:
+      return `${owner} added a second factor.`;
+    case Action.REMOVED_SECOND_FACTOR:
+      return `${owner} removed a second factor.`;
+    case Action.RESET_SECOND_FACTORS:
+      return `${who} reset ${subject}'s second factors.`;
+    case Action.CREATED_RECOVERY_CODES:
+      return `${owner} replaced their recovery codes.`;
+    case Action.USED_RECOVERY_CODE:
+      return `${owner} logged in with a recovery code.`;
+    case Action.WRONG_SECOND_FACTOR:
+      return `Someone entered ${owner}'s correct password, and then a wrong code.`;
+    case Action.APPROVED_DEVICE_LOGIN:
+      return `${owner} approved a login of another program.`;
+    default:
+      return undefined;
+  }
+}
+
+// Describes renames, erasures and changes of retention periods. Returns undefined for any other action.
+function describeErasureEntry(
+  { action, subject, room, roomId, retentionDays }: AuditEntry,
+  who: string,
+): string | undefined {
+  const roomName = room === '' ? 'a private or deleted room' : `#${room}`;
+  switch (action) {
+    case Action.RENAMED_ACCOUNT:
+      return `${who} renamed the account that is now called ${subject}.`;
+    case Action.ERASED_ACCOUNT:
+      return `${who} erased a person (${subject}), and kept their messages.`;
+    case Action.ERASED_ACCOUNT_AND_MESSAGES:
+      return `${who} erased a person (${subject}) and their messages.`;
+    case Action.DELETED_ROOM:
+      return `${who} deleted room ${roomId.toString()}.`;
+    case Action.SET_RETENTION:
+      return `${who} set ${roomId === 0n ? 'the chat' : roomName} to keep messages ${retentionLabel(retentionDays)}.`;
+    case Action.REMOVED_ROOM_RETENTION:
+      return `${who} set ${roomName} to follow the chat's retention period.`;
+    default:
+      return undefined;
+  }
+}
+
 export function describeAuditEntry(entry: AuditEntry): string {
   const { action, actor, subject, linkId, room } = entry;
   const who = actor || 'The operator';
   const owner = subject || actor;
   const link = `link ${linkId.toString()}`;
-  const roomName = room === '' ? 'a room that is now private' : `#${room}`;
+  const roomName = room === '' ? 'a room that is now private or deleted' : `#${room}`;
   switch (action) {
     case Action.REGISTERED:
       return `${owner} created an account${linkId === 0n ? '' : ` with ${link}`}.`;
@@ -103,6 +168,8 @@ export function describeAuditEntry(entry: AuditEntry): string {
     default:
       return (
         describeIntegrationEntry(entry, who) ??
+        describeLoginEntry(entry, who) ??
+        describeErasureEntry(entry, who) ??
         `${who} performed an action that this version of the app doesn't recognize.`
       );
   }

@@ -9,8 +9,9 @@ import type { KeyValueStore } from '../browser/platform';
 import { done, toFailure } from '../common/outcomes';
 import type { Session } from '../contract/accounts';
 import type { Outcome } from '../contract/common';
+import type { PendingLogin } from '../contract/logins';
 
-const kLogOutTimeout_ms = 4_000;
+export const kLogOutTimeout_ms = 4_000;
 const kSessionKey = 'parley.session';
 
 interface StoredSession {
@@ -18,6 +19,9 @@ interface StoredSession {
   readonly name: string;
   readonly id: string;
 }
+
+export const accountIdOf = (session: Session): bigint | undefined =>
+  session.kind === 'signed_in' ? session.id : undefined;
 
 export class SessionManager {
   private readonly current = signal<Session>({ kind: 'loading' });
@@ -50,6 +54,13 @@ export class SessionManager {
     else if (this.current.peek().kind !== 'signed_out') this.#signOut();
   }
 
+  // Records the current name of the account that is logged in. An admin can change that name.
+  setName(name: string): void {
+    const stored = this.#stored();
+    if (stored && stored.token === this.caller.token)
+      this.begin({ name, id: BigInt(stored.id) }, stored.token);
+  }
+
   close(): void {
     this.stop();
   }
@@ -74,7 +85,7 @@ export class SessionManager {
         invitation,
         requestId,
       }));
-      this.#begin(response.account, response.token);
+      this.begin(response.account, response.token);
       return done;
     } catch (error) {
       return toFailure(error);
@@ -83,10 +94,15 @@ export class SessionManager {
 
   // A login has no request id, so it is retried like a read. A retry may open an extra session, which is
   // harmless.
-  async logIn(name: string, password: string): Promise<Outcome> {
+  async logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>> {
     try {
-      const response = await this.caller.read(AccountService.method.logIn, { name, password });
-      this.#begin(response.account, response.token);
+      const response = await this.caller.read(AccountService.method.logIn, {
+        name,
+        password,
+        supportsSecondFactor: true,
+      });
+      if (response.pending) return { ok: true, value: { ...response.pending, name } };
+      this.begin(response.account, response.token);
       return done;
     } catch (error) {
       return toFailure(error);
@@ -139,19 +155,19 @@ export class SessionManager {
     return done;
   }
 
-  #begin(account: Account | undefined, token: string): void {
+  // Switches all tabs to a session that a login has opened.
+  begin(account: Pick<Account, 'name' | 'id'> | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
     const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
     this.keyValue.set(kSessionKey, JSON.stringify(stored));
     this.#signIn(stored);
   }
 
-  #signIn(stored: StoredSession): void {
-    this.caller.token = stored.token;
+  #signIn({ token, name, id }: StoredSession): void {
     const now = this.current.peek();
-    const id = BigInt(stored.id);
-    if (now.kind !== 'signed_in' || now.id !== id)
-      this.current.value = { kind: 'signed_in', name: stored.name, id };
+    const isUnchanged = now.kind === 'signed_in' && now.name === name && this.caller.token === token;
+    this.caller.token = token;
+    if (!isUnchanged) this.current.value = { kind: 'signed_in', name, id: BigInt(id) };
   }
 
   #signOut(notice?: string): void {
@@ -161,8 +177,7 @@ export class SessionManager {
 
   // Returns the id of the account that is logged in.
   #account(): string | undefined {
-    const now = this.current.peek();
-    return now.kind === 'signed_in' ? now.id.toString() : undefined;
+    return accountIdOf(this.current.peek())?.toString();
   }
 
   #stored(): StoredSession | undefined {

@@ -35,6 +35,8 @@ export class Profiles implements People {
     private readonly reader: ClusterReader,
     store: Store,
     private readonly account: bigint,
+    // Called when a node reports an account's name for the first time, or reports a new name.
+    private readonly onName: (profile: api.Profile, oldName: string | undefined) => void,
   ) {
     const profiles = () =>
       [...this.known.values()]
@@ -127,6 +129,7 @@ export class Profiles implements People {
     if (isSameData(current, next)) return;
     entry.profile.value = next;
     this.cached.changed();
+    if (asOf > 0n && next.name !== current?.name) this.onName(next, current?.name);
   }
 
   #entry(id: bigint): ProfileEntry {

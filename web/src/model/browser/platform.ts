@@ -13,6 +13,14 @@ export interface KeyValueStore {
   onChange(changed: (name: string) => void): () => void;
 }
 
+export function readJson<T>(keyValue: KeyValueStore, name: string, fallback: T): T {
+  try {
+    return (JSON.parse(keyValue.get(name) ?? 'null') as T) ?? fallback;
+  } catch {
+    return fallback;
+  }
+}
+
 export interface Channel {
   post(message: unknown): void;
   onMessage: (message: unknown) => void;

@@ -52,3 +52,12 @@ export function spellingsOf(typed: string): readonly string[] {
   const reversed = spelled.map((name) => name.trim().split(/\s+/u).reverse().join(''));
   return [...new Set([...spelled, ...reversed].map(lettersOf))];
 }
+
+// Moves the entries for a direct conversation ("NAME") and its threads ("NAME/ID") to the account's new name. It
+// overwrites no entry.
+export function renameKeys<T>(entries: Map<string, T>, oldName: string, newName: string): void {
+  for (const [key, value] of [...entries]) {
+    const newKey = newName + key.slice(oldName.length);
+    if (key.split('/')[0] === oldName && !entries.has(newKey)) entries.set(newKey, value).delete(key);
+  }
+}

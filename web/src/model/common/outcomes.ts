@@ -30,7 +30,7 @@ const kErrorMessages: Readonly<Record<string, string>> = {
   ROOM_NOT_FOUND: "This room doesn't exist, or it's private and you aren't a member.",
   MESSAGE_NOT_FOUND: "This message was deleted, or it's in a conversation that you can't see.",
   ACCOUNT_NOT_FOUND: 'No user has this name.',
-  RECIPIENT_NOT_FOUND: 'This account no longer exists.',
+  RECIPIENT_NOT_FOUND: 'This account no longer exists. If it was renamed, send the message again.',
 };
 
 export const errorMessage = (error: { readonly reason: string; readonly message: string }): string =>
@@ -51,6 +51,14 @@ export function toFailure(error: unknown): Outcome<never> {
     ...(field === '' ? {} : { field }),
   };
 }
+
+// Returns a failure that the web app itself has detected.
+export const failure = (reason: string, message: string): Outcome<never> => ({
+  ok: false,
+  unknown: false,
+  reason,
+  message,
+});
 
 export const done: Outcome = { ok: true, value: undefined };
 

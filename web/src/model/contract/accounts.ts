@@ -3,6 +3,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { Outcome, Person, ListPage } from './common';
 import type { FileLimits } from './files';
 import type { ClusterHealth } from './health';
+import type { LoginPolicy, LoginSettings, SsoProvider } from './logins';
 
 // A search for users by name, whose results are loaded page by page.
 export interface PeopleSearch {
@@ -21,6 +22,21 @@ export type AccountStatus = 'member' | 'admin' | 'disabled';
 
 export interface ManagedAccount extends Person {
   readonly status: AccountStatus;
+  readonly hasSecondFactor: boolean;
+  readonly ssoSubject: string; // The account's identity at the single sign-on provider. Empty if it is not linked.
+}
+
+export interface DeletedAccount extends Person {
+  readonly createdAt: Date | undefined;
+  readonly erased: boolean; // False if the account's owner has only deleted it.
+  readonly messagesErased: boolean;
+  readonly inProgress: boolean;
+}
+
+// For how many days messages are kept. Zero means forever.
+export interface Retention {
+  readonly chatDays: number;
+  readonly roomDays: ReadonlyMap<bigint, number>; // By room id, for the rooms that have their own period.
 }
 
 export interface Link {
@@ -57,6 +73,9 @@ export interface ChatInfo {
   readonly registration: Registration;
   readonly hasNoAccounts: boolean; // The next account to be created becomes the admin.
   readonly name: string; // Empty if the chat has no name.
+  readonly ssoLabel?: string; // The name of the single sign-on provider, if there is one.
+  readonly passwordsDisabled?: boolean; // Only the emergency admin may log in with a password.
+  readonly secondFactorRequired?: boolean;
 }
 
 // Registration, invitation and reset links, and sessions.
@@ -65,6 +84,7 @@ export interface Access {
   chatInfo(): Promise<ChatInfo>; // Reports open registration if the call fails. Also updates `chatName`.
   // The chat's name, which is loaded by chatInfo() and at each login. May be empty.
   readonly chatName: ReadonlySignal<string>;
+  readonly chat: ReadonlySignal<ChatInfo | undefined>; // The last result of chatInfo() that came from a node.
   link(code: string): Promise<Outcome<Link>>;
   resetPassword(code: string, newPassword: string): Promise<Outcome>;
   // Lists the user's own sessions if `of` is absent.
@@ -87,6 +107,19 @@ export interface Admin {
   revoke(linkId: bigint): Promise<Outcome>;
   people(typed: string, page: string): Promise<Outcome<ListPage<ManagedAccount>>>;
   setStatus(person: Person, status: AccountStatus): Promise<Outcome>;
+  loginSettings(): Promise<Outcome<LoginSettings>>;
+  setLoginPolicy(policy: LoginPolicy): Promise<Outcome>;
+  // Without `provider`, turns single sign-on off. Without `clientSecret`, keeps the stored secret.
+  setSsoProvider(provider?: SsoProvider, clientSecret?: string): Promise<Outcome>;
+  setSsoIdentity(person: Person, subject: string): Promise<Outcome>; // An empty subject unlinks the account.
+  resetSecondFactors(person: Person): Promise<Outcome>;
+  rename(person: Person, newName: string): Promise<Outcome>;
+  erase(person: Person, withMessages: boolean): Promise<Outcome>;
+  deletedAccounts(page: string): Promise<Outcome<ListPage<DeletedAccount>>>;
+  deleteRoom(roomId: bigint): Promise<Outcome>;
+  retention(): Promise<Outcome<Retention>>;
+  // Without `roomId`, sets the chat's period. Without `days`, makes the room follow the chat's period.
+  setRetention(days: number | undefined, roomId?: bigint): Promise<Outcome>;
   auditLog(adminsOnly: boolean, page: string): Promise<Outcome<ListPage<AuditLine>>>;
   health(): Promise<Outcome<ClusterHealth>>;
 }

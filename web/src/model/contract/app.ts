@@ -6,6 +6,7 @@ import type { NotificationLevel } from './activity';
 import type { ClusterView } from './cluster';
 import type { Outcome } from './common';
 import type { Integrations } from './integrations';
+import type { Logins, PendingLogin } from './logins';
 import type { OpenOptions, ThreadTimeline, Timeline } from './messages';
 import type { Room, Team } from './team';
 
@@ -103,7 +104,9 @@ export interface App {
   readonly access: Access;
   readonly team: ReadonlySignal<Team | undefined>; // Defined while a user is logged in.
   register(name: string, password: string, invitation?: string): Promise<Outcome>;
-  logIn(name: string, password: string): Promise<Outcome>;
+  // Returns a pending login instead of opening a session if a second factor is needed.
+  logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>>;
+  logins(): Promise<Outcome<Logins>>; // Downloads the code for second factors and single sign-on if necessary.
   logOut(): Promise<Outcome>;
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome>;
   deleteAccount(password: string): Promise<Outcome>;

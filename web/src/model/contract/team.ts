@@ -41,6 +41,7 @@ export interface Room extends RoomSettings {
   readonly mentions: number; // The number of the user's unread activity items in the room.
   readonly pictureId: bigint;
   readonly isDefault?: boolean; // Every new account joins the room.
+  readonly retentionDays?: number; // Set only by Rooms.find(). Zero if messages are kept forever.
   readonly group?: boolean;
   readonly groupAccountIds?: readonly bigint[]; // For a group, all of its accounts, including the user.
 }
@@ -56,6 +57,7 @@ export interface Rooms {
   readonly isLoaded: ReadonlySignal<boolean>;
   // Increases whenever one of those rooms or its member list changes.
   readonly changes: ReadonlySignal<number>;
+  wasDeleted(id: bigint | undefined): boolean; // Whether this tab has received the event of the room's deletion.
   // Reloads the user's rooms. Events report most changes, but only a reload shows that the user has inherited a room's
   // ownership.
   refresh(): Promise<void>;

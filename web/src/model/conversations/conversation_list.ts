@@ -197,6 +197,10 @@ export class Conversations {
           (each) => each.lastMessage !== undefined && deleted.has(each.lastMessage.id),
         );
       }
+      case 'profileChanged': {
+        const { accountId, name } = event.event.value;
+        return [...known.values()].some((each) => this.#peerIdOf(each) === accountId && each.peer !== name);
+      }
       case 'accountGone': {
         const { accountId } = event.event.value;
         return [...known.values()].some((each) => this.#peerIdOf(each) === accountId);

@@ -7,6 +7,7 @@ import { CallError } from '../../api/errors';
 import { FileService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { isRaster, kChunk_bytes, kMaxInMemory_bytes, shownFile } from '../common/file_types';
+import { renameKeys } from '../common/names';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Outcome } from '../contract/common';
 import type { Files, PictureSource, ShownFile } from '../contract/files';
@@ -60,6 +61,10 @@ export class ClusterFiles implements Files {
     const tray = this.trays.get(draftName) ?? new DraftTray(() => this.storageUsage());
     this.trays.set(draftName, tray);
     return tray;
+  }
+
+  onRenamed(oldName: string, newName: string): void {
+    renameKeys(this.trays, oldName, newName);
   }
 
   hasStaged(): boolean {

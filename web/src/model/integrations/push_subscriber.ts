@@ -58,7 +58,8 @@ export class PushSubscriber implements Push {
     const isLive = computed(() => context.app.connection.value.kind === 'live');
     const stops = [
       effect(() => {
-        const wanted = this.wanted.value;
+        // The cluster stores a subscription with its session, so this effect must also run for each new session.
+        const wanted = context.app.session.value.kind === 'loading' ? 'unknown' : this.wanted.value;
         untracked(() => void this.#update(wanted));
       }),
       effect(() => {

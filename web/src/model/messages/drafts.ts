@@ -6,6 +6,7 @@ import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 import type { Message } from '../../gen/parley/v1/api_pb';
 import type { KeyValueStore } from '../browser/platform';
 import { quoteOf } from '../common/message_versions';
+import { renameKeys } from '../common/names';
 import { stableList } from '../common/stable_list';
 import type { EditInProgress, QuotedMessage, ScrollAnchor } from '../contract/messages';
 
@@ -60,9 +61,20 @@ class SavedValues<T> {
     const value = this.open.get(name) ?? signal(this.#read().get(name) ?? this.empty);
     if (!this.open.has(name)) {
       this.open.set(name, value);
-      effect(() => this.#save(name, value.value));
+      // The effect looks up the name each time, because rename() can change it.
+      effect(() => {
+        for (const [current, each] of this.open) if (each === value) this.#save(current, value.value);
+      });
     }
     return value;
+  }
+
+  rename(oldName: string, newName: string): void {
+    const all = this.#read();
+    renameKeys(all, oldName, newName);
+    renameKeys(this.open, oldName, newName);
+    this.#write(all);
+    this.reload();
   }
 
   #save(name: string, value: T): void {
@@ -70,6 +82,10 @@ class SavedValues<T> {
     if (toJson(all.get(name) ?? this.empty) === toJson(value)) return;
     if (value === this.empty) all.delete(name);
     else all.set(name, value);
+    this.#write(all);
+  }
+
+  #write(all: ReadonlyMap<string, T>): void {
     this.keyValue.set(this.storageKey, all.size === 0 ? null : toJson(Object.fromEntries(all)));
     this.all.value = all;
   }
@@ -114,11 +130,24 @@ export class Drafts {
   // After an edit, updates the reply targets that quote the message. After a retraction, clears those reply
   // targets and cancels any edit of the message.
   onTextChanged(message: Message): void {
-    const isGone = message.details?.retracted;
+    if (message.details?.retracted) {
+      this.onDeleted([message.id]);
+      return;
+    }
     for (const [name, target] of this.replyTargets.all.peek())
       if (target?.messageId === message.id)
-        this.replyTargets.of(name).value = isGone ? null : { ...target, text: quoteOf(message).text };
-    for (const [name, edit] of this.edits.all.peek())
-      if (isGone && edit?.messageId === message.id) this.edits.of(name).value = null;
+        this.replyTargets.of(name).value = { ...target, text: quoteOf(message).text };
+  }
+
+  // Clears the reply targets and edits of the given messages, or all of those in the given room.
+  onDeleted(messageIds: readonly bigint[], roomId?: bigint): void {
+    for (const values of [this.replyTargets, this.edits])
+      for (const [name, value] of values.all.peek())
+        if (messageIds.includes(value?.messageId ?? 0n) || name.split('/')[0] === draftNameOf('', roomId))
+          values.of(name).value = null;
+  }
+
+  onRenamed(oldName: string, newName: string): void {
+    for (const values of [this.texts, this.replyTargets, this.edits]) values.rename(oldName, newName);
   }
 }

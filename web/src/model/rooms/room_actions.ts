@@ -26,11 +26,11 @@ async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): P
       allowMissing: true,
       stale,
     })),
-    ({ room }) => room,
+    ({ room, retentionDays }) => room && { ...roomOf(room), retentionDays },
   );
   if (!found.ok) return found;
   return found.value
-    ? { ok: true, value: roomOf(found.value) }
+    ? { ok: true, value: found.value }
     : { ok: false, unknown: false, reason: 'ROOM_NOT_FOUND', message: "The room doesn't exist." };
 }
 
@@ -47,6 +47,7 @@ export function createRooms(
   return {
     isLoaded: list.isLoaded,
     changes: list.changes,
+    wasDeleted: (id = 0n) => list.deletedIds.has(id),
     refresh,
     browse: () =>
       toOutcome(reader.readAllPages(rooms.listRooms, {}), (pages) =>

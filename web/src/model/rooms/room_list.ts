@@ -58,6 +58,7 @@ function membershipsOf(pages: readonly api.ListRoomsResponse[]): Map<bigint, Roo
 export class RoomList {
   readonly isLoaded = signal(false);
   readonly changes = signal(0);
+  readonly deletedIds = new Set<bigint>();
   readonly rows = computed(() =>
     [...this.memberships.value.values()]
       .map((each) => this.#buildRow(each))
@@ -128,6 +129,8 @@ export class RoomList {
   // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: api.WatchResponse): boolean {
     if (roomIdOf(event) === 0n) return false;
+    if (event.event.case === 'roomChanged' && event.event.value.roomDeleted)
+      this.deletedIds.add(roomIdOf(event));
     const memberships = new Map(this.memberships.peek());
     const needsReload = applyRoomEvent(memberships, event, this.context.account);
     this.memberships.value = memberships;

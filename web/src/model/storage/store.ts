@@ -69,7 +69,8 @@ export interface Store {
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change>;
   putCached(name: string, bytes: Uint8Array): Promise<void>;
   getCached(name: string): Promise<Uint8Array | undefined>;
-  clearCache(account: string): Promise<void>; // Deletes the account's cached data, but not its outbox.
+  // Deletes the account's cached data, or only its cached pages of messages. The outbox is kept.
+  clearCache(account: string, onlyMessages?: boolean): Promise<void>;
 }
 
 const kDatabase = 'parley';
@@ -86,6 +87,11 @@ function accountKeyOf({ account, threadId, files }: NewEntry): string {
   return files ? `${account}+files` : account;
 }
 const attachmentsKey = (key: string): string => `files.${key}`;
+
+// Returns the bounds of an account's cache keys. The key of a page of messages is "ACCOUNT.c" followed by digits, and
+// a colon sorts right after the digits.
+const cacheRange = (account: string, onlyMessages = false): [string, string] =>
+  onlyMessages ? [`${account}.c0`, `${account}.c:`] : [`${account}.`, `${account}/`];
 
 export function openStore(factory: DatabaseFactory | undefined): Promise<Store> {
   if (!factory) return Promise.resolve(new MemoryStore());
@@ -171,8 +177,8 @@ class DatabaseStore {
     return this.#run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
   }
 
-  async clearCache(account: string): Promise<void> {
-    const range = IDBKeyRange.bound(`${account}.`, `${account}/`);
+  async clearCache(account: string, onlyMessages?: boolean): Promise<void> {
+    const range = IDBKeyRange.bound(...cacheRange(account, onlyMessages));
     await this.#run('kept', 'readwrite', (store) => store.delete(range));
   }
 
@@ -241,8 +247,8 @@ class FallbackStore implements Store {
     return this.saved.getCached(name);
   }
 
-  clearCache(account: string): Promise<void> {
-    return this.saved.clearCache(account);
+  clearCache(account: string, onlyMessages?: boolean): Promise<void> {
+    return this.saved.clearCache(account, onlyMessages);
   }
 }
 
@@ -283,8 +289,9 @@ class MemoryStore implements Store {
   getCached(name: string): Promise<Uint8Array | undefined> {
     return Promise.resolve(this.bytes.get(name));
   }
-  clearCache(account: string): Promise<void> {
-    for (const name of [...this.bytes.keys()]) if (name.startsWith(`${account}.`)) this.bytes.delete(name);
+  clearCache(account: string, onlyMessages?: boolean): Promise<void> {
+    const [first, last] = cacheRange(account, onlyMessages);
+    for (const name of [...this.bytes.keys()]) if (name >= first && name <= last) this.bytes.delete(name);
     return Promise.resolve();
   }
 }

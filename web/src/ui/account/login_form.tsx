@@ -1,8 +1,9 @@
 // The form with a name and a password, for logging in, creating an account, or choosing a new password.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import type { ChatInfo, Registration } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
-import { ErrorNotice } from '../controls/form_controls';
+import { ErrorNotice, FormLink } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
 import { kNameRule, kPasswordRule, normalizeName, nameProblem, passwordProblem } from './account_validation';
 
@@ -34,9 +35,21 @@ export interface LoginFormProps {
   readonly intro: string | undefined;
   readonly typed: Credentials; // Owned by the parent, so that it survives a switch between the forms.
   readonly change: (typed: Partial<Credentials>) => void;
-  readonly onSubmit: (name: string, password: string) => Promise<Outcome>;
+  readonly onSubmit: (name: string, password: string) => Promise<Outcome<unknown>>;
+  readonly sso?: ComponentChildren; // The single sign-on button, which is offered before the fields.
   readonly children?: ComponentChildren; // Further fields, above the button.
 }
+
+// What the login screen passes to each of its forms.
+export interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> {
+  readonly chat: ChatInfo;
+  readonly logIn: LoginFormProps['onSubmit']; // Continues with the second step if the login needs one.
+}
+
+export const kRegistrationHints: Partial<Record<Registration, string>> = {
+  invitation: 'Ask an admin for an invitation link.',
+  closed: "This chat isn't accepting new accounts.",
+};
 
 function validate({ name, password }: Credentials, isNew: boolean): Problems {
   const nameError = nameProblem(name);
@@ -69,7 +82,7 @@ function useLoginSubmit({ typed, onSubmit }: Pick<LoginFormProps, 'typed' | 'onS
   return { problems, setProblems, busy, attempts, submit };
 }
 
-export function LoginForm({ mode, intro, typed, change, onSubmit, children }: LoginFormProps) {
+export function LoginForm({ mode, intro, typed, change, onSubmit, sso, children }: LoginFormProps) {
   const { title, action, busyLabel } = kForms[mode];
   const isNew = mode !== 'log_in'; // Whether the user is choosing a new password.
   const { name, password } = typed;
@@ -90,6 +103,8 @@ export function LoginForm({ mode, intro, typed, change, onSubmit, children }: Lo
     >
       <h1>{title}</h1>
       {intro !== undefined && <p>{intro}</p>}
+      {sso}
+      {sso && <p class="login-or">or</p>}
       <ErrorNotice text={problems.form} />
       {mode === 'reset' ? (
         // This hidden field tells password managers which account the password belongs to.
@@ -124,9 +139,24 @@ export function LoginForm({ mode, intro, typed, change, onSubmit, children }: Lo
         }}
       />
       {children}
-      <button type="submit" class="button button-main" disabled={busy}>
+      <button type="submit" class={sso ? 'button' : 'button button-main'} disabled={busy}>
         {busy ? busyLabel : action}
       </button>
     </form>
+  );
+}
+
+// Replaces LoginForm while passwords are turned off for everyone but the emergency admin.
+export function SsoOnly(form: LoginFormProps) {
+  const { mode, intro, sso } = form;
+  const [isEmergency, setEmergency] = useState(false);
+  if (isEmergency) return <LoginForm {...form} />;
+  return (
+    <>
+      <h1>{mode === 'reset' ? 'Claim your account' : kForms[mode].title}</h1>
+      {intro !== undefined && <p>{intro}</p>}
+      {sso}
+      {mode !== 'create' && <FormLink click={() => setEmergency(true)}>I'm the emergency admin</FormLink>}
+    </>
   );
 }

@@ -1,15 +1,20 @@
 // The login screen: logging in, creating an account, and following an invitation or password reset link.
+import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import type { ChatInfo, Link, Registration } from '../../model/contract/accounts';
-import type { Outcome } from '../../model/contract/common';
-import { Dialog } from '../controls/dialog';
-import { ErrorNotice } from '../controls/form_controls';
+import type { ChatInfo } from '../../model/contract/accounts';
+import type { PendingLogin } from '../../model/contract/logins';
+import { FormLink } from '../controls/form_controls';
 import { Logo } from '../controls/icons';
+import { SsoButton } from '../login/sso_button';
+import { lazyComponent } from '../state/on_demand';
 import { useQuery } from '../state/query_hooks';
 import type { AccountLink } from '../state/routes';
 import { useView } from '../state/view_state';
 import { kFirstAccountIntro, useFirstSetup, Welcome } from './first_visitor';
-import { LoginForm, type Credentials, type LoginFormProps } from './login_form';
+import { kRegistrationHints, LoginForm, SsoOnly, type Credentials, type FormProps } from './login_form';
+
+const AccountLinkForm = lazyComponent(async () => (await import('./account_link')).AccountLinkForm);
+const SecondStep = lazyComponent(async () => (await import('../login/second_step')).SecondStep);
 
 // Illustrates what "sent" means: three of five nodes have stored the message.
 function QuorumFigure() {
@@ -54,41 +59,15 @@ function QuorumFigure() {
   );
 }
 
-const kRegistrationHints: Partial<Record<Registration, string>> = {
-  invitation: 'Ask an admin for an invitation link.',
-  closed: "This chat isn't accepting new accounts.",
-};
-
-function FormLink({
-  before,
-  click,
-  children,
-}: {
-  readonly before?: string;
-  readonly click: () => void;
-  readonly children: string;
-}) {
-  return (
-    <p class="login-hint">
-      {before}{' '}
-      <button type="button" class="text-button" onClick={click}>
-        {children}
-      </button>
-    </p>
-  );
-}
-
-interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> {
-  readonly chat: ChatInfo;
-}
-
-function LoginOrRegister({ chat, ...form }: FormProps) {
-  const { app } = useView();
+function LoginOrRegister({ chat, logIn, ...form }: FormProps) {
   const [creating, setCreating] = useState(false);
   const [forgot, setForgot] = useState(false);
   const registrationHint = kRegistrationHints[chat.registration];
   const mode = creating ? 'create' : 'log_in';
   const setup = useFirstSetup(chat);
+  const sso = chat.ssoLabel && <SsoButton purpose="log_in" />;
+  if (chat.passwordsDisabled)
+    return <SsoOnly mode="log_in" intro={undefined} sso={sso} onSubmit={logIn} {...form} />;
   if (chat.hasNoAccounts && !creating)
     return <Welcome registration={chat.registration} start={() => setCreating(true)} />;
   return (
@@ -100,7 +79,8 @@ function LoginOrRegister({ chat, ...form }: FormProps) {
           creating ? (registrationHint ?? (chat.hasNoAccounts ? kFirstAccountIntro : undefined)) : undefined
         }
         {...form}
-        onSubmit={(name, password) => (creating ? setup.register(name, password) : app.logIn(name, password))}
+        sso={sso}
+        onSubmit={creating ? setup.register : logIn}
       >
         {setup.fields}
       </LoginForm>
@@ -129,108 +109,6 @@ function LoginOrRegister({ chat, ...form }: FormProps) {
   );
 }
 
-function introFor(link: Link | undefined, chat: ChatInfo): string {
-  if (link?.resetsAccount)
-    return `For ${link.resetsAccount}. If you're logged in on other devices, saving logs you out there.`;
-  if (chat.hasNoAccounts) return kFirstAccountIntro;
-  const inviter = link?.createdBy ? `${link.createdBy} invited you` : "You've been invited";
-  const rooms = link?.rooms?.map((name) => `#${name}`).join(', ');
-  return `${inviter} to this chat.${rooms ? ` You'll join ${rooms}.` : ''}`;
-}
-
-// The form for an invitation or password reset link. `leave` returns to the ordinary login form, optionally
-// with a message to show there.
-function AccountLinkForm({
-  accountLink,
-  leave,
-  chat,
-  typed,
-  change,
-}: FormProps & { readonly accountLink: AccountLink; readonly leave: (notice?: string) => void }) {
-  const { app } = useView();
-  const setup = useFirstSetup(chat);
-  const [tries, setTries] = useState(0);
-  const lookup = useQuery(() => app.access.link(accountLink.code), [tries]);
-  useEffect(() => {
-    if (lookup?.ok === false && lookup.reason === 'LINK_NOT_FOUND') leave(lookup.message);
-  }, [lookup]);
-  const link = lookup?.ok ? lookup.value : undefined;
-  const resets = link ? link.resetsAccount !== '' : accountLink.kind === 'reset';
-  const onSubmit = async (name: string, password: string): Promise<Outcome> => {
-    const outcome = await (resets
-      ? app.access.resetPassword(accountLink.code, password)
-      : setup.register(name, password, accountLink.code));
-    if (!outcome.ok) return outcome;
-    const isLoggedIn = !resets || (await app.logIn(name, password)).ok;
-    change({ name });
-    leave(isLoggedIn ? undefined : 'Your password has been changed. Log in with the new password.');
-    return outcome;
-  };
-  return (
-    <>
-      {link !== undefined || !resets ? (
-        <LoginForm
-          mode={resets ? 'reset' : 'create'}
-          intro={!resets && chat.registration === 'closed' ? kRegistrationHints.closed : introFor(link, chat)}
-          typed={{ ...typed, name: link?.resetsAccount || typed.name }}
-          change={change}
-          onSubmit={onSubmit}
-        >
-          {setup.fields}
-        </LoginForm>
-      ) : lookup?.ok === false ? (
-        <>
-          <ErrorNotice text={lookup.message} />
-          <FormLink click={() => setTries(tries + 1)}>Try again</FormLink>
-        </>
-      ) : (
-        <p role="status">Checking the link…</p>
-      )}
-      <FormLink before={resets ? 'Know your password?' : 'Have an account?'} click={() => leave()}>
-        Log in
-      </FormLink>
-    </>
-  );
-}
-
-// Shown when a user who is already logged in opens an invitation or reset link. That user may be the admin who created
-// the link.
-export function AccountLinkDialog({ accountLink }: { readonly accountLink: AccountLink }) {
-  const { app, dropAccountLink } = useView();
-  const session = app.session.value;
-  const lookup = useQuery(() => app.access.link(accountLink.code), [accountLink.code]);
-  if (session.kind !== 'signed_in') return null;
-  const purpose =
-    accountLink.kind === 'invite'
-      ? 'creates a new account'
-      : `sets a new password${lookup?.ok ? ` for ${lookup.value.resetsAccount}` : ''}`;
-  return (
-    <Dialog title={`You're logged in as ${session.name}`} close={dropAccountLink}>
-      <div class="dialog-body">
-        <p>
-          {lookup?.ok === false ? lookup.message : `This link ${purpose}. To use it here, log out first.`}
-        </p>
-        <div class="dialog-actions">
-          <button type="button" class="button" data-first-focus onClick={dropAccountLink}>
-            Stay logged in
-          </button>
-          {lookup?.ok !== false && (
-            <button
-              type="button"
-              class="button button-main"
-              onClick={() => {
-                void app.logOut();
-              }}
-            >
-              Log out and continue
-            </button>
-          )}
-        </div>
-      </div>
-    </Dialog>
-  );
-}
-
 const kEmptyChatPoll_ms = 3_000;
 
 // Loads the chat's information. While the chat has no accounts, the screen has no login form, so this hook
@@ -244,31 +122,11 @@ function useChatInfo(accountLink: AccountLink | null): ChatInfo {
     const timer = setTimeout(() => setPolls((count) => count + 1), kEmptyChatPoll_ms);
     return () => clearTimeout(timer);
   }, [chat]);
-  return chat ?? { registration: 'open', hasNoAccounts: false, name: '' };
+  return chat ?? access.chat.value ?? { registration: 'open', hasNoAccounts: false, name: '' };
 }
 
-export function LoginScreen() {
+export function LoginLayout({ children }: { readonly children: ComponentChildren }) {
   const view = useView();
-  const session = view.app.session.value;
-  const accountLink = view.accountLink.value;
-  const [typed, setTyped] = useState<Credentials>({ name: '', password: '' });
-  const [leaveNotice, setLeaveNotice] = useState<string>();
-  const chat = useChatInfo(accountLink);
-  const formProps: FormProps = {
-    chat,
-    typed,
-    change: (part) => setTyped((before) => ({ ...before, ...part })),
-  };
-  const isFollowingLink = !chat.hasNoAccounts && (view.opened.value ?? view.linkedMessage.value) !== null;
-  const notice =
-    leaveNotice ??
-    (session.kind === 'signed_out' ? session.notice : undefined) ??
-    (isFollowingLink ? 'The link will open once you are logged in.' : undefined);
-  // Clear the password field when an invitation or reset link is opened, so that text typed earlier cannot become the
-  // new password unnoticed.
-  useLayoutEffect(() => {
-    if (accountLink) formProps.change({ password: '' });
-  }, [accountLink]);
   return (
     <div class="login">
       <section class="login-about" aria-label="About Parley">
@@ -286,26 +144,75 @@ export function LoginScreen() {
             <Logo size={30} />
             <bdi>{view.app.access.chatName.value || 'Parley'}</bdi>
           </div>
-          {accountLink === null && notice !== undefined && (
-            <div class="notice" role="status">
-              {notice}
-            </div>
-          )}
-          {accountLink === null ? (
-            <LoginOrRegister {...formProps} />
-          ) : (
-            <AccountLinkForm
-              key={accountLink.code}
-              accountLink={accountLink}
-              leave={(reason) => {
-                setLeaveNotice(reason);
-                view.dropAccountLink();
-              }}
-              {...formProps}
-            />
-          )}
+          {children}
         </div>
       </main>
     </div>
+  );
+}
+
+export function LoginScreen() {
+  const view = useView();
+  const session = view.app.session.value;
+  const accountLink = view.accountLink.value;
+  const [typed, setTyped] = useState<Credentials>({ name: '', password: '' });
+  const [leaveNotice, setLeaveNotice] = useState<string>();
+  const [pending, setPending] = useState<PendingLogin>();
+  const chat = useChatInfo(accountLink);
+  const formProps: FormProps = {
+    chat,
+    typed,
+    change: (part) => setTyped((before) => ({ ...before, ...part })),
+    logIn: async (name, password) => {
+      const outcome = await view.app.logIn(name, password);
+      if (outcome.ok) setPending(outcome.value);
+      return outcome;
+    },
+  };
+  const closeSecondStep = (reason?: string): void => {
+    setPending(undefined);
+    setLeaveNotice(reason);
+    formProps.change({ password: '' });
+  };
+  const isFollowingLink = !chat.hasNoAccounts && (view.opened.value ?? view.linkedMessage.value) !== null;
+  const notice =
+    leaveNotice ??
+    (session.kind === 'signed_out' ? session.notice : undefined) ??
+    (view.isDeviceLogin.value ? 'Log in here first, then enter the code from your terminal.' : undefined) ??
+    (isFollowingLink ? 'The link will open once you are logged in.' : undefined);
+  // Clear the password field when an invitation or reset link is opened, so that text typed earlier cannot become the
+  // new password unnoticed.
+  useLayoutEffect(() => {
+    if (accountLink) closeSecondStep();
+  }, [accountLink]);
+  if (pending)
+    return (
+      <LoginLayout>
+        <h1>Two-factor authentication</h1>
+        <SecondStep pending={pending} done={() => closeSecondStep()} restart={closeSecondStep} />
+      </LoginLayout>
+    );
+  return (
+    <LoginLayout>
+      {' '}
+      {accountLink === null && notice !== undefined && (
+        <div class="notice" role="status">
+          {notice}
+        </div>
+      )}
+      {accountLink === null ? (
+        <LoginOrRegister {...formProps} />
+      ) : (
+        <AccountLinkForm
+          key={accountLink.code}
+          accountLink={accountLink}
+          leave={(reason) => {
+            setLeaveNotice(reason);
+            view.dropAccountLink();
+          }}
+          {...formProps}
+        />
+      )}
+    </LoginLayout>
   );
 }

@@ -2,6 +2,7 @@
 import type { Person } from '../../model/contract/common';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
+import { useRecentLogin, useResumed } from '../login/recent_login';
 import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dayNumber, dateTimeLabel } from '../text/time_format';
@@ -14,16 +15,21 @@ export interface SessionChanges {
 }
 
 export function Sessions({ of, changes }: { readonly of?: Person; readonly changes?: SessionChanges }) {
-  const { access } = useView().app;
+  const { access, session } = useView().app;
   const { run, finishedCount, problem } = useAction();
-  const end = (id?: string): void => {
-    run(() => access.endSessions(of, id), changes?.changed);
+  const { guard, loginDialog } = useRecentLogin();
+  const end = (id = ''): void => {
+    const act = () => access.endSessions(of, id);
+    run(of ? act : () => guard(act, { name: 'end_sessions', argument: id }), changes?.changed);
   };
+  useResumed('end_sessions', (id) => {
+    if (!of) end(id);
+  });
   return (
     <>
       <PagedList
         loadPage={() => access.sessions(of)}
-        deps={[finishedCount, changes?.count]}
+        deps={[finishedCount, changes?.count, session.value]}
         emptyText="No active sessions."
         row={({ id, device, address, createdAt, usedAt, current }) => (
           <Entry
@@ -55,6 +61,7 @@ export function Sessions({ of, changes }: { readonly of?: Person; readonly chang
         }
       />
       <ErrorNotice text={problem} />
+      {loginDialog}
     </>
   );
 }

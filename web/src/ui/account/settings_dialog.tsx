@@ -7,11 +7,13 @@ import { Dialog } from '../controls/dialog';
 import { RadioGroup, ErrorNotice, Switch } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
 import { FileSettings } from '../files/storage_settings';
+import { LoginMethodSettings } from '../login/login_method_settings';
+import { useOwnLogins } from '../login/with_logins';
 import { useView } from '../state/view_state';
 import { kPasswordRule, passwordProblem } from './account_validation';
 import { NotificationSettings } from './notification_settings';
 import { ProfileForm } from './profile_form';
-import { Sessions } from './session_list';
+import { Sessions, type SessionChanges } from './session_list';
 
 function Appearance() {
   const { settings } = useView().app;
@@ -222,6 +224,32 @@ function DeleteAccount() {
   );
 }
 
+function AccountSettings({ count, changed }: SessionChanges) {
+  const own = useOwnLogins(count);
+  // Assume a password until the login methods are known. Nodes of older releases cannot report them.
+  const hasPassword = !own?.ok || own.value.methods.hasPassword;
+  return (
+    <>
+      {hasPassword && <ChangePassword changed={changed} />}
+      {own?.ok && <LoginMethodSettings {...own.value} changed={changed} />}
+      {own?.ok === false && (
+        <section class="section">
+          <h3>Two-factor authentication</h3>
+          <p>{own.message}</p>
+        </section>
+      )}
+      {hasPassword ? (
+        <DeleteAccount />
+      ) : (
+        <section class="section">
+          <h3>Delete account</h3>
+          <p>To have your account deleted, ask an admin of this chat.</p>
+        </section>
+      )}
+    </>
+  );
+}
+
 export function SettingsDialog() {
   const view = useView();
   const session = view.app.session.value;
@@ -280,8 +308,7 @@ export function SettingsDialog() {
           <h3>Active sessions</h3>
           <Sessions changes={sessions} />
         </section>
-        <ChangePassword changed={sessions.changed} />
-        <DeleteAccount />
+        <AccountSettings {...sessions} />
       </div>
     </Dialog>
   );

@@ -1,4 +1,4 @@
-// The admin dialog, with tabs for general settings, invitations, users, bots, hooks, the audit log and the
+// The admin dialog, with tabs for general settings, invitations, users, rooms, login, bots, hooks, the audit log and the
 // cluster's health.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
@@ -12,12 +12,16 @@ import { General } from './general_tab';
 import { Health } from './health_tab';
 import { Hooks } from './hooks_tab';
 import { Invitations } from './invitations_tab';
+import { LoginTab } from './login_tab';
 import { People } from './people_tab';
+import { RoomsTab } from './rooms_tab';
 
 const kTabs = {
   chat: 'General',
   invitations: 'Invitations',
   people: 'People',
+  manage_rooms: 'Rooms',
+  login: 'Login',
   bots: 'Bots',
   hooks: 'Hooks',
   log: 'Audit log',
@@ -54,6 +58,8 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
     chat: General,
     invitations: Invitations,
     people: People,
+    manage_rooms: RoomsTab,
+    login: LoginTab,
     bots: Bots,
     hooks: Hooks,
     log: AuditLog,

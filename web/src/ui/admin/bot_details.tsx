@@ -3,13 +3,14 @@ import { useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
 import type { Bot, BotRoom, BotSettings, BotToken, Secret } from '../../model/contract/integrations';
+import { ConfirmButton } from '../controls/confirm_button';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Entry } from '../controls/paged_list';
 import { Field } from '../controls/text_field';
 import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
-import { ConfirmButton, RoomSelect, type AdminProps } from './integration_controls';
+import { RoomSelect, type AdminProps } from './integration_controls';
 import { kMaxDescriptionChars, roomLabel } from './integration_text';
 
 const kMaxLabelChars = 64;

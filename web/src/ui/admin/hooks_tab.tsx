@@ -2,19 +2,14 @@
 import { useRef, useState } from 'preact/hooks';
 import { botNameOf } from '../../model/common/names';
 import type { Hook, HookSettings, Secret } from '../../model/contract/integrations';
+import { ConfirmButton } from '../controls/confirm_button';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { BackIcon } from '../controls/icons';
 import { PagedList } from '../controls/paged_list';
 import { Field } from '../controls/text_field';
 import { useAction } from '../state/query_hooks';
 import { appUrl, isThisMachine } from '../state/routes';
-import {
-  ConfirmButton,
-  DeliveryList,
-  SecretBox,
-  WithIntegrations,
-  type AdminProps,
-} from './integration_controls';
+import { DeliveryList, SecretBox, WithIntegrations, type AdminProps } from './integration_controls';
 import { hookLabels, kMaxDescriptionChars, urlProblem } from './integration_text';
 import { NewHookForm } from './new_hook_form';
 

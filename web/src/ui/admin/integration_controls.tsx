@@ -4,7 +4,6 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ListPage, Outcome } from '../../model/contract/common';
 import type { BotRoom, Delivery, IntegrationAdmin } from '../../model/contract/integrations';
 import { copyText } from '../controls/clipboard';
-import { ConfirmDialog, type ConfirmProps } from '../controls/dialog';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
 import { useIntegrations } from '../state/integration_hooks';
@@ -70,20 +69,6 @@ export function SecretBox({ title, noun, secret, dismiss, children }: SecretBoxP
       </div>
       {children}
     </div>
-  );
-}
-
-// A button that asks for confirmation before it acts.
-export function ConfirmButton({
-  label,
-  ...question
-}: Omit<ConfirmProps, 'close'> & { readonly label: string }) {
-  const [isAsking, setAsking] = useState(false);
-  return (
-    <>
-      <SmallButton click={() => setAsking(true)}>{label}</SmallButton>
-      {isAsking && <ConfirmDialog {...question} close={() => setAsking(false)} />}
-    </>
   );
 }
 

@@ -4,24 +4,30 @@ import type { Admin, ManagedAccount, NewLink, AccountStatus } from '../../model/
 import { Sessions } from '../account/session_list';
 import { Avatar, Name } from '../controls/avatar';
 import { ConfirmDialog } from '../controls/dialog';
-import { ErrorNotice, SmallButton } from '../controls/form_controls';
+import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { BackIcon } from '../controls/icons';
 import { PagedList } from '../controls/paged_list';
 import { Field } from '../controls/text_field';
 import { useAction } from '../state/query_hooks';
-import { useView } from '../state/view_state';
+import { useTeam } from '../state/team_context';
 import { CreatedLink } from './invitations_tab';
+import { DeletedAccounts, EraseButton, LoginButtons, RenameButton, type PersonProps } from './person_actions';
 
-interface PersonProps {
-  readonly admin: Admin;
-  readonly person: ManagedAccount;
-}
+const questionFor = (name: string, status: AccountStatus) =>
+  status === 'admin'
+    ? {
+        title: `Make ${name} an admin?`,
+        text: 'Admins can invite people, reset passwords and disable any account, including yours.',
+        action: 'Make admin',
+      }
+    : {
+        title: `Disable ${name}?`,
+        text: "They'll be logged out everywhere and can't log in until the account is enabled again. Their messages are kept.",
+        action: 'Disable',
+      };
 
-function AccountActions({
-  admin,
-  person,
-  changed,
-}: PersonProps & { readonly changed: (status: AccountStatus) => void }) {
+function AccountActions({ erased, ...props }: PersonProps & { readonly erased: () => void }) {
+  const { admin, person, changed } = props;
   const { name, status } = person;
   const { run, problem } = useAction();
   const [createdLink, setCreatedLink] = useState<NewLink>();
@@ -30,23 +36,11 @@ function AccountActions({
     run(
       () => admin.setStatus(person, to),
       () => {
-        changed(to);
+        changed({ status: to });
         setCreatedLink(undefined);
       },
     );
   };
-  const question =
-    confirming === 'admin'
-      ? {
-          title: `Make ${name} an admin?`,
-          text: 'Admins can invite people, reset passwords and disable any account, including yours.',
-          action: 'Make admin',
-        }
-      : {
-          title: `Disable ${name}?`,
-          text: "They'll be logged out everywhere and can't log in until the account is enabled again. Their messages are kept.",
-          action: 'Disable',
-        };
   return (
     <div class="section entry-actions">
       <div class="buttons">
@@ -73,27 +67,45 @@ function AccountActions({
         >
           {status === 'disabled' ? 'Enable' : 'Disable…'}
         </SmallButton>
+        <RenameButton {...props} />
+        <LoginButtons {...props} />
+        <EraseButton admin={admin} person={person} done={erased} />
       </div>
       <ErrorNotice text={problem} />
       {createdLink && <CreatedLink link={createdLink} />}
       <h3>Active sessions</h3>
-      <Sessions key={status} of={person} />
+      <Sessions key={[status, person.hasSecondFactor, person.ssoSubject].join()} of={person} />
       {confirming && (
-        <ConfirmDialog {...question} confirm={() => set(confirming)} close={() => setConfirming(undefined)} />
+        <ConfirmDialog
+          {...questionFor(name, confirming)}
+          confirm={() => set(confirming)}
+          close={() => setConfirming(undefined)}
+        />
       )}
     </div>
   );
 }
 
-function PersonRow({ admin, person }: PersonProps) {
-  const isSelf = useView().isSelf(person.name);
+function PersonRow({ admin, listed }: { readonly admin: Admin; readonly listed: ManagedAccount }) {
+  const isSelf = useTeam().me === listed.id;
   const [isOpen, setOpen] = useState(false);
-  // The row keeps its own copy of the account's status and updates it after a change, because reloading the
-  // list would discard the pages loaded so far.
-  const [status, setStatus] = useState(person.status);
-  useLayoutEffect(() => {
-    setStatus(person.status);
-  }, [person]);
+  const [isErased, setErased] = useState(false);
+  // The row keeps its own copy of the account and updates it after a change, because reloading the list would
+  // discard the pages loaded so far.
+  const [person, setPerson] = useState(listed);
+  useLayoutEffect(() => setPerson(listed), [listed]);
+  const { status } = person;
+  const props: PersonProps = {
+    admin,
+    person,
+    changed: (change) => setPerson((before) => ({ ...before, ...change })),
+  };
+  if (isErased)
+    return (
+      <li class="entry">
+        <p role="status">{person.name} has been erased.</p>
+      </li>
+    );
   return (
     <li>
       <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
@@ -102,18 +114,33 @@ function PersonRow({ admin, person }: PersonProps) {
           <Name name={person.name} id={person.id} />
           {isSelf && <span class="row-self"> (you)</span>}
         </span>
+        {person.ssoSubject !== '' && (
+          <span class="tag" title="Single sign-on">
+            SSO
+          </span>
+        )}
+        {person.hasSecondFactor && (
+          <span class="tag" title="Two-factor authentication">
+            2FA
+          </span>
+        )}
         {status !== 'member' && <span class="tag">{status === 'admin' ? 'Admin' : 'Disabled'}</span>}
         <BackIcon />
       </button>
       {isOpen &&
-        (isSelf ? (
-          <p class="entry-actions">
-            Manage your password and sessions in Settings. Only another admin can remove your admin role.
-          </p>
-        ) : person.bot ? (
-          <p class="entry-actions">This account is a bot. Manage it in the Bots tab.</p>
+        (isSelf || person.bot ? (
+          <div class="section entry-actions">
+            <p>
+              {isSelf
+                ? 'Manage your password and sessions in Settings. Only another admin can remove your admin role.'
+                : 'This account is a bot. Manage it in the Bots tab.'}
+            </p>
+            <div class="buttons">
+              <RenameButton {...props} />
+            </div>
+          </div>
         ) : (
-          <AccountActions admin={admin} person={{ ...person, status }} changed={setStatus} />
+          <AccountActions {...props} erased={() => setErased(true)} />
         ))}
     </li>
   );
@@ -121,15 +148,23 @@ function PersonRow({ admin, person }: PersonProps) {
 
 export function People({ admin }: { readonly admin: Admin }) {
   const [typed, setTyped] = useState('');
+  const [showsDeleted, setShowsDeleted] = useState(false);
   return (
     <section class="section">
-      <Field label="Search people" name="search" autocomplete="off" value={typed} change={setTyped} />
-      <PagedList
-        loadPage={(page) => admin.people(typed, page)}
-        deps={[typed]}
-        emptyText="No matching people."
-        row={(person) => <PersonRow key={person.id} admin={admin} person={person} />}
-      />
+      <Switch label="Show deleted accounts" on={showsDeleted} change={setShowsDeleted} />
+      {showsDeleted ? (
+        <DeletedAccounts admin={admin} />
+      ) : (
+        <>
+          <Field label="Search people" name="search" autocomplete="off" value={typed} change={setTyped} />
+          <PagedList
+            loadPage={(page) => admin.people(typed, page)}
+            deps={[typed]}
+            emptyText="No matching people."
+            row={(person) => <PersonRow key={person.id} admin={admin} listed={person} />}
+          />
+        </>
+      )}
     </section>
   );
 }

@@ -8,6 +8,7 @@ export interface DialogProps {
   readonly title: string;
   readonly class?: string;
   readonly bare?: boolean; // Omits the header. `title` is then only the accessible name.
+  readonly ignoresBackdrop?: boolean; // A click beside the dialog does not close it.
   readonly near?: DOMRect | undefined; // For a menu: the rectangle of the button that opened it.
   readonly close: () => void;
   readonly children: ComponentChildren;
@@ -23,7 +24,15 @@ function placeNear(dialog: HTMLElement, button: DOMRect): void {
   style.setProperty('--left', `${Math.min(button.left, innerWidth - offsetWidth - kEdge_px)}px`);
 }
 
-export function Dialog({ title, class: name, bare = false, near, close, children }: DialogProps) {
+export function Dialog({
+  title,
+  class: name,
+  bare = false,
+  ignoresBackdrop,
+  near,
+  close,
+  children,
+}: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   // The element on which the pointer went down. A click on the backdrop closes the dialog only if it also
@@ -54,7 +63,8 @@ export function Dialog({ title, class: name, bare = false, near, close, children
         pressed.current = event.target;
       }}
       onClick={(event) => {
-        if (event.target === element.current && pressed.current === element.current) close();
+        if (!ignoresBackdrop && event.target === element.current && pressed.current === element.current)
+          close();
       }}
     >
       {!bare && (

@@ -86,3 +86,23 @@ export function ErrorNotice({ text }: { readonly text: string | undefined }) {
     </div>
   );
 }
+
+// A line below a form that leads to an alternative.
+export function FormLink({
+  before,
+  click,
+  children,
+}: {
+  readonly before?: string;
+  readonly click: () => void;
+  readonly children: string;
+}) {
+  return (
+    <p class="login-hint">
+      {before}{' '}
+      <button type="button" class="text-button" onClick={click}>
+        {children}
+      </button>
+    </p>
+  );
+}

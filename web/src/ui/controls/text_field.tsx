@@ -13,6 +13,7 @@ export interface FieldProps {
   readonly autocomplete: string; // Tells password managers what to fill in.
   // Set this for a field that holds natural language. It enables spell checking and automatic text direction.
   readonly isProse?: boolean;
+  readonly inputMode?: 'numeric';
   readonly first?: boolean;
   readonly maxLength?: number;
   readonly focusRequest?: number; // The input takes the focus whenever this number increases.
@@ -38,6 +39,7 @@ export function Field({
   error,
   autocomplete,
   isProse = false,
+  inputMode,
   first = false,
   maxLength,
   focusRequest = 0,
@@ -50,9 +52,7 @@ export function Field({
   useEffect(() => {
     if (focusRequest > 0) input.current?.focus();
   }, [focusRequest]);
-  const described = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`]
-    .filter((part) => part !== '')
-    .join(' ');
+  const described = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(' ');
   return (
     <div class="field">
       <label for={id}>{label}</label>
@@ -71,6 +71,7 @@ export function Field({
           placeholder={placeholder}
           maxLength={maxLength}
           autocomplete={autocomplete}
+          inputMode={inputMode}
           autocapitalize="none"
           autocorrect="off"
           spellcheck={isProse}

@@ -1,13 +1,15 @@
 // The room details dialog: the members, the user's own settings, and the owners' settings.
 import { useEffect, useState } from 'preact/hooks';
+import { retentionLabel } from '../../model/common/retention';
 import type { Room, RoomSettings } from '../../model/contract/team';
+import { RoomAdminSettings } from '../admin/rooms_tab';
 import { Avatar, useRoomTitle } from '../controls/avatar';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { CopyLinkButton } from '../controls/copy_link_button';
 import { LinkedText } from '../controls/linked_text';
 import { AvatarPicker } from '../files/avatar_picker';
-import { useAction } from '../state/query_hooks';
+import { useAction, useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { MuteSwitch } from './conversation_controls';
@@ -98,6 +100,10 @@ export function RoomDetails({ room }: { readonly room: Room }) {
   const view = useView();
   const { rooms } = useTeam();
   const [isLeaving, setLeaving] = useState(false);
+  const admin = view.app.access.admin.value;
+  const [version, setVersion] = useState(0);
+  const found = useQuery(() => rooms.find('', room.id), [version]);
+  const retentionDays = found?.ok ? (found.value.retentionDays ?? 0) : 0;
   const title = useRoomTitle(room);
   useEffect(() => {
     void rooms.refresh();
@@ -120,9 +126,15 @@ export function RoomDetails({ room }: { readonly room: Room }) {
         }}
       >
         <div class="dialog-body">
+          {retentionDays > 0 && (
+            <div class="notice">
+              Messages and files here are kept {retentionLabel(retentionDays)}, and then erased.
+            </div>
+          )}
           <About room={room} leave={() => setLeaving(true)} />
           <Members room={room} />
           {room.owner && <OwnerSettings room={room} />}
+          {admin && <RoomAdminSettings admin={admin} room={room} changed={() => setVersion(version + 1)} />}
         </div>
       </Dialog>
       {isLeaving && (

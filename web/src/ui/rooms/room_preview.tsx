@@ -13,12 +13,12 @@ import { roomSummary } from '../text/labels';
 
 // This heading takes the focus, so that the Join button does not get it. A user who is removed from the room
 // while typing would otherwise press Join by accident.
-function NotMemberHeading() {
+function NotMemberHeading({ text = "You're not in this room" }: { readonly text?: string }) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), [useView().composerFocus.value]);
   return (
     <h2 ref={heading} tabIndex={-1}>
-      You're not in this room
+      {text}
     </h2>
   );
 }
@@ -92,7 +92,9 @@ export function RoomPreview({ peer }: { readonly peer: Peer }) {
   if (found?.ok && !isMember) return <Preview room={found.value} />;
   return (
     <div class="empty">
-      {found?.ok === false ? (
+      {rooms.wasDeleted(peer.conversationId) ? (
+        <NotMemberHeading text="An admin has deleted this room" />
+      ) : found?.ok === false ? (
         <>
           <NotMemberHeading />
           <p>

@@ -3,7 +3,7 @@
 // link's secret code until the link has been used.
 import { batch, signal } from '@preact/signals';
 import type { App, Peer } from '../../model/contract/app';
-import { fragmentOf, parseAccountLink, parseRoute, type Route, type Screen } from './routes';
+import { fragmentOf, kDeviceLogin, parseAccountLink, parseRoute, type Route, type Screen } from './routes';
 
 // `visit` identifies one opening of a conversation. The conversation's components are recreated only when it
 // changes.
@@ -63,6 +63,7 @@ export class Router {
   readonly linkedMessage = signal<bigint | null>(null);
   readonly clusterShown = signal(false);
   readonly accountLink = signal(parseAccountLink(location.hash));
+  readonly isDeviceLogin = signal(false);
   readonly #app: App;
   #visits = 0;
 
@@ -95,6 +96,7 @@ export class Router {
       if (!accountLink) this.show({ ...route, peer: peerOf(route) });
       this.clusterShown.value = route.cluster;
       this.accountLink.value = accountLink;
+      this.isDeviceLogin.value = location.hash.startsWith(kDeviceLogin);
     });
   }
 
@@ -108,6 +110,7 @@ export class Router {
   }
 
   #address(): string {
+    if (this.isDeviceLogin.peek()) return kDeviceLogin;
     const peer = this.opened.peek()?.peer;
     const threadId = this.thread.peek();
     const screen = this.screen.peek();

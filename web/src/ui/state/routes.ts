@@ -84,6 +84,12 @@ export function parseAccountLink(fragment: string): AccountLink | null {
   return code === undefined ? null : { kind: kind as AccountLink['kind'], code };
 }
 
+// The fragment at which the user approves a login of the command-line client.
+export const kDeviceLogin = '#/device';
+
+// Whether a URL's query string is the response of the single sign-on provider.
+export const isSsoResponse = (query: string): boolean => /[?&](?:code|error)=/u.test(query);
+
 export const appUrl = (): string => location.href.replace(/[?#].*/u, '');
 
 // Returns the permanent link to a message.

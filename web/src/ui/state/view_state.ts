@@ -5,7 +5,7 @@ import { useContext } from 'preact/hooks';
 import { isRoom } from '../../model/common/names';
 import type { App, ConversationRow, Peer } from '../../model/contract/app';
 import { Router, samePeer, type OpenConversation, type Place } from './router';
-import type { AccountLink, Screen } from './routes';
+import { isSsoResponse, type AccountLink, type Screen } from './routes';
 
 export type { OpenConversation, Peer };
 
@@ -17,6 +17,8 @@ export type DialogName =
   | 'chat'
   | 'invitations'
   | 'people'
+  | 'manage_rooms'
+  | 'login'
   | 'bots'
   | 'hooks'
   | 'log'
@@ -62,6 +64,7 @@ interface Navigation {
 // The state that the URL does not hold.
 interface Transient {
   readonly dialog: Signal<DialogName | null>;
+  readonly isSsoReturn: Signal<boolean>; // True while a login through single sign-on is being finished.
   readonly profileCard: Signal<ShownProfile | null>;
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
@@ -91,6 +94,7 @@ export interface View extends Navigation, Transient {
   // The pane that a narrow window shows. 'list' is the sidebar, which in a narrow window also has a tab for each
   // screen, such as Activity.
   readonly at: ReadonlySignal<'list' | 'conversation' | 'search' | 'cluster'>;
+  readonly isDeviceLogin: ReadonlySignal<boolean>;
   readonly accountLink: ReadonlySignal<AccountLink | null>;
   // Removes the code of an invitation or password reset link from the URL, once that link has been used or declined.
   readonly dropAccountLink: () => void;
@@ -151,6 +155,7 @@ function watchNarrowWindow(): ReadonlySignal<boolean> {
 
 const createTransient = (): Transient => ({
   dialog: signal(null),
+  isSsoReturn: signal(isSsoResponse(location.search)),
   profileCard: signal(null),
   composerFocus: signal(0),
   jumpTarget: signal(null),
@@ -250,6 +255,7 @@ export function createView(app: App): View {
     linkedMessage,
     clusterShown,
     accountLink,
+    isDeviceLogin: router.isDeviceLogin,
     dropAccountLink: () => {
       accountLink.value = null;
       router.replaceUrl();

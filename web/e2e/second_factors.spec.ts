@@ -1,0 +1,174 @@
+// Tests of authenticator apps, recovery codes and passkeys, and of the command-line client's login through the browser.
+import { execFile, execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+
+import type { Page } from '@playwright/test';
+
+import { kParleyd } from '../e2e-node/node_process';
+import { AdminService, LoginService } from '../src/gen/parley/v1/on_demand_pb';
+import { choose, expectAccessible, fill, managePerson, press } from './support/actions';
+import { addAuthenticator, logInWithSso, test, totpCode } from './support/login_test';
+import { expect, freshName } from './support/test';
+import { until } from './support/wait';
+
+async function verify(page: Page, code: string, label = 'Code from the app'): Promise<void> {
+  await fill(page, label, code);
+  await press(page, 'Verify');
+}
+
+// Returns the secret in the QR code on the screen.
+async function scanQrCode(page: Page): Promise<string> {
+  const path = test.info().outputPath('qr.png');
+  const picture = page.getByRole('img', { name: 'QR code' });
+  await expectAccessible(picture);
+  await picture.screenshot({ path });
+  const uri = execFileSync('zbarimg', ['--quiet', '--raw', '--nodbus', path], { encoding: 'utf8' });
+  return new URL(uri).searchParams.get('secret')!;
+}
+
+const codeList = (page: Page) => page.getByRole('list', { name: 'Recovery codes' }).getByRole('listitem');
+
+async function saveRecoveryCodes(page: Page): Promise<string[]> {
+  await expect(codeList(page)).toHaveCount(10);
+  const codes = await codeList(page).allTextContents();
+  await press(page, "I've saved my codes");
+  return codes;
+}
+
+test('codes from an authenticator app and recovery codes work once across all nodes', async ({
+  open,
+  person,
+  admin,
+}) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, colorScheme: 'dark' });
+  const { page } = chat;
+  const settings = await chat.openSettings();
+  await expect(settings).toContainText('Passkeys need a domain name');
+  await press(settings, 'Set up authenticator app');
+  const secret = await scanQrCode(page);
+  expect((await settings.locator('code').innerText()).replaceAll(' ', '')).toBe(secret);
+  await verify(page, totpCode(secret, 3_600));
+  await expect(page.getByRole('alert')).toContainText('code');
+  await verify(page, totpCode(secret));
+  await expectAccessible(codeList(page).first());
+  const download = page.waitForEvent('download');
+  await page.getByRole('link', { name: 'Download' }).click();
+  const codes = await saveRecoveryCodes(page);
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain(codes.join('\n'));
+  await press(settings, 'Log out');
+
+  const code = totpCode(secret, 30);
+  await chat.logIn(ann.name);
+  await expectAccessible(page.getByLabel('Code from the app'));
+  await verify(page, code);
+  await chat.logOut();
+  const other = await open({ node: 2 });
+  await other.logIn(ann.name);
+  await verify(other.page, code);
+  await expect(other.page.getByRole('alert')).toContainText('used');
+  await press(other.page, 'Use a recovery code');
+  await verify(other.page, codes[0]!, 'Recovery code');
+  await expect(await other.openSettings()).toContainText('9 unused');
+
+  await test.step('a password reset does not skip the second step', async () => {
+    await chat.visit(
+      `#/reset/${(await admin.client(AdminService).createResetLink({ name: ann.name })).code}`,
+    );
+    await fill(page, 'New password', 'another horse battery');
+    await press(page, 'Save and log in');
+    await press(page, 'Use a recovery code');
+    await verify(page, codes[0]!, 'Recovery code');
+    await expect(page.getByRole('alert')).toContainText('code');
+    await verify(page, codes[1]!, 'Recovery code');
+    await chat.expectLive();
+  });
+});
+
+test('a passkey is added, used and removed', async ({ open, person }) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, host: 'localhost' });
+  const { page } = chat;
+  await addAuthenticator(page);
+  const settings = await chat.openSettings();
+  await press(settings, 'Add passkey');
+  await fill(page, 'Passkey name', 'Work laptop');
+  await press(page, 'Create passkey');
+  const codes = await saveRecoveryCodes(page);
+  await press(settings, 'Add passkey');
+  await press(page, 'Create passkey');
+  await expectAccessible(page.getByText('This device already has a passkey'));
+  await press(page, 'Cancel');
+  await press(settings, 'Log out');
+  await chat.logIn(ann.name);
+  await press(page, 'Use passkey');
+
+  await press(await chat.openSettings(), 'Replace…');
+  await press(page, 'Replace');
+  expect(await saveRecoveryCodes(page)).not.toContain(codes[0]);
+  await expectAccessible(settings.getByText('Work laptop'));
+  await press(settings, 'Remove…');
+  await press(page, 'Remove');
+  await expect(settings).toContainText('Off. Add a second factor');
+});
+
+test('a required second factor is set up after registering, and during the login after an admin has reset it', async ({
+  open,
+  admin,
+}) => {
+  const boss = await open({ as: admin });
+  await admin.client(LoginService).setLoginPolicy({ secondFactorRequired: true });
+  const name = freshName('ann');
+  const chat = await open({ host: 'localhost' });
+  const { page } = chat;
+  await addAuthenticator(page);
+  await chat.register(name);
+  await expectAccessible(page.getByRole('button', { name: 'Set up now' }));
+  await press(page, 'Set up now');
+  await choose(page, 'Passkey');
+  await press(page, 'Create passkey');
+  await saveRecoveryCodes(page);
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+
+  await boss.page.reload();
+  await press(boss.page, 'Not now');
+  const manage = await managePerson(boss.page, name);
+  await press(manage, 'Reset second factors…');
+  await press(manage, 'Reset');
+  await chat.logIn(name);
+  await verify(page, totpCode(await scanQrCode(page)));
+  await saveRecoveryCodes(page);
+  await chat.expectLive();
+  await choose(manage, 'Audit log');
+  await expect(manage).toContainText(`${admin.name} reset ${name}'s second factors.`);
+});
+
+test('the command-line client logs in through the browser', async ({ open, cluster, provider }) => {
+  const parley = (...words: string[]) =>
+    promisify(execFile)(
+      join(dirname(kParleyd), 'parley'),
+      ['--servers', cluster.clientAddress(1), ...words],
+      { env: { HOME: cluster.folder }, timeout: test.info().timeout },
+    );
+  const login = parley('login', '--browser');
+  let printed = '';
+  login.child.stderr!.on('data', (chunk: string) => (printed += chunk));
+  const url = await until('the URL is printed', () => /http\S+#\/device/u.exec(printed)?.[0]);
+  const code = await until('the code is printed', () => /\b\w{4}-\w{4}-\w{4}\b/u.exec(printed)?.[0]);
+  const { page } = await open();
+  await page.goto(`${url}?code=${code}`);
+  await logInWithSso(page);
+  await expectAccessible(page.getByText('Only enter a code from your own terminal.'));
+  await expect(page.getByLabel('Code')).toHaveValue('');
+  await fill(page, 'Code', code.slice(1));
+  await press(page, 'Approve login');
+  await expect(page.getByRole('alert')).toContainText('code');
+  await fill(page, 'Code', code.toLowerCase());
+  await press(page, 'Approve login');
+  await press(page, 'Done');
+  await expect(page).toHaveURL(/#\/$/);
+  await login;
+  expect((await parley('me')).stdout).toContain(provider.identity.preferred_username);
+});

@@ -1,0 +1,118 @@
+// Tests of sessions that are no longer recent or have expired, against one node whose clock the tests advance.
+import { LoginService } from '../src/gen/parley/v1/on_demand_pb';
+import { choose, expectAccessible, fill, press } from './support/actions';
+import { kPassword } from './support/api';
+import { ChatPage } from './support/chat_page';
+import {
+  addAuthenticator,
+  logInWithSso,
+  newIdentity,
+  startCluster,
+  test as base,
+} from './support/login_test';
+import { SkippingClock } from './support/skipping_clock';
+import { expect } from './support/test';
+
+let clock: SkippingClock;
+
+const test = base.extend({
+  cluster: [
+    async ({ provider }, use) => {
+      clock = new SkippingClock();
+      const cluster = await startCluster(provider, 1, clock.nodeEnvironment);
+      await use(cluster).finally(() => cluster.close());
+      clock.close();
+    },
+    { scope: 'worker', timeout: 120_000 },
+  ],
+});
+
+test.beforeEach(({ consoles }) => {
+  consoles.wasOffline = true; // The node closes its connections as idle when its clock jumps.
+});
+
+test('an action continues after the user has entered the password again, and all tabs keep working', async ({
+  open,
+  person,
+  admin,
+}) => {
+  await admin.client(LoginService).setLoginPolicy({ maxSessionHours: 100 });
+  const ann = await person('ann');
+  const first = await open({ as: ann });
+  await first.open(admin.name);
+  await first.composer.fill('Half a thought');
+  const second = new ChatPage(await first.page.context().newPage(), first.origin);
+  await second.visit();
+  const settings = await second.openSettings();
+  await expect(settings.getByRole('listitem')).toHaveCount(3);
+  clock.skipMinutes(16);
+  await settings.getByRole('button', { name: 'End session' }).first().click();
+  await expectAccessible(second.page.getByLabel('Password', { exact: true }));
+  await fill(second.page, 'Password', kPassword);
+  await press(second.page, 'Confirm');
+  // The chosen session has ended, and the new session has replaced the browser's old one.
+  await expect(settings.getByRole('listitem')).toHaveCount(2);
+  await admin.send(ann.name, 'Still there?');
+  await first.expectBodies(['Still there?']);
+  await expect(first.composer).toHaveValue('Half a thought');
+});
+
+test('a user with an old session sets up a newly required second factor only once', async ({
+  open,
+  person,
+  admin,
+}) => {
+  const { page } = await open({ as: await person('ann'), host: 'localhost' });
+  await addAuthenticator(page);
+  clock.skipMinutes(16);
+  await admin.client(LoginService).setLoginPolicy({ secondFactorRequired: true });
+  await page.reload();
+  await press(page, 'Set up now');
+  await fill(page, 'Password', kPassword);
+  await press(page, 'Confirm');
+  await choose(page, 'Passkey');
+  await press(page, 'Create passkey');
+  await press(page, "I've saved my codes");
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+});
+
+test('with single sign-on, an action continues for the same person only, and the daily login loses nothing', async ({
+  open,
+  admin,
+  provider,
+}) => {
+  const { identity } = provider;
+  const chat = await open();
+  const { page } = chat;
+  await logInWithSso(page);
+  await chat.expectLive();
+  clock.skipMinutes(16);
+  const { userCode, ticket } = await admin.client(LoginService).beginDeviceLogin({});
+  const approve = async (): Promise<void> => {
+    await fill(page, 'Code', userCode);
+    await press(page, 'Approve login');
+    await logInWithSso(page);
+  };
+  await chat.visit('#/device');
+  provider.identity = newIdentity();
+  await approve();
+  await expectAccessible(page.getByText('as someone else'));
+  await press(page, 'Go back');
+  provider.identity = identity;
+  await approve();
+  await press(page, 'Done');
+  const { session } = await admin.client(LoginService).finishDeviceLogin({ ticket });
+  expect(session?.account?.name).toBe(identity.preferred_username);
+
+  await chat.open(admin.name);
+  await page.context().setOffline(true);
+  await chat.send('Written on the train');
+  await chat.composer.fill('Half a thought');
+  clock.skipMinutes(25 * 60);
+  await page.context().setOffline(false);
+  await expect(page.getByText('Your session has ended.')).toBeVisible();
+  await logInWithSso(page);
+  await chat.row(admin.name).click();
+  await chat.expectCommitted('Written on the train');
+  await expect(chat.composer).toHaveValue('Half a thought');
+});

@@ -1,0 +1,48 @@
+// Switches the browser to the session that a login has opened.
+import { FailoverCaller } from '../../api/failover_caller';
+import { AccountService } from '../../gen/parley/v1/api_pb';
+import type { NewSession } from '../../gen/parley/v1/on_demand_pb';
+import { kLogOutTimeout_ms, type SessionManager } from '../accounts/login_session';
+import type { Platform } from '../browser/platform';
+import { toFailure } from '../common/outcomes';
+
+export interface LoginContext {
+  readonly caller: FailoverCaller;
+  readonly sessions: SessionManager;
+  readonly platform: Pick<Platform, 'origin' | 'keyValue'>;
+}
+
+// Returns a caller that is independent of the browser's session, and sends `token` instead, or no token.
+export function separateCaller({ caller }: LoginContext, token?: string): FailoverCaller {
+  const separate = new FailoverCaller(
+    caller.nodes,
+    (origin) => caller.transportOf(origin),
+    caller.requestIds,
+  );
+  separate.isOnline = caller.isOnline;
+  separate.token = token;
+  return separate;
+}
+
+export function currentAccount({ sessions }: LoginContext) {
+  const session = sessions.session.peek();
+  return session.kind === 'signed_in' ? session : undefined;
+}
+
+// Ends a session whose token the browser does not keep. If the call fails, that session expires unused.
+export async function discardSession(context: LoginContext, token: string): Promise<void> {
+  await separateCaller(context, token)
+    .write(AccountService.method.logOut, (requestId) => ({ requestId }), { timeout_ms: kLogOutTimeout_ms })
+    .catch(toFailure);
+}
+
+// The new token is stored before the old session ends, so that no tab is logged out in between.
+export async function switchSession(
+  context: LoginContext,
+  session: Pick<NewSession, 'account' | 'token'> | undefined,
+): Promise<void> {
+  if (!session) return;
+  const previous = context.caller.token;
+  context.sessions.begin(session.account, session.token);
+  if (previous !== undefined && previous !== session.token) await discardSession(context, previous);
+}

@@ -1,0 +1,127 @@
+// Logs in through the single sign-on provider. The browser leaves the web app in between, so each attempt is saved in
+// localStorage under its `state` parameter. Several tabs can therefore log in at once, and the provider may return to
+// another tab, as it does after a login by email link.
+import { LoginService, type FinishSsoRequest } from '../../gen/parley/v1/on_demand_pb';
+import { kProviderTimeouts } from '../accounts/login_admin';
+import { readJson } from '../browser/platform';
+import { done, failure, toFailure, toOutcome } from '../common/outcomes';
+import type { Outcome } from '../contract/common';
+import type { SsoRequest, SsoResult } from '../contract/logins';
+import {
+  currentAccount,
+  discardSession,
+  separateCaller,
+  switchSession,
+  type LoginContext,
+} from './session_switch';
+
+const kAttemptsKey = 'parley.ssoAttempts';
+const kAttemptLifetime_ms = 15 * 60_000;
+
+const methods = LoginService.method;
+
+interface SavedAttempt {
+  readonly state: string | null;
+  readonly attempt: string;
+  readonly request: SsoRequest;
+  readonly accountId: string | undefined; // The account that was logged in when the attempt began.
+  readonly begun_ms: number;
+}
+
+function refusalText(parameters: URLSearchParams): string {
+  const error = parameters.get('error');
+  if (error === 'access_denied') return 'The login was canceled, or the provider denied access to this chat.';
+  return `The provider reported an error: ${parameters.get('error_description') ?? error ?? ''}`;
+}
+
+export class SingleSignOn {
+  readonly redirectUri: string;
+
+  constructor(private readonly context: LoginContext) {
+    this.redirectUri = `${context.platform.origin}/`;
+  }
+
+  begin(request: SsoRequest): Promise<Outcome<string>> {
+    const message = {
+      redirectUri: this.redirectUri,
+      linkCode: request.linkCode ?? '',
+      linkAccount: request.purpose === 'link',
+    };
+    const accountId = currentAccount(this.context)?.id.toString();
+    return toOutcome(
+      this.#callerFor(request).read(methods.beginSso, message, kProviderTimeouts),
+      ({ url, attempt }) => {
+        const state = new URL(url).searchParams.get('state');
+        this.#save([...this.#saved(), { state, attempt, request, accountId, begun_ms: Date.now() }]);
+        return url;
+      },
+    );
+  }
+
+  async finish(query: string): Promise<SsoResult> {
+    const parameters = new URLSearchParams(query);
+    const [state, code] = [parameters.get('state') ?? '', parameters.get('code')];
+    const all = this.#saved();
+    const saved = all.find((each) => each.state === state);
+    this.#save(all.filter((each) => each !== saved));
+    // Anyone can write such a URL, so not even its error text is shown unless this browser began the login.
+    if (!saved)
+      return {
+        request: undefined,
+        outcome: failure(
+          'LOGIN_EXPIRED',
+          'This login has expired, was already used, or began in another browser. Please start again.',
+        ),
+      };
+    return {
+      request: saved.request,
+      outcome:
+        code === null
+          ? failure('SSO_REJECTED', refusalText(parameters))
+          : await this.#complete(saved, { state, code }),
+    };
+  }
+
+  async #complete(
+    saved: SavedAttempt,
+    fields: Partial<Pick<FinishSsoRequest, 'state' | 'code' | 'name'>>,
+  ): Promise<SsoResult['outcome']> {
+    try {
+      const { session, attempt, takenName } = await this.#callerFor(saved.request).read(
+        methods.finishSso,
+        { ...fields, attempt: saved.attempt },
+        kProviderTimeouts,
+      );
+      // The action that needed the recent login must not be repeated for another account.
+      if (saved.request.purpose === 'log_in_again' && session?.account?.id.toString() !== saved.accountId) {
+        if (session) await discardSession(this.context, session.token);
+        return failure(
+          'SSO_REJECTED',
+          "You're logged in at the provider as someone else. Switch accounts there, and try again.",
+        );
+      }
+      if (attempt !== '')
+        return {
+          ok: true,
+          value: { takenName, choose: (name) => this.#complete({ ...saved, attempt }, { name }) },
+        };
+      await switchSession(this.context, session);
+      return done;
+    } catch (error) {
+      return toFailure(error);
+    }
+  }
+
+  #callerFor({ purpose }: SsoRequest) {
+    return purpose === 'link' ? this.context.caller : separateCaller(this.context);
+  }
+
+  #saved(): SavedAttempt[] {
+    return readJson<SavedAttempt[]>(this.context.platform.keyValue, kAttemptsKey, []);
+  }
+
+  #save(attempts: readonly SavedAttempt[]): void {
+    const valid = attempts.filter(({ begun_ms }) => Date.now() - begun_ms < kAttemptLifetime_ms);
+    this.context.platform.keyValue.set(kAttemptsKey, valid.length > 0 ? JSON.stringify(valid) : null);
+  }
+}
