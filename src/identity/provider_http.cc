@@ -31,6 +31,9 @@ Result<outbound::Response> ProviderHttp::send(outbound::Request request, std::st
   if (!response) {
     const std::string message =
         fmt::format("The {} could not be fetched from the provider: {}.", resource, response.error().message);
+    if (response.error().kind == outbound::FailureKind::untrusted) {
+      return invalid(message + " If the provider uses a private CA, the operator must set outgoing-ca.");
+    }
     return is_temporary(response.error().kind) ? unavailable(message) : invalid(message);
   }
   if (response->status >= 500 || response->status == 408 || response->status == 429) {

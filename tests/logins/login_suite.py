@@ -113,7 +113,7 @@ class SecondFactors(LoginTest):
         self.assert_refused("1,024 bytes", "LoginService/AddSecondFactor", self.ann, enrollment=offer["enrollment"],
                             passkey={"origin": "https:/" + "a" * 1017})
 
-        process, secret = self.start_cli("login", "bob", stdin=PASSWORD + "\n", until=r"this key: (\w+)\n")
+        process, secret = self.start_cli("login", "bob", stdin=PASSWORD + "\n", until=r"use key (\w+)\n")
         self.assertEqual(len(re.findall(RECOVERY_CODE, self.finish_cli(process, self.totp(secret) + "\n"))), 10)
         self.assertEqual(len(self.call("AccountService/ListSessions", self.ann)["sessions"]), 1, "the replaced session")
         self.assertIn("logged in as bob", self.log_in_with_code("bob", self.totp(secret, 30)))
@@ -162,6 +162,7 @@ class SingleSignOn(LoginTest):
         self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss")
         self.assertRegex(self.cli("admin", "sso", "show"), "client secret +stored")
         self.assertFalse(self.data_folders_contain(CLIENT_SECRET.encode()))
+        self.assertIn("such as bob", self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann", code=2))
         self.cli("admin", "sso", "link", "bob", "1")
         self.assert_refused("not allowed", "LoginService/FinishSso", **self.callback(sub="1", groups=["guests"]))
         self.assertEqual(self.sso_name(sub="1", groups=["cn=staff"], realm={"roles": ["boss"]}), "bob")

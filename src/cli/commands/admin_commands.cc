@@ -193,8 +193,9 @@ std::string audit_line(const v1::AuditEntry& entry) {
     action += ": " + escaped_or(entry.subject(), "an unknown name");
   }
   if (entry.room_id() != 0) {
-    action += entry.room().empty() ? ": a room that is now private or deleted"
-                                   : ": #" + base::escape_line(entry.room());
+    action += entry.room().empty()
+                  ? fmt::format(": a room that is now private or deleted (room {})", entry.room_id())
+                  : ": #" + base::escape_line(entry.room());
   }
   if (entry.action() == v1::ACTION_SET_RETENTION) {
     action += entry.retention_days() == 0 ? " (forever)" : fmt::format(" (days: {})", entry.retention_days());

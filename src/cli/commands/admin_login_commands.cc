@@ -14,6 +14,9 @@
 namespace parley::cli {
 namespace {
 
+constexpr std::uint32_t kLongestSessionHours = 365 * 24;
+constexpr std::uint32_t kLongestSsoSessionHours = 30 * 24;
+
 struct AdminLoginArgs {
   const std::string& data;  // The value of `admin --data`.
   std::string request_id;
@@ -22,6 +25,7 @@ struct AdminLoginArgs {
   // The options of `login-policy`. An empty value leaves the setting unchanged.
   std::string second_factor;
   std::string passwords;
+  bool is_confirmed = false;
   std::optional<std::uint32_t> hours;
   // The options of `sso set`, which also uses `hours`.
   std::optional<std::string> issuer;
@@ -34,11 +38,11 @@ struct AdminLoginArgs {
   std::string secret_file;
 };
 
-// Accepts a number of hours, whose upper limit the cluster checks. If `min` is 0, also accepts "off" for 0.
-ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min) {
-  return [&into, min](const std::string& value) {
+// Accepts a number of hours from `min` to `max`. If `min` is 0, also accepts "off" for 0.
+ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min, std::uint32_t max) {
+  return [&into, min, max](const std::string& value) {
     const auto store = [&into](std::uint64_t hours) { into = static_cast<std::uint32_t>(hours); };
-    return args::whole_number(min, UINT32_MAX, store)(min == 0 && value == "off" ? "0" : value);
+    return args::whole_number(min, max, store)(min == 0 && value == "off" ? "0" : value);
   };
 }
 
@@ -88,12 +92,45 @@ ExitCode show_login_settings(RpcHelper& rpc, void (*print)(const v1::GetLoginSet
   return ExitCode::done;
 }
 
+// Fails if turning passwords off would lock out people who can log in now.
+ExitCode check_that_everyone_is_linked(RpcHelper& rpc, const std::string& emergency_admin) {
+  v1::ListPeopleRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  std::vector<std::string> unlinked;
+  do {
+    const auto page = rpc.read<v1::ListPeopleResponse>(request);
+    if (!page) {
+      return page.error();
+    }
+    for (const v1::Person& person : page->people()) {
+      const bool can_log_in =
+          !person.bot() && !person.unclaimed() && person.standing() != v1::STANDING_DISABLED;
+      if (can_log_in && person.sso_subject().empty() && person.account().name() != emergency_admin) {
+        unlinked.push_back(person.account().name());
+      }
+    }
+    request.set_page_token(page->next_page_token());
+  } while (!request.page_token().empty());
+  if (unlinked.empty()) {
+    return ExitCode::done;
+  }
+  return rpc.context().fail_usage(
+      fmt::format("this would lock out the accounts that are not linked to single sign-on ({} in all, such "
+                  "as {}); link them first, or add --yes",
+                  unlinked.size(), unlinked.front()));
+}
+
 ExitCode show_or_set_login_policy(RpcHelper& rpc, const AdminLoginArgs& args) {
   if ((args.passwords == "off") == args.name.empty()) {
     return rpc.context().fail_usage("--passwords off and --emergency-admin NAME must be given together");
   }
   if (args.second_factor.empty() && args.passwords.empty() && !args.hours) {
     return show_login_settings(rpc, print_login_policy);
+  }
+  if (args.passwords == "off" && !args.is_confirmed) {
+    if (const ExitCode code = check_that_everyone_is_linked(rpc, args.name); code != ExitCode::done) {
+      return code;
+    }
   }
   v1::SetLoginPolicyRequest request;
   if (!args.second_factor.empty()) {
@@ -146,6 +183,10 @@ ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
                                                        : args.invitation == "skip");
   provider.set_session_hours(args.hours.value_or(before.session_hours()));
   request.set_request_id(args.request_id);
+  if (args.secret_file.empty() && !settings->has_client_secret()) {
+    print_warning("NO_CLIENT_SECRET", "no client secret is stored; most providers need --client-secret-file",
+                  rpc.context().json());
+  }
   rpc.context().allow_slow_attempts();
   return rpc.write<v1::SetSsoProviderResponse>(
       request,
@@ -154,6 +195,15 @@ ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
 }
 
 ExitCode turn_sso_off(RpcHelper& rpc, const AdminLoginArgs& args) {
+  const auto settings = rpc.read<v1::GetLoginSettingsResponse>(v1::GetLoginSettingsRequest());
+  if (!settings) {
+    return settings.error();
+  }
+  if (!settings->emergency_admin().empty()) {
+    return rpc.context().fail(
+        base::refused(base::Code::failed_precondition, "PASSWORDS_DISABLED",
+                      "passwords are off, so first run parley admin login-policy --passwords on"));
+  }
   v1::SetSsoProviderRequest request;
   request.set_request_id(args.request_id);
   return rpc.write<v1::SetSsoProviderResponse>(request, "single sign-on is off");
@@ -168,8 +218,9 @@ ExitCode link_or_unlink(RpcHelper& rpc, const AdminLoginArgs& args) {
   request.set_subject(args.subject.value_or(""));
   request.set_request_id(args.request_id);
   return rpc.write<v1::SetSsoIdentityResponse>(
-      request,
-      fmt::format("{} is {} single sign-on", args.name, args.subject ? "linked to" : "unlinked from"));
+      request, args.name + (args.subject ? " is linked to single sign-on"
+                                         : " is not linked to single sign-on now; if the account has no "
+                                           "password, it needs a link from parley admin reset"));
 }
 
 ExitCode reset_second_factor(RpcHelper& rpc, const AdminLoginArgs& args) {
@@ -216,7 +267,7 @@ std::vector<Option> sso_options(AdminLoginArgs& args) {
           {.name = "--session-hours",
            .value_name = "N",
            .help = "End sessions from single sign-on after N hours (default 24)",
-           .parse = hours_into(args.hours, 1)}};
+           .parse = hours_into(args.hours, 1, kLongestSsoSessionHours)}};
 }
 
 }  // namespace
@@ -240,7 +291,7 @@ void add_admin_login_commands(Command& admin, const std::string& data) {
                     {.name = "--max-session-hours",
                      .value_name = "N|off",
                      .help = "End each person's sessions N hours after the login, even if they are in use",
-                     .parse = hours_into(args->hours, 0)},
+                     .parse = hours_into(args->hours, 0, kLongestSessionHours)},
                     {.name = "--passwords",
                      .value_name = "on|off",
                      .help = "With off, everyone except the emergency admin must use single sign-on",
@@ -248,7 +299,10 @@ void add_admin_login_commands(Command& admin, const std::string& data) {
                     {.name = "--emergency-admin",
                      .value_name = "NAME",
                      .help = "The admin who can still log in with a password",
-                     .parse = checked_name_into(args->name)}};
+                     .parse = checked_name_into(args->name)},
+                    {.name = "--yes",
+                     .help = "Turn passwords off even if some accounts are not linked to single sign-on",
+                     .parse = flag_into(args->is_confirmed)}};
   set_writer(policy, show_or_set_login_policy);
 
   Command& reset =

@@ -78,8 +78,15 @@ ExitCode erase_person(RpcHelper& rpc, const ErasureArgs& args) {
   request.set_account_id(args.account_id);
   request.set_erase_messages(args.erases_messages);
   request.set_request_id(args.request_id);
-  return rpc.write<v1::EraseAccountResponse>(
-      request, args.name + " is being erased; parley admin deleted-accounts shows the progress");
+  auto outcome = rpc.write_silently<v1::EraseAccountResponse>(request);
+  if (auto* const refused = std::get_if<client::Refused>(&outcome);
+      refused != nullptr && refused->error.code == base::Code::not_found) {
+    refused->error.message +=
+        " For a deleted account, add --account-id with the id from parley admin deleted-accounts.";
+  }
+  return rpc.context().finish_write(outcome, [&args](const v1::EraseAccountResponse&) {
+    print_line(args.name + " is being erased; parley admin deleted-accounts shows the progress");
+  });
 }
 
 std::string deleted_account_line(const v1::DeletedAccount& entry) {

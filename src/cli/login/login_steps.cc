@@ -69,6 +69,9 @@ client::WriteOutcome<v1::FinishDeviceLoginResponse> wait_for_approval(CliContext
     }
     std::condition_variable_any().wait_for(lock, call.stop, kApprovalPollInterval, [] { return false; });
   }
+  if (call.stop.stop_requested()) {
+    return client::Refused{base::refused(base::Code::cancelled, "CANCELLED", "interrupted")};
+  }
   return client::Refused{
       base::refused(base::Code::deadline_exceeded, "LOGIN_EXPIRED",
                     "the code was not entered in the web app; run the command again for a new code")};
@@ -100,13 +103,15 @@ StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& con
     for (const std::string& line : draw_qr_code(offer->totp_uri(), ::isatty(STDERR_FILENO) == 1)) {
       print_stderr(line);
     }
-    print_stderr("Scan the QR code with an authenticator app, or enter this key: " +
-                 base::escape_line(offer->totp_secret()));
+    print_stderr("Scan with an authenticator app, or use key " + base::escape_line(offer->totp_secret()));
   }
   v1::AddSecondFactorRequest request;
   request.set_ticket(ticket);
   request.set_enrollment(offer->enrollment());
-  return send_with_code<v1::AddSecondFactorResponse>(context, request, "Code from the app: ");
+  return send_with_code<v1::AddSecondFactorResponse>(
+      context, request,
+      ticket.empty() ? "Code from the app (hidden): "
+                     : "This chat requires a second factor. Code from the app (hidden): ");
 }
 
 StepResult<v1::NewSession> complete_pending_login(CliContext& context, const v1::PendingLogin& pending) {

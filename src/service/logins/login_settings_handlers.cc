@@ -41,6 +41,7 @@ base::Result<chat::SsoProvider> check_provider_fields(const v1::SsoProvider& giv
           issuer, client_id, label, scopes, admission_rule, admin_rule,
           check_field(issuer.value_or("").starts_with("https://"), "issuer",
                       "a URL that begins with https://"),
+          check_field(!given.scopes().contains(','), "scopes", "separated by spaces, not by commas"),
           check_field(!client_id.value_or("").empty(), "client_id", "set"),
           check_field(given.session_hours() <= chat::kMaxSsoSessionHours, "session_hours", "at most 720"))) {
     return std::unexpected(*std::move(error));

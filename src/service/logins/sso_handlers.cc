@@ -1,6 +1,9 @@
 // The handlers of BeginSso and FinishSso. Between the two calls, the client keeps the whole state of the
 // login as a sealed SsoAttempt, so the calls may reach different nodes.
+#include <spdlog/spdlog.h>
+
 #include "base/base64.h"
+#include "base/text/terminal_escaping.h"
 #include "chat/model/text_normalization.h"
 #include "parley/internal/v1/login.pb.h"
 #include "service/auth/login_and_rate_limit.h"
@@ -114,6 +117,10 @@ void log_in_identity(const FinishSsoCall& call, SsoAttempt attempt, const LoginK
 void admit_identity(const FinishSsoCall& call, SsoAttempt attempt, const LoginKey& key,
                     const chat::SsoProvider& provider, const identity::Identity& person) {
   if (!provider.admission_rule.empty() && !matches_rule(person, provider.admission_rule)) {
+    spdlog::info(
+        "single sign-on refused the subject {}, whose claims do not match the admission rule {}; if that is "
+        "unexpected, check that the provider sends this claim for the configured scopes",
+        base::escape_line(person.subject), provider.admission_rule);
     call->fail(base::refused(
         base::Code::permission_denied, "SSO_NOT_ADMITTED",
         "Your account at " + provider.label + " is not allowed to use this chat. Ask an admin for access."));
