@@ -77,7 +77,8 @@ std::map<std::string, CommandCase> all_commands() {
       {"favorites", {{}, "", true, false}},
       {"notifications", {{}, "", true, false}},
       {"quiet-hours", {{}, "", true, false}},
-      {"devices", {{}, "", true, false}},  // push_suite.py checks the successful results.
+      {"devices", {{}, "", true, false}},              // push_suite.py checks the successful results.
+      {"second-factor", {{"list"}, "", true, false}},  // login_suite.py checks the successful results.
       {"watch", {{"--count", "1"}, ""}},
       {"chat", {{"bob"}, "", true, false, false}},
       {"export", {{""}, "", false, false, false}},

@@ -97,7 +97,7 @@ class SecondFactors(LoginTest):
         self.assertEqual(retry["session"]["token"], result["session"]["token"])
         self.assertIn("already used", self.log_in_with_code("ann", f"{code[:3]} {code[3:]}", code=1))
         self.assertIn("logged in as ann", self.log_in_with_code("ann", recovery_codes[0].upper()))
-        self.assertIn("recovery codes left: 9", self.cli("second-factor", "list"))
+        self.assertEqual(self.cli_rows("second-factor", "list")[0]["recoveryCodesLeft"], 9)
         for stored in (base64.b32decode(secret), secret.encode(), recovery_codes[1].encode()):
             self.assertFalse(self.data_folders_contain(stored))
 
@@ -117,6 +117,9 @@ class SecondFactors(LoginTest):
         self.assertEqual(len(re.findall(RECOVERY_CODE, self.finish_cli(process, self.totp(secret) + "\n"))), 10)
         self.assertEqual(len(self.call("AccountService/ListSessions", self.ann)["sessions"]), 1, "the replaced session")
         self.assertIn("logged in as bob", self.log_in_with_code("bob", self.totp(secret, 30)))
+        self.assertEqual(len(re.findall(RECOVERY_CODE, self.cli("second-factor", "new-recovery-codes"))), 10)
+        app = self.cli_rows("second-factor", "list")[0]["factors"][0]["id"]
+        self.assertIn("Add another one", self.cli("second-factor", "remove", app, code=1))
 
         self.cli("admin", "reset-second-factor", "bob", "--data", "n1")
         self.assertIn("ended", self.cli("second-factor", "list", code=1))

@@ -4,6 +4,9 @@
 
 #include <chrono>
 
+#include <set>
+#include <string_view>
+
 #include "tests/service/api.h"
 
 namespace parley::test {
@@ -178,10 +181,11 @@ TEST(Accounts, ListsByGlobInPages) {
 TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   Api api;
   (void)api.create_account("alice");
+  const std::set<std::string_view> open_methods = {
+      "CreateAccount", "LogIn",    "GetRegistration", "GetLink",          "PostToHook",
+      "CompleteLogin", "BeginSso", "FinishSso",       "BeginDeviceLogin", "FinishDeviceLogin"};
   for (const auto& method : service::methods()) {
-    if (method.name == "CreateAccount" || method.name == "LogIn" || method.name == "GetRegistration" ||
-        method.name == "GetLink" || method.name == "PostToHook" ||
-        method.kind != service::MethodKind::unary) {
+    if (open_methods.contains(method.name) || method.kind != service::MethodKind::unary) {
       continue;
     }
     for (const char* authorization :
