@@ -53,7 +53,7 @@ check_retired_terms() { python3 -B tests/lint/retired_terms.py --self-check .; }
 check_doc_references() { python3 -B tests/lint/doc_references.py --self-check .; }
 check_spelling() {
   git ls-files -- ':!LICENSE' ':!*package-lock.json' |
-    xargs codespell --ignore-words-list=parley,inflight,upto,afterall,ines,te,cros,readby,nin
+    xargs codespell --ignore-words-list=parley,inflight,upto,afterall,ines,te,cros,readby,nin,iif
 }
 check_shell() { git ls-files -- dev .ci/run '*.sh' 'packaging/debian/p*' | xargs shellcheck -S warning; }
 check_python() { git ls-files -- '*.py' | xargs flake8 --extend-ignore=E501; }

@@ -50,7 +50,8 @@ class CallWorkers {
 template <class Response, class Work>
 void serve_call(CallWorkers& workers, node::Deadline deadline,
                 std::move_only_function<void(base::Result<Response>)> reply, Work work) {
-  workers.submit(deadline, [reply = std::move(reply), work](std::optional<base::Error> refusal) mutable {
+  workers.submit(deadline, [reply = std::move(reply),
+                            work = std::move(work)](std::optional<base::Error> refusal) mutable {
     if (refusal) {
       reply(std::unexpected(*std::move(refusal)));
     } else {

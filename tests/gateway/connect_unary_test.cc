@@ -252,8 +252,7 @@ TEST_F(Connect, RoutesEveryUnaryMethodByName) {
     }
     const std::string path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto reply = post_json(path, "{}");
-    EXPECT_EQ(reply.status == 200, method.name == "GetRegistration" || method.name == "BeginDeviceLogin")
-        << path << " without a token";
+    EXPECT_EQ(reply.status == 200, test::accepts_empty_anonymous_call(method)) << path << " without a token";
     EXPECT_TRUE(reply.status == 200 || !error_info_of(reply).reason().empty()) << path;
   }
 }

@@ -146,8 +146,7 @@ TEST_F(GrpcApi, RoutesEveryMethodByName) {
   for (const auto& method : service::methods()) {
     const auto path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto status = call_raw(path, "");
-    EXPECT_EQ(status.ok(), method.name == "GetRegistration" || method.name == "BeginDeviceLogin")
-        << path << " without a token";
+    EXPECT_EQ(status.ok(), test::accepts_empty_anonymous_call(method)) << path << " without a token";
     EXPECT_TRUE(status.ok() || !details(status).reason.empty()) << path;
   }
   const auto absent = call_raw("/parley.v1.MessageService/Absent", "");

@@ -113,4 +113,9 @@ class StreamRecorder : public service::ReplyStream {
   std::optional<base::Error> end_;
 };
 
+// Whether the method succeeds with neither a token nor any field in its request.
+[[nodiscard]] inline bool accepts_empty_anonymous_call(const service::MethodInfo& method) {
+  return method.name == "GetRegistration" || method.name == "BeginDeviceLogin";
+}
+
 }  // namespace parley::test

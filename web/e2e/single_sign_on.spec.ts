@@ -149,7 +149,7 @@ test('invitations, the admission rule and the admin rule decide who gets in', as
 
   await configureSso(admin, provider, { admissionRule: 'groups=staff', adminRule: 'groups=leads' });
   await logInWithSso(page);
-  await expectRefused(chat, /admi/);
+  await expectRefused(chat, /not allowed to use this chat/);
   provider.identity = { ...newIdentity(), groups: ['staff', 'leads'] };
   await logInWithSso(page);
   await expect(page.getByRole('button', { name: 'Manage' })).toBeVisible();
