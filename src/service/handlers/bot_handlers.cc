@@ -7,6 +7,7 @@
 #include "base/text/trim_and_split.h"
 #include "chat/model/integration_types.h"
 #include "chat/model/text_normalization.h"
+#include "service/auth/admin_command.h"
 #include "service/auth/login_and_rate_limit.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
@@ -60,12 +61,12 @@ void issue_bot_token(const auto& call, chat::SetBotToken command) {
     return;
   }
   command.hash = token->hash;
-  write_integration_command(call, {}, std::move(command),
-                            [call, secret = token->text](const chat::CommandResult& result) {
-                              call->response().set_token(secret);
-                              call->response().set_position(result.position.value());
-                              call->succeed();
-                            });
+  write_admin_command(call, {}, std::move(command),
+                      [call, secret = token->text](const chat::CommandResult& result) {
+                        call->response().set_token(secret);
+                        call->response().set_position(result.position.value());
+                        call->succeed();
+                      });
 }
 
 }  // namespace
@@ -79,23 +80,23 @@ void create_bot(const CallPtr<v1::CreateBotRequest, v1::CreateBotResponse>& call
   }
   const chat::CreateBot command{
       .name = *name, .about = *about, .starts_conversations = request.starts_conversations()};
-  write_integration_command(call, request.request_id(), command,
-                            [call, command](const chat::CommandResult& result) {
-                              fill_bot({.id = chat::AccountId(result.position.value()),
-                                        .name = command.name,
-                                        .about = command.about,
-                                        .starts_conversations = command.starts_conversations},
-                                       *call->response().mutable_bot());
-                              call->response().set_position(result.position.value());
-                              call->succeed();
-                            });
+  write_admin_command(call, request.request_id(), command,
+                      [call, command](const chat::CommandResult& result) {
+                        fill_bot({.id = chat::AccountId(result.position.value()),
+                                  .name = command.name,
+                                  .about = command.about,
+                                  .starts_conversations = command.starts_conversations},
+                                 *call->response().mutable_bot());
+                        call->response().set_position(result.position.value());
+                        call->succeed();
+                      });
 }
 
 void update_bot(const CallPtr<v1::UpdateBotRequest, v1::UpdateBotResponse>& call) {
   const auto& request = call->request();
   const auto about = chat::check_line(request.about(), "about", base::kMaxLineChars);
   if (!fail_if_error(*call, check_required_id("bot_id", request.bot_id()), about)) {
-    write_integration_command(
+    write_admin_command(
         call, chat::UpdateBot{.bot = chat::AccountId(request.bot_id()),
                               .about = optional_if(request.has_about(), *about),
                               .starts_conversations = optional_if(request.has_starts_conversations(),
@@ -105,7 +106,7 @@ void update_bot(const CallPtr<v1::UpdateBotRequest, v1::UpdateBotResponse>& call
 
 void delete_bot(const CallPtr<v1::DeleteBotRequest, v1::DeleteBotResponse>& call) {
   if (!fail_if_error(*call, check_required_id("bot_id", call->request().bot_id()))) {
-    write_integration_command(call, chat::DeleteBot{.bot = chat::AccountId(call->request().bot_id())});
+    write_admin_command(call, chat::DeleteBot{.bot = chat::AccountId(call->request().bot_id())});
   }
 }
 
@@ -124,9 +125,9 @@ void set_bot_room(const CallPtr<v1::SetBotRoomRequest, v1::SetBotRoomResponse>& 
   const auto& request = call->request();
   if (!fail_if_error(*call, check_required_id("bot_id", request.bot_id()),
                      check_required_id("room_id", request.room_id()))) {
-    write_integration_command(call, chat::SetBotRoom{.bot = chat::AccountId(request.bot_id()),
-                                                     .room = chat::RoomId(request.room_id()),
-                                                     .remove = request.remove()});
+    write_admin_command(call, chat::SetBotRoom{.bot = chat::AccountId(request.bot_id()),
+                                               .room = chat::RoomId(request.room_id()),
+                                               .remove = request.remove()});
   }
 }
 
@@ -152,8 +153,8 @@ void revoke_bot_token(const CallPtr<v1::RevokeBotTokenRequest, v1::RevokeBotToke
   if (!fail_if_error(*call, check_required_id("bot_id", request.bot_id()),
                      check_required_id("token_id", request.token_id()))) {
     // A command without a hash revokes the token.
-    write_integration_command(call, chat::SetBotToken{.bot = chat::AccountId(request.bot_id()),
-                                                      .token = chat::TokenId(request.token_id())});
+    write_admin_command(call, chat::SetBotToken{.bot = chat::AccountId(request.bot_id()),
+                                                .token = chat::TokenId(request.token_id())});
   }
 }
 

@@ -1,4 +1,5 @@
 // The handlers that rename and erase accounts, delete rooms, and set and read retention periods.
+#include "service/auth/admin_command.h"
 #include "service/auth/authorization.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
@@ -9,32 +10,19 @@ namespace parley::service {
 void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call) {
   const auto target = check_account_reference(call->request().name(), call->request().account_id());
   const auto new_name = chat::check_name(call->request().new_name(), "new_name");
-  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
-  if (fail_if_error(*call, target, new_name, request_id)) {
+  if (fail_if_error(*call, target, new_name)) {
     return;
   }
-  write_as_admin(
-      call,
-      [=](const auto& principal) {
-        return with_content_digest(
-            chat::RenameAccount{{.id = *request_id}, principal, call->origin(), *target, *new_name});
-      },
-      respond_with_position(call), chat::RenameAccount::kSinceFormat);
+  write_admin_command(call, chat::RenameAccount{.target = *target, .new_name = *new_name});
 }
 
 void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call) {
   const auto target = check_account_reference(call->request().name(), call->request().account_id());
-  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
-  if (fail_if_error(*call, target, request_id)) {
+  if (fail_if_error(*call, target)) {
     return;
   }
-  write_as_admin(
-      call,
-      [=](const auto& principal) {
-        return with_content_digest(chat::EraseAccount{
-            {.id = *request_id}, principal, call->origin(), *target, call->request().erase_messages()});
-      },
-      respond_with_position(call), chat::EraseAccount::kSinceFormat);
+  write_admin_command(
+      call, chat::EraseAccount{.target = *target, .erases_messages = call->request().erase_messages()});
 }
 
 void list_deleted_accounts(
@@ -61,16 +49,10 @@ void list_deleted_accounts(
 
 void delete_room(const CallPtr<v1::DeleteRoomRequest, v1::DeleteRoomResponse>& call) {
   const chat::RoomId room(call->request().room_id());
-  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
-  if (fail_if_error(*call, check_required_id("room_id", room.value()), request_id)) {
+  if (fail_if_error(*call, check_required_id("room_id", room.value()))) {
     return;
   }
-  write_as_admin(
-      call,
-      [=](const auto& principal) {
-        return with_content_digest(chat::DeleteRoom{{.id = *request_id}, principal, call->origin(), room});
-      },
-      respond_with_position(call), chat::DeleteRoom::kSinceFormat);
+  write_admin_command(call, chat::DeleteRoom{.room = room});
 }
 
 void set_retention(const CallPtr<v1::SetRetentionRequest, v1::SetRetentionResponse>& call) {
@@ -79,17 +61,10 @@ void set_retention(const CallPtr<v1::SetRetentionRequest, v1::SetRetentionRespon
       call->request().has_days() ? std::optional<std::uint64_t>(call->request().days()) : std::nullopt;
   const auto days_check =
       check_field(days ? *days <= chat::kMaxRetentionDays : !room.is_none(), "days", "from 0 to 36500");
-  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
-  if (fail_if_error(*call, check_id("room_id", room.value()), days_check, request_id)) {
+  if (fail_if_error(*call, check_id("room_id", room.value()), days_check)) {
     return;
   }
-  write_as_admin(
-      call,
-      [=](const auto& principal) {
-        return with_content_digest(
-            chat::SetRetention{{.id = *request_id}, principal, call->origin(), room, days});
-      },
-      respond_with_position(call), chat::SetRetention::kSinceFormat);
+  write_admin_command(call, chat::SetRetention{.room = room, .days = days});
 }
 
 void get_retention(const CallPtr<v1::GetRetentionRequest, v1::GetRetentionResponse>& call) {

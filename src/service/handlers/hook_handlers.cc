@@ -11,6 +11,7 @@
 #include "chat/model/account_names.h"
 #include "chat/model/integration_types.h"
 #include "chat/model/text_normalization.h"
+#include "service/auth/admin_command.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/handlers/integration_calls.h"
@@ -77,12 +78,11 @@ void write_with_new_hook_secret(const auto& call, chat::HookKind kind, auto comm
   auto write = [call, command = std::move(command)](const chat::LinkHash& stored,
                                                     const std::string& secret) mutable {
     command.secret = stored;
-    write_integration_command(call, {}, std::move(command),
-                              [call, secret](const chat::CommandResult& result) {
-                                call->response().set_secret(secret);
-                                call->response().set_position(result.position.value());
-                                call->succeed();
-                              });
+    write_admin_command(call, {}, std::move(command), [call, secret](const chat::CommandResult& result) {
+      call->response().set_secret(secret);
+      call->response().set_position(result.position.value());
+      call->succeed();
+    });
   };
   if (kind == chat::HookKind::incoming) {
     const std::string token = new_secret_code();
@@ -153,7 +153,7 @@ void update_hook(const CallPtr<v1::UpdateHookRequest, v1::UpdateHookResponse>& c
                            .url = optional_if(request.has_url(), url),
                            .enabled = optional_if(request.has_enabled(), request.enabled())};
   if (!command.url) {
-    write_integration_command(call, std::move(command));
+    write_admin_command(call, std::move(command));
     return;
   }
   read_as_admin(call, [call, command = std::move(command)](chat::Reader& reader, const node::AsOf&) mutable {
@@ -166,7 +166,7 @@ void update_hook(const CallPtr<v1::UpdateHookRequest, v1::UpdateHookResponse>& c
                              check_outgoing_url(*call, "url", *command.url))) {
       return;
     }
-    write_integration_command(call, std::move(command));
+    write_admin_command(call, std::move(command));
   });
 }
 
@@ -184,7 +184,7 @@ void rotate_hook_secret(const CallPtr<v1::RotateHookSecretRequest, v1::RotateHoo
 
 void delete_hook(const CallPtr<v1::DeleteHookRequest, v1::DeleteHookResponse>& call) {
   if (!fail_if_error(*call, check_required_id("hook_id", call->request().hook_id()))) {
-    write_integration_command(call, chat::DeleteHook{.hook = chat::HookId(call->request().hook_id())});
+    write_admin_command(call, chat::DeleteHook{.hook = chat::HookId(call->request().hook_id())});
   }
 }
 

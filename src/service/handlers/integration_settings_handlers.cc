@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "chat/model/integration_types.h"
+#include "service/auth/admin_command.h"
 #include "service/handlers.h"
 #include "service/handlers/integration_calls.h"
 
@@ -39,7 +40,7 @@ void get_integration_settings(
 }
 
 void set_push_enabled(const CallPtr<v1::SetPushEnabledRequest, v1::SetPushEnabledResponse>& call) {
-  write_integration_command(call, chat::SetPushEnabled{.enabled = call->request().enabled()});
+  write_admin_command(call, chat::SetPushEnabled{.enabled = call->request().enabled()});
 }
 
 void set_rate_limits(const CallPtr<v1::SetRateLimitsRequest, v1::SetRateLimitsResponse>& call) {
@@ -47,8 +48,7 @@ void set_rate_limits(const CallPtr<v1::SetRateLimitsRequest, v1::SetRateLimitsRe
   const auto bots = check_rate_limit("bots", request.bots());
   const auto people = check_rate_limit("people", request.people());
   if (!fail_if_error(*call, bots, people)) {
-    write_integration_command(call,
-                              chat::SetRateLimits{.bots = optional_if(request.has_bots(), *bots),
+    write_admin_command(call, chat::SetRateLimits{.bots = optional_if(request.has_bots(), *bots),
                                                   .people = optional_if(request.has_people(), *people)});
   }
 }

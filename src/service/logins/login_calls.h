@@ -22,7 +22,7 @@ inline constexpr std::size_t kMaxLoginLabelChars = 64;
 // Runs `then` with the login key. `then` runs on a worker thread, and must not keep the LoginApi.
 void with_login_key(const CallBasePtr& call, std::move_only_function<void(const LoginKey&, LoginApi&)> then);
 
-// Convert between a message of login.proto and the sealed text that the client keeps.
+// These functions encrypt and decrypt the progress of a login (login.proto), which the client keeps.
 [[nodiscard]] std::string seal_for_client(const LoginKey& key, SealPurpose purpose,
                                           const google::protobuf::Message& message);
 [[nodiscard]] bool unseal_from_client(const LoginKey& key, SealPurpose purpose, std::string_view text,
@@ -79,24 +79,6 @@ void propose_completion(const auto& call, const chat::CompleteLogin& command, co
       call->fail(chat::to_error(result));
     }
   });
-}
-
-// Fills in the request key, the principal and the origin of a command that an admin or the operator may give,
-// proposes the command, and responds with its position.
-void write_login_command(const auto& call, auto command) {
-  const auto id = parse_or_generate_request_id(*call, call->request().request_id());
-  if (fail_if_error(*call, id)) {
-    return;
-  }
-  command.request.id = *id;
-  command.origin = call->origin();
-  write_as_admin(
-      call,
-      [command = std::move(command)](const std::optional<chat::Principal>& principal) mutable {
-        command.principal = principal;
-        return with_content_digest(command);
-      },
-      respond_with_position(call), kLoginFormat);
 }
 
 }  // namespace parley::service

@@ -3,6 +3,7 @@
 #include "base/net/web_address.h"
 #include "base/text/trim_and_split.h"
 #include "chat/model/text_normalization.h"
+#include "service/auth/admin_command.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/logins/login_calls.h"
@@ -74,7 +75,7 @@ void check_and_store_provider(const SetProviderCall& call, chat::SsoProvider pro
     api.check_provider({provider.issuer, provider.client_id, secret, provider.scopes}, call->deadline(),
                        [call, provider](const base::Result<void>& checked) {
                          if (!fail_if_error(*call, checked)) {
-                           write_login_command(call, chat::SetSsoProvider{.provider = provider});
+                           write_admin_command(call, chat::SetSsoProvider{.provider = provider});
                          }
                        });
   });
@@ -120,7 +121,7 @@ void set_login_policy(const CallPtr<v1::SetLoginPolicyRequest, v1::SetLoginPolic
                                 "at most 8,760"))) {
     return;
   }
-  write_login_command(
+  write_admin_command(
       call, chat::SetLoginPolicy{.requires_second_factor = optional_if(request.has_second_factor_required(),
                                                                        request.second_factor_required()),
                                  .max_session_hours = optional_if(request.has_max_session_hours(),
@@ -130,7 +131,7 @@ void set_login_policy(const CallPtr<v1::SetLoginPolicyRequest, v1::SetLoginPolic
 
 void set_sso_provider(const SetProviderCall& call) {
   if (!call->request().has_provider()) {
-    write_login_command(call, chat::SetSsoProvider());
+    write_admin_command(call, chat::SetSsoProvider());
     return;
   }
   // Check the caller first, so that only an admin can make this node send a request to an address of their
@@ -171,7 +172,7 @@ void set_sso_identity(const CallPtr<v1::SetSsoIdentityRequest, v1::SetSsoIdentit
                       "empty for your own account, which you link by logging in at the provider"))) {
     return;
   }
-  write_login_command(call,
+  write_admin_command(call,
                       chat::SetSsoIdentity{.target = optional_if(!is_own, *target), .subject = subject});
 }
 
@@ -179,7 +180,7 @@ void reset_second_factors(
     const CallPtr<v1::ResetSecondFactorsRequest, v1::ResetSecondFactorsResponse>& call) {
   const auto target = check_account_reference(call->request().name(), call->request().account_id());
   if (!fail_if_error(*call, target)) {
-    write_login_command(call, chat::RemoveSecondFactors{.target = *target});
+    write_admin_command(call, chat::RemoveSecondFactors{.target = *target});
   }
 }
 
