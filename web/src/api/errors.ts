@@ -53,8 +53,6 @@ export function serverTime_ms(error: AttemptError): number | undefined {
 // Whether a retry, at another node or at a later time, could get a different result.
 export function isRetryable(error: AttemptError): boolean {
   if (!error.info) return true;
-  // The user decides when to try such a login again.
-  if (['SSO_UNAVAILABLE', 'TOO_MANY_WRONG_CODES'].includes(error.info.reason)) return false;
   switch (error.code) {
     case Code.Unavailable:
     case Code.DeadlineExceeded:
