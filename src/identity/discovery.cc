@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kMaxProviderUrlBytes = 2048;
 constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 
-// Browsers are sent to the authorization endpoint, so the outbound client's own checks are not enough.
+// Check each endpoint here. The authorization URL goes to browsers, so the outbound client never checks it.
 bool is_https_url(const std::string& url) {
   return url.starts_with("https://") && url.size() <= kMaxProviderUrlBytes && !url.contains('#') &&
          std::ranges::all_of(url, [](unsigned char byte) { return byte > ' '; }) &&

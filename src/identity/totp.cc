@@ -64,7 +64,7 @@ std::string totp_uri(std::string_view secret, std::string_view issuer, std::stri
 
 std::optional<std::uint64_t> match_totp(std::string_view secret, std::string_view typed_code,
                                         std::int64_t unix_ms) {
-  // Anyone can compute the codes of an empty secret.
+  // Reject an empty secret, because anyone can compute its codes.
   if (secret.empty()) {
     return std::nullopt;
   }

@@ -138,7 +138,7 @@ TEST(Passkeys, HandlesDamagedResponses) {
   for (const char* algorithm : {"ES256", "EdDSA", "RS256"}) {
     const Authenticator device{.key = TestKey(algorithm)};
     for_each_mutation(device.attestation(), [&](const std::string& bytes) {
-      // A registration is not signed, so damage to an unused field goes unnoticed.
+      // Nothing signs these bytes, so a mutation may be accepted. The id and key must then come from them.
       const auto passkey =
           verify_registration(example_party(), "challenge", device.client_data("create"), bytes);
       EXPECT_TRUE(!passkey || bytes.contains(passkey->credential_id + passkey->public_key));

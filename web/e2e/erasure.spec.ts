@@ -103,7 +103,7 @@ test("a room's old messages expire, and then the room is deleted", async ({
 }) => {
   consoles.expectRefusal(404);
   const [admin, ann] = [await cluster.admin(), await person('ann')];
-  // An import provides an old message without a change of the clock.
+  // Import a message with an old date, so that it expires without a change of the clock.
   const room = freshName('room');
   const folder = join(cluster.folder, room);
   mkdirSync(join(folder, room), { recursive: true });

@@ -52,7 +52,7 @@ class SearchShards {
   // A shard does not become dirty if it does not have the message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
-  // Returns up to `max_count` ids under `below` that the index holds, newest first.
+  // Returns the ids of up to `max_count` indexed messages that are older than `below`, newest first.
   [[nodiscard]] std::vector<MessageId> newest_ids(MessageId below, std::size_t max_count);
   // Calls `take` for the matches of `query` with an id in (above, below), newest first, until `take` returns
   // false. A few of those messages may match only `query.fast_part`, so the caller must check their text. If

@@ -273,7 +273,7 @@ class RandomErasure {
 
 TEST(ErasureModel, ErasesExactlyTheSelectedContentWithinTheRowBudget) {
   const auto setting = [](const char* name, std::uint64_t fallback) -> std::uint64_t {
-    const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+    const char* const value = std::getenv(name);
     return value != nullptr ? std::stoull(value) : fallback;
   };
   const std::uint64_t first = setting("PARLEY_SEED", 1);

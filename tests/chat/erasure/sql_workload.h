@@ -22,7 +22,7 @@ inline void exercise_erasure(ChatHarness& harness, const User& admin, const User
                               .reply_to = quoted,
                               .thread = place});
   }
-  // With a later room, the erasure must store its progress.
+  // A further room makes the erasure take several steps, so that it also stores its cursor.
   harness.apply_as<CreateRoom>(admin, NormalizedName{"later", "later"});
   harness.apply_as<SetRetention>(admin, Origin{}, room, 1U);
   harness.apply_as<EraseAccount>(admin, Origin{}, AccountRef{leaver.name}, true);

@@ -174,7 +174,7 @@ TEST_F(SecondFactors, ADeviceLoginEndsWithTheLifetimeOfTheSessionThatApprovedIt)
 TEST_F(SecondFactors, CrashesAndDuplicatedEntriesNeverLetACodeWorkTwice) {
   const FactorId app = steps.add_factor(bob);
   steps.run(SetLoginPolicy{.max_session_hours = 1});
-  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  std::mt19937 random(1);
   std::vector<TicketHash> tickets = {steps.ticket_for(bob)};
   std::set<std::uint32_t> accepted;
   for (std::uint32_t i = 0; i < 600; ++i) {

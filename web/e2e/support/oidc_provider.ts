@@ -103,7 +103,7 @@ export class OidcProvider {
         ['AccessToken', 'Grant', 'IdToken', 'Interaction', 'Session'].map((name) => [name, kLifetime_s]),
       ),
       findAccount: (_context, accountId) => ({ accountId, claims: () => ({ ...this.identity }) }),
-      // The package's own pages load fonts from the internet.
+      // Replace oidc-provider's built-in login and error pages, because they load fonts from the internet.
       features: { devInteractions: { enabled: false } },
       renderError: (context, error) => {
         context.body = JSON.stringify(error);

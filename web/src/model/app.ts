@@ -203,7 +203,7 @@ class ParleyApp implements RunningApp {
         untracked(() => {
           const previous = this.account.peek();
           previous?.close();
-          // Without a session, no event can report that cached content has been erased.
+          // Delete the cache, because a logged-out browser receives no events about erased content.
           if (previous) store.clearCache(previous.team.me.toString()).catch(ignoreDatabaseError);
           this.account.value = id === undefined ? undefined : this.#signIn(store, id);
         });

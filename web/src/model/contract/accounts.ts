@@ -118,7 +118,8 @@ export interface Admin {
   deletedAccounts(page: string): Promise<Outcome<ListPage<DeletedAccount>>>;
   deleteRoom(roomId: bigint): Promise<Outcome>;
   retention(): Promise<Outcome<Retention>>;
-  // Without `roomId`, sets the chat's period. Without `days`, makes the room follow the chat's period.
+  // Sets a room's retention period, or the chat's if `roomId` is absent. If `days` is absent, the room uses
+  // the chat's period again.
   setRetention(days: number | undefined, roomId?: bigint): Promise<Outcome>;
   auditLog(adminsOnly: boolean, page: string): Promise<Outcome<ListPage<AuditLine>>>;
   health(): Promise<Outcome<ClusterHealth>>;

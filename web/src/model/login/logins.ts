@@ -1,5 +1,5 @@
-// Implements the `Logins` interface. The writes that have no request id are safe to repeat, so they are retried like
-// reads.
+// Implements the `Logins` interface. Most login calls have no request id but are safe to repeat, so they go
+// through `caller.read()`, which retries a call at another node.
 import type { MessageInitShape } from '@bufbuild/protobuf';
 
 import { AccountService } from '../../gen/parley/v1/api_pb';

@@ -65,7 +65,7 @@ function LinkDialog({ admin, person, changed, close }: PersonProps & Closable) {
       close={close}
     >
       <p>
-        Whoever has this identity at the provider can then log in as {person.name}. If you don't know the
+        Anyone with this identity at the provider can then log in as {person.name}. If you don't know the
         subject, create a reset link instead, with which they can link the account themselves.
       </p>
       <Field
