@@ -57,7 +57,7 @@ test('Markdown is rendered, and expanding a long message keeps the scroll positi
   const ann = await person('ann');
   await ann.send(
     ann.name,
-    '*So* **far** `good`: [the plan](https://example.org/plan)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```',
+    '*So* **far** `good`: [the plan](https://example.org/plan) [a@b.org](mailto:a@b.org)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```',
   );
   await ann.send(ann.name, 'line\n'.repeat(80));
   const chat = await open({ as: ann });
@@ -67,6 +67,7 @@ test('Markdown is rendered, and expanding a long message keeps the scroll positi
     'far',
     'good',
     'the plan (example.org)',
+    'a@b.org',
     'asked',
     'one',
     'two',

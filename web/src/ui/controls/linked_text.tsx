@@ -14,7 +14,9 @@ export function placeInThisChat(href: string): string | undefined {
 export function TextLink({ link, children }: { readonly link: Link; readonly children: ComponentChildren }) {
   const place = placeInThisChat(link.href);
   if (place !== undefined) return <a href={place}>{children}</a>;
-  // A label can be misleading, so the real host is shown beside it.
+  // A label can be misleading, so the real host is shown beside it. A label that equals the host is shown only
+  // once, and is isolated so that the text around it cannot reverse its letters.
+  const isLabelTheHost = textOf(link.children) === link.host;
   return (
     <a
       href={link.href}
@@ -22,8 +24,8 @@ export function TextLink({ link, children }: { readonly link: Link; readonly chi
       target="_blank"
       rel="noopener noreferrer"
     >
-      {children}
-      {link.isNamed && (
+      {isLabelTheHost ? <bdi dir="ltr">{children}</bdi> : children}
+      {link.isNamed && !isLabelTheHost && (
         <>
           {' '}
           <bdi class="link-host" dir="ltr">
