@@ -60,13 +60,13 @@ test('codes from an authenticator app and recovery codes work once across all no
   expect(readFileSync(await (await download).path(), 'utf8')).toContain(codes.join('\n'));
   await press(settings, 'Log out');
 
-  const code = totpCode(secret, 30);
   await chat.logIn(ann.name);
   await expectAccessible(page.getByLabel('Code from the app'));
-  await verify(page, code);
-  await chat.logOut();
   const other = await open({ node: 2 });
   await other.logIn(ann.name);
+  const code = totpCode(secret, 30);
+  await verify(page, code);
+  await chat.logOut();
   await verify(other.page, code);
   await expect(other.page.getByRole('alert')).toContainText('used');
   await press(other.page, 'Use a recovery code');
@@ -96,6 +96,10 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
   await press(settings, 'Add passkey');
   await fill(page, 'Passkey name', 'Work laptop');
   await press(page, 'Create passkey');
+  // The user adds a second passkey before the settings have loaded the list that includes the first.
+  await expect(codeList(page)).toHaveCount(10);
+  const secondSetup = page.waitForRequest(/BeginEnrollment$/);
+  await page.route(/GetLoginMethods$/, (route) => secondSetup.then(() => route.continue()));
   const codes = await saveRecoveryCodes(page);
   await press(settings, 'Add passkey');
   await press(page, 'Create passkey');

@@ -18,16 +18,22 @@ export function useAddFactor({ logins, methods }: OwnLogins, closed: () => void)
   const [begun, setBegun] = useState<{ enrollment: Enrollment; kind: FactorKind | undefined }>();
   const interrupted = (kind?: FactorKind) => ({ name: 'add_factor', argument: kind ?? '' }) as const;
   // In a chat that requires a second factor, logging in again has already added the first one.
-  const open = async (enrollment: Enrollment, kind?: FactorKind): Promise<void> => {
+  const openAfterLogin = async (enrollment: Enrollment, kind?: FactorKind): Promise<void> => {
     const now = await logins.methods();
     if (methods.factors.length === 0 && now.ok && now.value.factors.length > 0) closed();
     else setBegun({ enrollment, kind });
   };
-  const add = (kind?: FactorKind): void =>
+  const add = (kind?: FactorKind): void => {
+    let attempts = 0; // guard() makes a second attempt only after the user has logged in again.
+    const begin = () => {
+      attempts += 1;
+      return logins.beginEnrollment();
+    };
     run(
-      () => guard(() => logins.beginEnrollment(), interrupted(kind)),
-      (enrollment) => void open(enrollment, kind),
+      () => guard(begin, interrupted(kind)),
+      (enrollment) => (attempts > 1 ? void openAfterLogin(enrollment, kind) : setBegun({ enrollment, kind })),
     );
+  };
   useResumed('add_factor', (kind) => add(kind === 'app' || kind === 'passkey' ? kind : undefined));
   const close = (): void => {
     setBegun(undefined);
