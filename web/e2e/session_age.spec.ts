@@ -12,6 +12,7 @@ import {
 } from './support/login_test';
 import { SkippingClock } from './support/skipping_clock';
 import { expect } from './support/test';
+import { until } from './support/wait';
 
 let clock: SkippingClock;
 
@@ -19,7 +20,7 @@ const test = base.extend({
   cluster: [
     async ({ provider }, use) => {
       clock = new SkippingClock();
-      const cluster = await startCluster(provider, 1, clock.nodeEnvironment);
+      const cluster = await startCluster(provider, { nodes: 1 }, clock.nodeEnvironment);
       await use(cluster).finally(() => cluster.close());
       clock.close();
     },
@@ -28,7 +29,9 @@ const test = base.extend({
 });
 
 test.beforeEach(({ consoles }) => {
-  consoles.wasOffline = true; // The node closes its connections as idle when its clock jumps.
+  // When its clock jumps, the node closes its connections as idle, and a partly received request times out.
+  consoles.wasOffline = true;
+  consoles.expectRefusal(408);
 });
 
 test('an action continues after the user has entered the password again, and all tabs keep working', async ({
@@ -64,8 +67,8 @@ test('a user with an old session sets up a newly required second factor only onc
 }) => {
   const { page } = await open({ as: await person('ann'), host: 'localhost' });
   await addAuthenticator(page);
-  clock.skipMinutes(16);
   await admin.client(LoginService).setLoginPolicy({ secondFactorRequired: true });
+  clock.skipMinutes(16);
   await page.reload();
   await press(page, 'Set up now');
   await fill(page, 'Password', kPassword);
@@ -87,7 +90,9 @@ test('with single sign-on, an action continues for the same person only, and the
   await logInWithSso(page);
   await chat.expectLive();
   clock.skipMinutes(16);
-  const { userCode, ticket } = await admin.client(LoginService).beginDeviceLogin({});
+  const { userCode, ticket } = await until('the node responds after its clock has jumped', () =>
+    admin.client(LoginService).beginDeviceLogin({}),
+  );
   const approve = async (): Promise<void> => {
     await fill(page, 'Code', userCode);
     await press(page, 'Approve login');

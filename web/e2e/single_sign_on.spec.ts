@@ -1,21 +1,17 @@
 // Tests of single sign-on against a real OpenID Connect provider.
-import { connect, createServer } from 'node:net';
-import { pipeline } from 'node:stream';
-
-import { freePort } from '../e2e-node/free_port';
 import { Registration } from '../src/gen/parley/v1/api_pb';
 import { AdminService, LoginService } from '../src/gen/parley/v1/on_demand_pb';
 import { expectAccessible, fill, managePerson, openManage, press } from './support/actions';
-import { answerProvider, configureSso, logInWithSso, newIdentity, test } from './support/login_test';
+import {
+  answerProvider,
+  configureSso,
+  expectLoggedIn,
+  logInWithSso,
+  newIdentity,
+  test,
+} from './support/login_test';
 import { kClientId, kClientSecret, newSigningKey, type TokenChange } from './support/oidc_provider';
 import { expect, freshName, type ChatPage } from './support/test';
-
-async function expectLoggedIn(chat: ChatPage, name: string): Promise<void> {
-  await expect(chat.page.getByRole('button', { name: 'Settings' })).toBeVisible();
-  expect(await chat.page.evaluate(() => localStorage.getItem('parley.session'))).toContain(
-    `"name":"${name}"`,
-  );
-}
 
 async function expectRefused({ page }: ChatPage, reason: RegExp): Promise<void> {
   await expect(page.getByRole('alert')).toContainText(reason);
@@ -227,31 +223,4 @@ test('a login finishes although the node that began it is killed before the call
   await answerProvider(page);
   await expectLoggedIn(chat, provider.identity.preferred_username);
   await chat.expectLive();
-});
-
-test("a new browser's login at a shared address survives the death of the leader that began it", async ({
-  open,
-  cluster,
-  provider,
-}) => {
-  const [leader, survivor, port] = [await cluster.leader(), await cluster.follower(), await freePort()];
-  let target = leader;
-  const balancer = createServer((client) => {
-    const node = connect(Number(new URL(cluster.origin(target)).port), '127.0.0.1');
-    pipeline(client, node, client, () => client.destroy());
-  }).listen(port, '127.0.0.1');
-  try {
-    const address = `http://127.0.0.1:${port}/`;
-    await provider.registerClient([address, ...cluster.ids.map((id) => `${cluster.origin(id)}/`)]);
-    const chat = await open();
-    await chat.page.goto(address);
-    await press(chat.page, 'Log in with Acme');
-    await chat.page.waitForURL(`${provider.issuer}/interaction/*`);
-    await cluster.kill(leader);
-    target = survivor;
-    await answerProvider(chat.page);
-    await expectLoggedIn(chat, provider.identity.preferred_username);
-  } finally {
-    balancer.close();
-  }
 });

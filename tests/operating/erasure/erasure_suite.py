@@ -5,7 +5,7 @@ import subprocess
 import unittest
 from typing import Any
 
-from fixtures import BUILD, TIMEOUT_S, CliTest, Refused, wait_until, write
+from fixtures import BUILD, TIMEOUT_S, CliTest, Refused, retry_while_unavailable, wait_until, write
 from purging import SkippingClock, files_containing, has_message_row, wait_until_purged
 
 
@@ -21,6 +21,9 @@ class Erasure(CliTest):
     def admin(self, words: str, code: int = 0) -> str:
         return self.run_as("ann", "admin", *words.split(), code=code)
 
+    def read(self, user: str, method: str, node: int = 1, **fields: Any) -> Any:
+        return retry_while_unavailable(lambda: self.nodes.call(method, self.token(user), node, **fields))
+
     def create_room(self, name: str) -> None:
         self.run_as("ann", "room", "create", name)
         self.run_as("bob", "join", name)
@@ -33,8 +36,7 @@ class Erasure(CliTest):
         sent = self.json_rows(user, "send", "--file", f"c{name}", place, f"a{first}")[-1]
         self.run_as(user, "edit", sent["message"]["id"], f"b{edited}")
         for node in self.nodes.ids:
-            wait_until(lambda: self.nodes.call("MessageService/SearchMessages", self.token(user), node, query=f"b{edited}")["hits"],
-                       "the message is indexed")
+            wait_until(lambda: self.read(user, "MessageService/SearchMessages", node, query=f"b{edited}")["hits"], "the message is indexed")
         return texts
 
     def pass_hours(self, hours: float) -> None:
@@ -101,7 +103,7 @@ class Erasure(CliTest):
         self.assertEqual(self.admin("audit --admins"), "")
 
         self.assertEqual(self.answer_on_terminal("retention 7", "yes"), 0)
-        self.assertEqual(self.nodes.call("RoomService/GetRoom", self.token("bob"), name="general")["retentionDays"], 7)
+        self.assertEqual(self.read("bob", "RoomService/GetRoom", name="general")["retentionDays"], 7)
         self.admin("retention forever --room general")
         self.assertEqual(self.admin("retention"), "the chat keeps messages for 7 days\n#general keeps messages forever\n")
         self.assertIn("more than 7 days old", self.admin("retention default --room general", code=2))
@@ -128,7 +130,7 @@ class Erasure(CliTest):
         self.assertEqual(self.deletions_before_last_message("--all"), [direct, public])
 
     def test_resumed_watch_gets_no_expired_text(self) -> None:
-        self.nodes.call("AdminService/EraseAccount", self.token("ann"), name="firstlogin")
+        write(self.nodes, "AdminService/EraseAccount", self.token("ann"), name="firstlogin")
         self.admin("retention 1 --yes")
         expired = self.json_rows("ann", "send", "#general", "secret")[0]["message"]["id"]
         self.pass_hours(29)

@@ -74,9 +74,14 @@ class Purging(ProgramTest):
         (cluster.data_folder(2) / "state.db.given-up").touch()
         (cluster.data_folder(2) / "state-2.db.of-lost-log-0").touch()
         (cluster.data_folder(3) / "set-aside-20261226-073000").mkdir()
-        findings = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1").splitlines())
-        self.assertEqual([(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each["subject"] == "copies"],
-                         [("node 2", "state-2.db.of-lost-log-0, state.db.given-up"), ("node 3", "set-aside-20261226-073000")])
+
+        def reported_copies() -> list[tuple[str, str]]:
+            findings = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
+            return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each.get("subject") == "copies"]
+
+        # The doctor leaves out the findings of a node that responds too slowly.
+        expected = [("node 2", "state-2.db.of-lost-log-0, state.db.given-up"), ("node 3", "set-aside-20261226-073000")]
+        wait_until(lambda: reported_copies() == expected, f"the doctor reports {expected}")
 
 
 if __name__ == "__main__":

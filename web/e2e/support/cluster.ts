@@ -8,6 +8,7 @@ import { freePort } from '../../e2e-node/free_port';
 import { NodeProcess } from '../../e2e-node/node_process';
 import type { GetStatusResponse } from '../../src/gen/parley/v1/api_pb';
 import { Api } from './api';
+import { LoadBalancer } from './load_balancer';
 import { loseOneReply, LossyProxy, type LostReply } from './lossy_proxy';
 import { until } from './wait';
 
@@ -15,6 +16,8 @@ export interface ClusterOptions {
   readonly nodes: number;
   // Whether browsers reach each node through a LossyProxy, whose address the node advertises.
   readonly proxied: boolean;
+  // Whether browsers reach all nodes through one LoadBalancer, whose address every node advertises.
+  readonly balanced?: boolean;
   readonly host?: string; // The host of all nodes: 127.0.0.1, or [::1] if they are not proxied.
   readonly name?: string; // A host name that the nodes advertise to browsers instead of `host`.
   readonly flags?: readonly string[]; // Further command-line flags for every node.
@@ -31,6 +34,8 @@ export class Cluster {
   // Whether a node has been dead or frozen since this flag was last reset. Browsers log network errors in
   // that case.
   wasFaulty = false;
+  // The node to which the load balancer sends new connections.
+  balancerTarget = 1;
   private observer: Api | undefined;
 
   private constructor(
@@ -38,6 +43,7 @@ export class Cluster {
     private readonly nodes: readonly Node[],
     private readonly host: string,
     private readonly name: string | undefined,
+    private readonly balancer: LoadBalancer | undefined,
   ) {}
 
   static async start(options: ClusterOptions, environment: NodeJS.ProcessEnv = {}): Promise<Cluster> {
@@ -46,12 +52,13 @@ export class Cluster {
     const address = (port: number, at = host): string => `${at}:${String(port)}`;
     const peers: string[] = [];
     while (peers.length < options.nodes) peers.push(address(await freePort()));
+    const balancer = options.balanced ? new LoadBalancer(await freePort()) : undefined;
     const nodes: Node[] = [];
     for (let id = 1; id <= options.nodes; ++id) {
       const http = await freePort();
       const proxy = options.proxied ? new LossyProxy(id, await freePort(), http) : undefined;
-      const extraFlags =
-        proxy || name !== undefined ? ['--advertise-http', address(proxy?.port ?? http, name)] : [];
+      const advertised = address((balancer ?? proxy)?.port ?? http, name);
+      const extraFlags = advertised === address(http) ? [] : ['--advertise-http', advertised];
       const settings = {
         id,
         folder,
@@ -62,7 +69,8 @@ export class Cluster {
       };
       nodes.push({ id, http, proxy, process: new NodeProcess(settings) });
     }
-    const cluster = new Cluster(folder, nodes, host, name);
+    const cluster = new Cluster(folder, nodes, host, name, balancer);
+    await balancer?.open(() => cluster.node(cluster.balancerTarget).http);
     for (const node of nodes) await cluster.startNode(node.id, environment);
     await cluster.waitUntilWritable();
     return cluster;
@@ -81,7 +89,7 @@ export class Cluster {
   // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.
   origin(id: number, host = this.host): string {
     const node = this.node(id);
-    return `http://${host}:${String(node.proxy?.port ?? node.http)}`;
+    return `http://${host}:${String((this.balancer ?? node.proxy)?.port ?? node.http)}`;
   }
 
   isOrigin(url: string): boolean {
@@ -213,6 +221,7 @@ export class Cluster {
 
   async close(): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.end(node.id, 'SIGKILL')));
+    this.balancer?.close();
     rmSync(this.folder, { recursive: true, force: true });
   }
 

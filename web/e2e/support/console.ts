@@ -32,7 +32,7 @@ export class ConsoleWatch {
   }
 
   // Allows responses with this status in the current test.
-  expectRefusal(status: 400 | 401 | 403 | 404 | 409): void {
+  expectRefusal(status: 400 | 401 | 403 | 404 | 408 | 409): void {
     this.refusals.add(status);
   }
 

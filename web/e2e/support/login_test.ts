@@ -9,9 +9,9 @@ import { AdminService, LoginService } from '../../src/gen/parley/v1/on_demand_pb
 import type { SsoProvider } from '../../src/model/contract/logins';
 import { press } from './actions';
 import type { Api } from './api';
-import { Cluster } from './cluster';
+import { Cluster, type ClusterOptions } from './cluster';
 import { kClientId, kClientSecret, OidcProvider, type Identity } from './oidc_provider';
-import { freshName, test as base } from './test';
+import { expect, freshName, test as base, type ChatPage } from './test';
 
 export async function configureSso(
   admin: Api,
@@ -26,10 +26,10 @@ export async function configureSso(
 
 export async function startCluster(
   provider: OidcProvider,
-  nodes: number,
+  options: Pick<ClusterOptions, 'nodes' | 'balanced'>,
   environment?: NodeJS.ProcessEnv,
 ): Promise<Cluster> {
-  const cluster = await Cluster.start({ nodes, proxied: false, flags: provider.nodeFlags }, environment);
+  const cluster = await Cluster.start({ ...options, proxied: false, flags: provider.nodeFlags }, environment);
   await provider.registerClient(cluster.ids.map((id) => `${cluster.origin(id)}/`));
   return cluster;
 }
@@ -45,6 +45,13 @@ export const answerProvider = (page: Page, name: 'Allow' | 'Deny' = 'Allow'): Pr
 export async function logInWithSso(page: Page): Promise<void> {
   await press(page, 'Log in with Acme');
   await answerProvider(page);
+}
+
+export async function expectLoggedIn(chat: ChatPage, name: string): Promise<void> {
+  await expect(chat.page.getByRole('button', { name: 'Settings' })).toBeVisible();
+  expect(await chat.page.evaluate(() => localStorage.getItem('parley.session'))).toContain(
+    `"name":"${name}"`,
+  );
 }
 
 // Returns an authenticator app's code. Each code works once, and a node also accepts the code of the next 30 seconds,
@@ -81,7 +88,7 @@ export const test = base.extend<{ admin: Api }, { provider: OidcProvider }>({
   ],
   cluster: [
     async ({ provider }, use) => {
-      const cluster = await startCluster(provider, 3);
+      const cluster = await startCluster(provider, { nodes: 3 });
       await use(cluster).finally(() => cluster.close());
     },
     { scope: 'worker', timeout: 120_000 },
