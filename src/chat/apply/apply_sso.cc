@@ -44,6 +44,11 @@ CommandResult CommandExecutor::apply(const LogInWithSso& command) {
     account = link.reset_account;
     store_.sso.link(account, issuer, command.subject);
     store_.access.erase_links_of(account);
+    // The old password may have been stolen. Only the emergency admin keeps it, to log in without the
+    // provider.
+    if (account != store_.login_policy.get().emergency_admin) {
+      store_.accounts.set_password(account, {}, "");
+    }
     end_all_sessions(account, {});
     entry = {.action = AuditAction::linked_sso};
   } else if (account.is_none()) {
@@ -146,6 +151,11 @@ CommandResult CommandExecutor::apply(const SetSsoIdentity& command) {
     store_.sso.unlink(*account);
   } else if (store_.sso.account_of(issuer, command.subject).is_none()) {
     store_.sso.link(*account, issuer, command.subject);
+    if (store_.accounts.find(*account)->password_version.is_none()) {
+      // Otherwise, anyone who has the unused claim link of an imported person could still take over the
+      // account.
+      store_.access.erase_links_of(*account);
+    }
   } else {
     return refuse(Verdict::identity_taken);
   }

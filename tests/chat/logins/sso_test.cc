@@ -59,6 +59,23 @@ TEST_F(SingleSignOn, AResetLinkClaimsAnAccountButNotPastASecondFactor) {
   EXPECT_EQ(steps.log_in_with_sso({.subject = "2", .link = LinkHash{{2}}}), Verdict::link_needs_login);
 }
 
+TEST_F(SingleSignOn, AResetLinkRemovesTheOldPasswordExceptForTheEmergencyAdmin) {
+  steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"bob"}});
+  EXPECT_EQ(steps.log_in_with_sso({.subject = "1", .link = LinkHash{{1}}}), Verdict::done);
+  EXPECT_EQ(harness.log_in(bob).verdict, Verdict::password_rejected);
+  steps.run(SetLoginPolicy{.emergency_admin = "ann"});
+  steps.run(MakeLink{.hash = {{2}}, .reset_account = AccountRef{"ann"}});
+  EXPECT_EQ(steps.log_in_with_sso({.subject = "2", .link = LinkHash{{2}}}), Verdict::done);
+  EXPECT_EQ(harness.log_in(ann).verdict, Verdict::done);
+}
+
+TEST_F(SingleSignOn, LinkingByAnAdminCancelsTheClaimLink) {
+  EXPECT_EQ(harness.apply(ImportAccount{.key = "U1", .name = "imported"}).verdict, Verdict::done);
+  steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"imported"}});
+  steps.run(SetSsoIdentity{.target = AccountRef{"imported"}, .subject = "1"});
+  EXPECT_EQ(steps.log_in_with_sso({.subject = "2", .link = LinkHash{{1}}}), Verdict::no_such_link);
+}
+
 TEST_F(SingleSignOn, LinkingNeedsAVerifiedTokenOrAnAdminAndUnlinkingEndsSessions) {
   EXPECT_EQ(steps.verdict_for(bob, SetSsoIdentity{.subject = "1"}), Verdict::login_expired);
   EXPECT_EQ(steps.verdict_for(bob, SetSsoIdentity{.target = AccountRef{"ann"}, .subject = "1"}),
