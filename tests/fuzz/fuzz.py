@@ -5,6 +5,9 @@
 
 The corpus, the log and any failing input are kept in build/fuzz/PARSER.
 """
+import base64
+import hashlib
+import json
 import os
 import re
 import subprocess
@@ -26,6 +29,29 @@ def over_http2(content_type: bytes, body: bytes) -> bytes:
     head = b"".join(bytes([0, len(name)]) + name + bytes([len(value)]) + value for name, value in fields.items())
     preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"")
     return preface + frame(1, 4, 1, head) + frame(0, 1, 1, body) + frame(1, 4, 3, head) + frame(3, 0, 3, bytes(4))
+
+
+def passkey_seeds() -> list[bytes]:
+    """Returns a COSE key for each algorithm, authenticator data, an attestation object and client data."""
+    eddsa = bytes.fromhex("a4010103272006215820") + b"k" * 32
+    es256 = bytes.fromhex("a5010203262001215820") + b"x" * 32 + bytes.fromhex("225820") + b"y" * 32
+    rs256 = bytes.fromhex("a401030339010020590100") + b"\xff" * 256 + bytes.fromhex("2143010001")
+    authenticator_data = hashlib.sha256(b"a.example").digest() + b"\x41" + bytes(20) + b"\0\2id" + eddsa
+    attestation = b"\xa1\x68authData\x58" + bytes([len(authenticator_data)]) + authenticator_data
+    client_data = b'{"type":"webauthn.get","challenge":"YWJj","origin":"https://a.example","crossOrigin":false}'
+    return [eddsa, es256, rs256, authenticator_data, attestation, client_data]
+
+
+def id_token_seeds() -> list[bytes]:
+    def encode(content: bytes) -> str:
+        return base64.urlsafe_b64encode(content).decode().rstrip("=")
+
+    token = ".".join(map(encode, (b'{"alg":"RS256","kid":"k"}', b"{}", b"s" * 256)))
+    keys = [{"kty": "RSA", "kid": "k", "use": "sig", "n": encode(b"\xff" * 256), "e": "AQAB"},
+            {"kty": "EC", "crv": "P-256", "key_ops": ["verify"], "x": encode(b"x" * 32), "y": encode(b"y" * 32)}]
+    claims = {"iss": "https://a.example", "aud": ["chat"], "azp": "chat", "nonce": "abc", "sub": "1", "iat": 1_800_000_000,
+              "exp": 1_800_000_300, "email": "a@b", "email_verified": False, "realm": {"roles": ["admin", 1]}}
+    return [f"{token}\n{json.dumps({'keys': keys})}".encode(), f"realm.roles\n{json.dumps(claims)}".encode()]
 
 
 def seed_inputs() -> dict[str, list[bytes]]:
@@ -77,6 +103,9 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "mrkdwn": [b"*a _b_* ~c~ `d` ```e\n<http://f|g>```\n&gt; <https://h/(i)|[j]> <@U1|k> <#C1> @l https://m/?n=@o\n- [p](http://q)",
                    "<!here> <!subteam^S1|@a> <!date^1800000000^{date_long} {time}^https://b|c>\n>>> *会* <mailto:d@e>".encode()],
         "export": [path.read_bytes() for path in sorted(ROOT.glob("tests/fuzz/exports/*"))],
+        "passkey": passkey_seeds(),
+        "id_token": id_token_seeds(),
+        "typed_code": ["１２３\u200b 456".encode(), b"7K2M-x9qd-40hv-tc5e-b8wn-r3fz"],
         "lab_trace": [path.read_bytes() for path in sorted(ROOT.glob("src/lab/counterexamples/*.json"))]}
 
 

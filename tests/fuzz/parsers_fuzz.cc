@@ -37,6 +37,7 @@
 #include "gateway/rpc/request_decoder.h"
 #include "gateway/server/http2_connection.h"
 #include "gateway/web/download_headers.h"
+#include "identity_fuzz.h"
 #include "importer_fuzz.h"
 #include "lab/trace/trace_file.h"
 #include "node/peer/peer_codec.h"
@@ -324,6 +325,9 @@ auto select_parser() {
       {"webhook", fuzz_webhook},
       {"mrkdwn", fuzz_mrkdwn},
       {"export", fuzz_export},
+      {"passkey", fuzz_passkey},
+      {"id_token", fuzz_id_token},
+      {"typed_code", fuzz_typed_code},
       {"http2", fuzz_http2},
       {"peer_wire", fuzz_peer_wire},
       {"lab_trace", fuzz_lab_trace}};

@@ -1,0 +1,16 @@
+// Fuzz targets for the data that a login receives from a passkey, a sign-on provider or a person.
+#pragma once
+
+#include <string_view>
+
+namespace parley {
+
+// Uses the input as each part of a passkey's response in turn.
+void fuzz_passkey(std::string_view bytes);
+// The input's first line is an ID token. The rest is a JSON object, which serves as both the provider's key
+// set and a token's claims.
+void fuzz_id_token(std::string_view bytes);
+// Uses the input as a code from an authenticator app, and as a recovery code.
+void fuzz_typed_code(std::string_view bytes);
+
+}  // namespace parley
