@@ -3,8 +3,8 @@ parley_library(parley_importer
     read_export.cc
     archive/archive.cc archive/folder_archive.cc archive/json_records.cc archive/legacy_names.cc
     archive/record_fields.cc archive/zip_archive.cc
-    history/directory.cc history/history.cc history/message_limits.cc history/message_spool.cc history/names.cc
-    history/text_splitting.cc
+    history/directory.cc history/expiry.cc history/history.cc history/message_limits.cc history/message_spool.cc
+    history/names.cc history/text_splitting.cc
     mattermost/mattermost_export.cc mattermost/mattermost_post.cc
     model/report.cc
     parley/parley_export.cc parley/parley_message.cc
@@ -17,6 +17,6 @@ target_link_libraries(parley_importer PRIVATE
 parley_library(parley_import_writer
   SOURCES
     destination/destination.cc destination/dry_run.cc
-    writer/accounts.cc writer/file_copier.cc writer/member_writer.cc writer/message_writer.cc writer/placement.cc
-    writer/write_history.cc
+    writer/accounts.cc writer/batch_sender.cc writer/file_copier.cc writer/member_writer.cc writer/message_writer.cc
+    writer/placement.cc writer/write_history.cc
   DEPENDS parley_importer parley_chat parley_outbound PkgConfig::sodium)

@@ -2,7 +2,11 @@
 import base64
 import json
 import os
+import re
+import select
+import signal
 import subprocess
+import time
 import unittest
 from collections import defaultdict
 from itertools import takewhile
@@ -10,7 +14,7 @@ from itertools import takewhile
 from fixtures import BUILD, PASSWORD, TIMEOUT_S, ProgramTest, Refused, register, wait_until, write
 from import_suite import MATTERMOST, SLACK
 from sample_chat import SampleChat
-from soak.generated_export import ImportWithKills
+from soak.generated_export import ImportWithKills, write_slack
 
 
 def conversations_without_ids(folder):
@@ -103,6 +107,44 @@ class OneNode(ProgramTest):
         self.assertEqual(self.account_names(), ["ann", "bjorn"])
         self.assertIn("linked imported person", self.admin("audit"))
         self.assertIn("gave that user the account bjorn", self.run_import(SLACK, "--link", "björn=ann", code=1))
+
+    def test_operator_must_decide_about_messages_that_would_expire(self):
+        self.admin("retention", "30", "--yes")
+        recent = json.dumps([{"user": "U1", "ts": f"{time.time() - 29 * 86_400:.6f}", "text": "recent"}]).encode()
+        files = SLACK | {"küche/2024-01-02.json": recent}
+        warning = "Up to 2 of the export's messages"
+        self.assertIn(warning, self.run_import(files, "--dry-run"))
+        self.assertIn(warning, self.run_import(files, code=1))
+        self.assertEqual(self.account_names(), [])
+        self.assertIn(warning, self.run_import(files, "--allow-expiry"))
+
+    def test_retention_period_of_a_room_counts_only_for_the_channel_with_its_name(self):
+        token = register(self.node, "cy")
+        for room, is_affected in (("other", False), ("KÜCHE", True)):
+            write(self.node, "RoomService/CreateRoom", token, name=room)
+            self.admin("retention", "30", "--room", room, "--yes")
+            self.assertEqual("--allow-expiry" in self.run_import(SLACK, "--dry-run"), is_affected)
+
+    def test_import_shows_its_progress_on_a_terminal(self):
+        export = write_slack(self.folder / "slack", 100_000)
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, terminal)
+        importer = self.enterContext(subprocess.Popen([BUILD / "parley", "import", export, "--data", self.node.data_folder(1)],
+                                                      stdout=subprocess.DEVNULL, stderr=terminal))
+        self.addCleanup(importer.kill)
+        # The status line is drawn only once a second, so freeze the node before the import can finish.
+        wait_until(lambda: self.node.metric(1, "parley_applied_index") > 5_000, "some messages are imported")
+        self.node.running[1].send_signal(signal.SIGSTOP)
+        self.addCleanup(self.node.running[1].send_signal, signal.SIGCONT)
+        shown = bytearray()
+
+        def is_progress_shown():
+            if select.select([screen], [], [], 0)[0]:
+                shown.extend(os.read(screen, 4_096))
+            return re.search(rb"[1-9]\d*%, [\d,]+ of 100,000 messages; now importing #room-", shown)
+
+        wait_until(is_progress_shown, "the progress is shown")
 
     def test_watch_resumes_across_the_end_of_an_import(self):
         self.parley("--servers", self.node.client_addresses(), "register", "ann")

@@ -66,8 +66,15 @@ struct ImportScene {
   }
   // `place` is the name of a room, or "@bob" for ann's direct conversation with bob.
   std::vector<chat::Message> messages(const std::string& place) {
-    return harness.messages(ann, place.starts_with('@') ? chat::MessageQuery{.peer = place.substr(1)}
-                                                        : chat::MessageQuery{.conversation = room(place).id});
+    chat::MessageQuery query = place.starts_with('@') ? chat::MessageQuery{.peer = place.substr(1)}
+                                                      : chat::MessageQuery{.conversation = room(place).id};
+    std::vector<chat::Message> found;
+    do {
+      const auto page = harness.read().messages(ann.id, query).value();
+      found.insert(found.end(), page.items.begin(), page.items.end());
+      query.page.page_token = page.next_page_token;
+    } while (!query.page.page_token.empty());
+    return found;
   }
   Texts texts(const std::string& place) {
     Texts bodies;

@@ -55,6 +55,21 @@ TEST(JsonRecords, ErrorsNameTheLineAndTheCause) {
   }
 }
 
+TEST(JsonRecords, ReportTheVisitorsErrorBeforeALaterSyntaxError) {
+  const std::string content = "{\"a\": 1}\n{\"a\": 2}\n{\"a\": 3}\n{]";
+  for (std::size_t piece_bytes = 1; piece_bytes <= content.size(); ++piece_bytes) {
+    Texts visited;
+    const Status done =
+        for_each_record(memory_archive({{"f", content}}, piece_bytes), "f", [&](const Json& record) {
+          visited.push_back(text_member(record, "a"));
+          return visited.back() == "2" ? Status(std::unexpected("refused")) : Status();
+        });
+    ASSERT_FALSE(done);
+    EXPECT_EQ(done.error(), "f, line 2: refused") << piece_bytes;
+    EXPECT_EQ(visited, Texts({"1", "2"})) << piece_bytes;
+  }
+}
+
 TEST(JsonRecords, ErrorsDoNotQuoteTheText) {
   EXPECT_THAT(records_in(R"({"a": "secret\q"})").back(), ::testing::Not(::testing::HasSubstr("secret")));
 }

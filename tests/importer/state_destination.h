@@ -42,7 +42,7 @@ class StateDestination final : public Destination {
     if (happens(2)) {
       std::swap(order[pick(order.size())], order[pick(order.size())]);
     }
-    const bool crashes = happens(6);
+    const bool crashes = may_crash && happens(6);
     std::vector<chat::CommandResult> results(commands.size());
     for (const std::size_t index : order) {
       if (!crashes || !happens(4)) {
@@ -76,6 +76,7 @@ class StateDestination final : public Destination {
   }
 
   std::optional<std::mt19937> faults;
+  bool may_crash = true;  // If false, the faults only reorder and repeat commands.
   // Receives the first command of each proposal. If it returns false, the proposal fails without any effect.
   std::function<bool(const chat::Command&)> before_proposal;
   std::map<chat::FileId, std::string> contents;

@@ -43,6 +43,25 @@ TEST(WriterWithFaults, EveryMessageArrivesOnceAndInOrder) {
   }
 }
 
+TEST_F(Writer, BatchesThatOverlapAFaultAreStoredAndCountedOnce) {
+  Texts posts;
+  Texts expected;
+  for (int second = 1; second <= 150; ++second) {
+    // About 30 messages of this size fill a batch.
+    expected.push_back(fmt::format("{:x<15000}", second));
+    posts.push_back(fmt::format(R"({{"user": "U2", "ts": "{}", "text": "{}"}})", second, expected.back()));
+  }
+  for (unsigned seed = 1; seed <= 3; ++seed) {
+    ImportScene scene;
+    scene.set_posts("general", posts);
+    scene.destination.faults.emplace(seed);
+    scene.destination.may_crash = false;
+    ASSERT_EQ(scene.run(), "") << "seed " << seed;
+    EXPECT_EQ(scene.counts.messages, expected.size()) << "seed " << seed;
+    EXPECT_TRUE(scene.texts("general") == expected) << "seed " << seed;
+  }
+}
+
 TEST_F(Writer, RepeatedImportWritesNothingAndRestoresNothingThatPeopleRemoved) {
   set_posts("D1", {slack_post(1)});
   ASSERT_EQ(run(), "");

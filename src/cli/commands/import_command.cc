@@ -6,7 +6,6 @@
 #include <cctype>
 #include <cstdlib>
 #include <memory>
-#include <optional>
 
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
@@ -44,24 +43,25 @@ ValueParser account_link_into(importer::AccountLinks& links) {
   };
 }
 
-// Connects to the local node. A plain dry run also works without a node, and then the result is nullopt.
-std::expected<std::optional<NodeDestination>, ExitCode> connect_for_import(const CliContext& context,
-                                                                           const ImportArgs& args,
-                                                                           Progress& progress) {
+// Connects to the local node. A plain dry run also works without a node, and then the result is null.
+std::expected<std::unique_ptr<NodeDestination>, ExitCode> connect_for_import(const CliContext& context,
+                                                                             const ImportArgs& args,
+                                                                             Progress& progress) {
   const std::string folder = local_data_folder(args.data);
   if (args.options.files.is_dry_run && args.data.empty() && args.options.links.empty() &&
       !client::AdminClient::connect(folder)) {
-    return std::nullopt;
+    return nullptr;
   }
   auto admin = connect_to_local_node(context, args.data);
   if (!admin) {
     return std::unexpected(admin.error());
   }
-  return NodeDestination(
+  return std::make_unique<NodeDestination>(
       *std::move(admin),
-      {.data_folder = folder,
-       .patience = context.is_timeout_given() ? context.timeout() : std::chrono::minutes(1),
-       .on_retry = [&progress] { progress.set_text("waiting for the cluster"); }});
+      NodeDestination::Options{
+          .data_folder = folder,
+          .patience = context.is_timeout_given() ? context.timeout() : std::chrono::minutes(1),
+          .on_retry = [&progress] { progress.set_text("waiting for the cluster"); }});
 }
 
 ExitCode abandon_import(const CliContext& context, NodeDestination& node, Progress& progress) {
@@ -134,7 +134,7 @@ ExitCode import_or_abandon(const CliContext& context, const ImportArgs& args) {
   if (args.abandons) {
     return abandon_import(context, **node, progress);
   }
-  const auto summary = run_import(complete_import_options(args), *node ? &**node : nullptr, progress);
+  const auto summary = run_import(complete_import_options(args), node->get(), progress);
   progress.end();
   if (summary) {
     print_line(context.json() ? import_summary_json(*summary) : import_summary_text(*summary));
@@ -175,6 +175,9 @@ void add_import_command(Command& program) {
       {.name = "--rename-taken",
        .help = "Create an account such as alice-2 for each unlinked user whose name is taken",
        .parse = flag_into(options.renames_taken)},
+      {.name = "--allow-expiry",
+       .help = "Import even if the chat's retention periods will erase some of the messages",
+       .parse = flag_into(options.allows_expiry)},
       {.name = "--source",
        .value_name = "NAME",
        .help = "A name for the source chat; needed to keep two Mattermost servers apart",

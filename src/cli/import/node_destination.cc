@@ -15,22 +15,42 @@ bool may_succeed_later(const base::Error& error) {
          (error.outcome == base::Outcome::unknown && error.code != base::Code::resource_exhausted);
 }
 
+importer::Result<v1::RunImportCommandsRequest> encode_proposal(std::span<const chat::Command> commands) {
+  v1::RunImportCommandsRequest request;
+  for (const chat::Command& command : commands) {
+    if (const auto valid = chat::check_well_formed(command); !valid) {
+      return std::unexpected(valid.error());
+    }
+    request.add_commands(chat::encode(command));
+  }
+  return request;
+}
+
 }  // namespace
 
 NodeDestination::NodeDestination(client::AdminClient admin, Options options)
-    : admin_(std::move(admin)), options_(std::move(options)) {}
+    : admin_(std::make_shared<client::AdminClient>(std::move(admin))), options_(std::move(options)) {}
+
+std::shared_ptr<client::AdminClient> NodeDestination::current_connection() {
+  const std::scoped_lock lock(admin_mutex_);
+  return admin_;
+}
 
 template <class Response>
-importer::Result<Response> NodeDestination::call(const google::protobuf::Message& request) {
+importer::Result<Response> NodeDestination::call(const google::protobuf::Message& request,
+                                                 std::optional<Response> if_unimplemented) {
   constexpr std::chrono::milliseconds kPause{100};
   const auto deadline = std::chrono::steady_clock::now() + options_.patience;
   while (true) {
-    auto response = admin_.read<Response>(
+    auto response = current_connection()->read<Response>(
         request, {.timeout = std::min(options_.patience, client::AdminCallOptions().timeout)});
     if (response) {
       return *std::move(response);
     }
     if (response.error().code == base::Code::unimplemented) {
+      if (if_unimplemented) {
+        return *std::move(if_unimplemented);
+      }
       return std::unexpected("the node runs a release that cannot import; upgrade all nodes first");
     }
     if (!may_succeed_later(response.error())) {
@@ -43,7 +63,8 @@ importer::Result<Response> NodeDestination::call(const google::protobuf::Message
       return std::unexpected(reconnected ? response.error().message : "the node on this machine has stopped");
     }
     if (reconnected) {
-      admin_ = *std::move(reconnected);
+      const std::scoped_lock lock(admin_mutex_);
+      admin_ = std::make_shared<client::AdminClient>(*std::move(reconnected));
     }
     options_.on_retry();
   }
@@ -114,21 +135,26 @@ importer::Result<std::optional<chat::ImportTarget>> NodeDestination::find_target
                             .is_locked = response->is_locked()};
 }
 
-importer::Result<std::vector<chat::CommandResult>> NodeDestination::propose(
+NodeDestination::ProposalResults NodeDestination::propose(std::span<const chat::Command> commands) {
+  return send_proposal(encode_proposal(commands));
+}
+
+std::future<NodeDestination::ProposalResults> NodeDestination::start_proposal(
     std::span<const chat::Command> commands) {
-  v1::RunImportCommandsRequest request;
-  for (const chat::Command& command : commands) {
-    if (const auto valid = chat::check_well_formed(command); !valid) {
-      return std::unexpected(valid.error());
-    }
-    request.add_commands(chat::encode(command));
+  return std::async(std::launch::async, &NodeDestination::send_proposal, this, encode_proposal(commands));
+}
+
+NodeDestination::ProposalResults NodeDestination::send_proposal(
+    const Result<v1::RunImportCommandsRequest>& request) {
+  if (!request) {
+    return std::unexpected(request.error());
   }
-  const auto response = call<v1::RunImportCommandsResponse>(request);
+  const auto response = call<v1::RunImportCommandsResponse>(*request);
   if (!response) {
     return std::unexpected(response.error());
   }
   std::vector<chat::CommandResult> results;
-  results.reserve(commands.size());
+  results.reserve(static_cast<std::size_t>(response->results_size()));
   for (const v1::ImportCommandResult& result : response->results()) {
     if (result.verdict() > std::to_underlying(chat::kNewestVerdict)) {
       return std::unexpected(
@@ -177,6 +203,28 @@ importer::Result<bool> NodeDestination::is_registration_open() {
     return std::unexpected(response.error());
   }
   return response->registration() == v1::REGISTRATION_OPEN;
+}
+
+importer::Result<importer::RetentionPeriods> NodeDestination::retention_periods() {
+  importer::RetentionPeriods periods;
+  v1::GetRetentionRequest request;
+  for (bool has_more = true; has_more; has_more = !request.page_token().empty()) {
+    // A node of series 0.6 can import, but has no retention periods.
+    const auto page = call<v1::GetRetentionResponse>(request, v1::GetRetentionResponse());
+    if (!page) {
+      return std::unexpected(page.error());
+    }
+    if (page->days() != 0) {
+      periods.chat = std::chrono::days(page->days());
+    }
+    for (const v1::RoomRetention& room : page->rooms()) {
+      if (room.days() != 0) {
+        periods.by_room_name.emplace(room.room(), room.days());
+      }
+    }
+    request.set_page_token(page->next_page_token());
+  }
+  return periods;
 }
 
 }  // namespace parley::cli

@@ -5,10 +5,15 @@
 
 #include <chrono>
 #include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 
 #include "client/admin_client.h"
 #include "importer/destination/destination.h"
+#include "importer/history/expiry.h"
 
 namespace parley::cli {
 
@@ -20,7 +25,7 @@ class NodeDestination final : public importer::Destination {
   struct Options {
     std::string data_folder;
     std::chrono::milliseconds patience{};  // How long a call is retried.
-    std::function<void()> on_retry;
+    std::function<void()> on_retry;        // Must be thread-safe.
   };
 
   NodeDestination(client::AdminClient admin, Options options);
@@ -30,20 +35,28 @@ class NodeDestination final : public importer::Destination {
       const chat::ImportScope& scope, const std::vector<std::string>& keys) override;
   [[nodiscard]] Result<std::optional<chat::ImportTarget>> find_target(
       const chat::ConversationSelector& selector) override;
-  [[nodiscard]] Result<std::vector<chat::CommandResult>> propose(
-      std::span<const chat::Command> commands) override;
+  [[nodiscard]] ProposalResults propose(std::span<const chat::Command> commands) override;
+  [[nodiscard]] std::future<ProposalResults> start_proposal(std::span<const chat::Command> commands) override;
   [[nodiscard]] importer::Status write_chunk(chat::FileId file, std::uint64_t offset_bytes,
                                              std::string_view bytes) override;
 
   [[nodiscard]] Result<std::vector<chat::ConversationId>> locked_conversations();
   [[nodiscard]] Result<std::string> cluster_id();
   [[nodiscard]] Result<bool> is_registration_open();
+  [[nodiscard]] Result<importer::RetentionPeriods> retention_periods();
 
  private:
+  [[nodiscard]] std::shared_ptr<client::AdminClient> current_connection();
+  // If the node's release lacks the method, returns `if_unimplemented`, or an error if that is empty.
   template <class Response>
-  Result<Response> call(const google::protobuf::Message& request);
+  Result<Response> call(const google::protobuf::Message& request,
+                        std::optional<Response> if_unimplemented = std::nullopt);
+  [[nodiscard]] ProposalResults send_proposal(const Result<v1::RunImportCommandsRequest>& request);
 
-  client::AdminClient admin_;
+  // start_proposal() makes its call on a thread of its own, so several threads use and replace the
+  // connection.
+  std::mutex admin_mutex_;
+  std::shared_ptr<client::AdminClient> admin_;
   Options options_;
 };
 

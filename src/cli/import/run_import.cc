@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/text/terminal_escaping.h"
@@ -50,7 +51,8 @@ class ImportRun {
         history_([this](std::uint64_t messages) { show_reading(messages); }) {}
 
   base::Result<ImportSummary> run() && {
-    for (const auto step : {&ImportRun::read, &ImportRun::check_accounts, &ImportRun::write}) {
+    for (const auto step :
+         {&ImportRun::read, &ImportRun::check_accounts, &ImportRun::check_retention, &ImportRun::write}) {
       if (const auto done = (this->*step)(); !done) {
         return std::unexpected(done.error());
       }
@@ -101,6 +103,38 @@ class ImportRun {
       }
       summary_.next_steps.push_back(ambiguous_names_text(names));
     }
+    return {};
+  }
+
+  // No later import can restore a message that has expired, so the operator must decide before the import.
+  base::Result<void> check_retention() {
+    const auto periods = node_ == nullptr ? importer::RetentionPeriods() : node_->retention_periods();
+    if (!periods) {
+      return import_not_started(periods.error());
+    }
+    const auto expired =
+        importer::count_expired_messages(history_, *periods, std::chrono::system_clock::now());
+    if (!expired) {
+      return import_not_started(expired.error());
+    }
+    if (*expired == 0) {
+      return {};
+    }
+    std::string text = fmt::format(
+        "Up to {} of the export's messages are older than this chat's retention periods allow. Parley erases "
+        "such messages within hours of an import.",
+        fmt::group_digits(*expired));
+    if (!options_.allows_expiry) {
+      text += fmt::format(
+          " Add --allow-expiry to accept that, or first lengthen the periods that this command shows: {} "
+          "retention",
+          options_.admin_command);
+      if (!summary_.is_dry_run) {
+        return import_refused(base::Code::failed_precondition, "HISTORY_WOULD_EXPIRE",
+                              "nothing was imported. " + text);
+      }
+    }
+    summary_.next_steps.push_back(std::move(text));
     return {};
   }
 

@@ -16,6 +16,7 @@ struct ImportOptions {
   std::string source;  // If empty, the export's default is used.
   importer::AccountLinks links;
   bool renames_taken = false;
+  bool allows_expiry = false;
   importer::FileOptions files;
   std::string proxy;
   std::string admin_command;  // The start of the `parley admin` commands that the summary suggests.

@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <future>
+#include <utility>
+#include <vector>
 
 #include "base/text/format_size.h"
 #include "base/text/normalize_text.h"
@@ -42,11 +45,16 @@ std::string_view syntax_error_cause(std::string_view what) {
   return what.substr(what.find(": ") + 2);
 }
 
+struct ParsedRecord {
+  Json json;
+  std::int64_t line = 0;
+};
+
 // Finds the start and the end of each record by counting brackets, and leaves the parsing of a record to the
 // JSON library. The size and the depth of a record are thus checked before the library allocates anything.
 class RecordSplitter {
  public:
-  RecordSplitter(const RecordVisitor& visit, EmptyFile empty_file) : visit_(visit), empty_file_(empty_file) {}
+  explicit RecordSplitter(EmptyFile empty_file) : empty_file_(empty_file) {}
 
   Status feed(std::string_view bytes) {
     while (!bytes.empty()) {
@@ -68,6 +76,9 @@ class RecordSplitter {
     }
     return layout_ == Layout::in_array ? Status(std::unexpected(kTruncated)) : Status();
   }
+
+  // Returns the records that have been completed since the last call.
+  [[nodiscard]] std::vector<ParsedRecord> take_records() { return std::exchange(parsed_, {}); }
 
   // After an error, returns the line to which the error refers.
   [[nodiscard]] std::int64_t line() const { return line_; }
@@ -133,9 +144,8 @@ class RecordSplitter {
 
   Status parse_record() {
     replace_unpaired_surrogates(record_);
-    Json record;
     try {
-      record = Json::parse(record_);
+      parsed_.push_back({.json = Json::parse(record_), .line = line_});
     } catch (const Json::parse_error& error) {
       line_ += std::ranges::count(std::string_view(record_).substr(0, error.byte - 1), '\n');
       if (error.byte > record_.size()) {
@@ -147,22 +157,75 @@ class RecordSplitter {
     } catch (const Json::out_of_range&) {
       return std::unexpected("the JSON contains a number that is too large");
     }
-    if (Status visited = visit_(record); !visited) {
-      return visited;
-    }
     line_ += std::ranges::count(record_, '\n');
     record_.clear();
     return {};
   }
 
-  const RecordVisitor& visit_;
   const EmptyFile empty_file_;
+  std::vector<ParsedRecord> parsed_;
   Layout layout_ = Layout::unknown;
   std::int64_t line_ = 1;  // While a record is being read, this is the line on which it starts.
   std::string record_;     // The text of the current record so far. It is empty between records.
   std::size_t depth_ = 0;
   bool is_in_string_ = false;
   bool is_escaped_ = false;
+};
+
+// Reads a file in pieces. While the calling thread visits the records of one piece, a second thread parses
+// the next piece. Only the calling thread uses the archive and the visitor.
+class RecordReader {
+ public:
+  RecordReader(const Archive& archive, const std::string& path, const RecordVisitor& visit,
+               EmptyFile empty_file)
+      : archive_(archive), path_(path), visit_(visit), splitter_(empty_file) {}
+
+  Status feed(std::string_view bytes) {
+    std::vector<ParsedRecord> records = splitter_.take_records();
+    // Most files of a Slack export fit into one piece, and so start no thread.
+    auto parsing = std::async(records.empty() ? std::launch::deferred : std::launch::async, [this, bytes] {
+      visited_records_.clear();
+      return splitter_.feed(bytes);
+    });
+    const Status visited = visit_all(records);
+    const Status parsed = parsing.get();
+    visited_records_ = std::move(records);
+    return visited && !parsed ? end_with(parsed) : visited;
+  }
+
+  Status finish() { return end_with(splitter_.finish()); }
+
+ private:
+  // Visits the remaining records before it reports a parsing error, so that the first error in the file is
+  // the one reported.
+  Status end_with(const Status& parsed) {
+    const Status visited = visit_all(splitter_.take_records());
+    return visited && !parsed ? error_at(splitter_.line(), parsed.error()) : visited;
+  }
+
+  [[nodiscard]] Status visit_all(const std::vector<ParsedRecord>& records) const {
+    for (const ParsedRecord& record : records) {
+      if (const Status visited = visit_(record.json); !visited) {
+        return error_at(record.line, visited.error());
+      }
+    }
+    return {};
+  }
+
+  [[nodiscard]] Status error_at(std::int64_t line, const std::string& cause) const {
+    // Damage in a zip file shows as malformed JSON before the checksum at the file's end is reached. Report
+    // the damage in that case, if the file is small enough to check quickly.
+    const Status intact =
+        archive_.entries().at(path_).size_bytes <= kMaxRecordBytes ? archive_.verify(path_) : Status();
+    return std::unexpected(intact ? fmt::format("{}, line {}: {}", path_, line, cause) : intact.error());
+  }
+
+  const Archive& archive_;
+  const std::string& path_;
+  const RecordVisitor& visit_;
+  RecordSplitter splitter_;
+  // The parsing thread frees these records, because it has less other work than the calling thread.
+  std::vector<ParsedRecord> visited_records_;
 };
 
 }  // namespace
@@ -173,12 +236,15 @@ Status for_each_record(const Archive& archive, const std::string& path, const Re
   if (!read) {
     return std::unexpected(fmt::format("{}: {}", path, read.error()));
   }
-  RecordSplitter splitter(visit, empty_file);
+  RecordReader reader(archive, path, visit, empty_file);
   std::string buffer(kReadBufferBytes, '\0');
   for (bool is_start = true;; is_start = false) {
     const auto count = (*read)(buffer);
     if (!count) {
       return std::unexpected(fmt::format("{}: {}", path, count.error()));
+    }
+    if (*count == 0) {
+      return reader.finish();
     }
     std::string_view bytes(buffer.data(), *count);
     if (is_start && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
@@ -187,16 +253,8 @@ Status for_each_record(const Archive& archive, const std::string& path, const Re
     if (is_start && bytes.starts_with(base::kByteOrderMark)) {
       bytes.remove_prefix(base::kByteOrderMark.size());
     }
-    if (const Status split = *count == 0 ? splitter.finish() : splitter.feed(bytes); !split) {
-      // Damage in a zip file shows as malformed JSON before the checksum at the file's end is reached. Report
-      // the damage in that case, if the file is small enough to check quickly.
-      const Status intact =
-          archive.entries().at(path).size_bytes <= kMaxRecordBytes ? archive.verify(path) : Status();
-      return std::unexpected(intact ? fmt::format("{}, line {}: {}", path, splitter.line(), split.error())
-                                    : intact.error());
-    }
-    if (*count == 0) {
-      return {};
+    if (Status fed = reader.feed(bytes); !fed) {
+      return fed;
     }
   }
 }

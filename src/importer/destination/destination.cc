@@ -6,6 +6,13 @@
 
 namespace parley::importer {
 
+std::future<Destination::ProposalResults> Destination::start_proposal(
+    std::span<const chat::Command> commands) {
+  std::promise<ProposalResults> results;
+  results.set_value(propose(commands));
+  return results.get_future();
+}
+
 Result<chat::CommandResult> Destination::run(const chat::Command& command, chat::Verdict tolerated) {
   auto results = propose({&command, 1});
   if (!results) {

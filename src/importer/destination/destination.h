@@ -1,8 +1,9 @@
 // A Destination is the chat that receives an import. The command-line program implements it with calls to a
-// node. Each call blocks, and retries temporary failures by itself. Not thread-safe.
+// node. Each call retries temporary failures by itself. Not thread-safe.
 #pragma once
 
 #include <cstdint>
+#include <future>
 #include <optional>
 #include <span>
 #include <string>
@@ -24,6 +25,8 @@ struct ExistingAccount {
 
 class Destination {
  public:
+  using ProposalResults = Result<std::vector<chat::CommandResult>>;
+
   virtual ~Destination() = default;
 
   // Returns the accounts that are not deleted.
@@ -35,8 +38,10 @@ class Destination {
       const chat::ConversationSelector& selector) = 0;
   // Proposes up to 1,000 commands, and returns one result for each. If the leader changes, the commands can
   // be applied out of order or more than once.
-  [[nodiscard]] virtual Result<std::vector<chat::CommandResult>> propose(
-      std::span<const chat::Command> commands) = 0;
+  [[nodiscard]] virtual ProposalResults propose(std::span<const chat::Command> commands) = 0;
+  // Like propose(), but may return before the commands are applied. The caller can make other calls
+  // meanwhile, which may overtake this one. The default implementation simply calls propose().
+  [[nodiscard]] virtual std::future<ProposalResults> start_proposal(std::span<const chat::Command> commands);
   [[nodiscard]] virtual Status write_chunk(chat::FileId file, std::uint64_t offset_bytes,
                                            std::string_view bytes) = 0;
 

@@ -44,6 +44,9 @@ class History {
   [[nodiscard]] Status verify_attached_files(const Archive& archive) const;
 
   [[nodiscard]] std::uint64_t message_count() const { return added_messages_; }
+  [[nodiscard]] Result<std::uint64_t> count_sent_before(ConversationId conversation, std::int64_t unix_us) {
+    return spool_.count_sent_before(conversation, unix_us);
+  }
 
   // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
   // limits, and a reply always comes after the first message of its thread. Call this only once.

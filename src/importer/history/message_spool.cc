@@ -25,9 +25,11 @@ namespace {
 
 // The transaction is never committed, because nothing has to outlive the connection. The columns that
 // has_thread_start() reads come before the text, so that SQLite need not load a long text for each reply.
+// The `threads` setting lets SQLite sort on one extra thread.
 constexpr const char* kSpoolSchema = R"sql(
 PRAGMA journal_mode = OFF;
 PRAGMA cache_size = -8000;
+PRAGMA threads = 1;
 BEGIN;
 CREATE TABLE message (
   conversation INTEGER, key TEXT, author INTEGER, sequence INTEGER, sent_at_unix_us INTEGER,
@@ -148,6 +150,16 @@ Result<bool> MessageSpool::has_quoted_message(const Message& message) {
     database.find.reset();
     SQLite::bind(database.find, message.conversation.value(), message.extras.quoted_key);
     return database.find.executeStep() && message_in(database.find).sequence < message.sequence;
+  });
+}
+
+Result<std::uint64_t> MessageSpool::count_sent_before(ConversationId conversation, std::int64_t unix_us) {
+  return with_database<std::uint64_t>([&](Database& database) {
+    SQLite::Statement count(database.connection,
+                            "SELECT count(*) FROM message WHERE conversation = ? AND sent_at_unix_us < ?");
+    SQLite::bind(count, conversation.value(), unix_us);
+    count.executeStep();
+    return static_cast<std::uint64_t>(count.getColumn(0).getInt64());
   });
 }
 

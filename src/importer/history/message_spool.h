@@ -31,8 +31,9 @@ class MessageSpool {
   [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
   // Whether the message's `quoted_key` names an earlier message of its conversation.
   [[nodiscard]] Result<bool> has_quoted_message(const Message& message);
+  [[nodiscard]] Result<std::uint64_t> count_sent_before(ConversationId conversation, std::int64_t unix_us);
   // Visits the messages by conversation, then by `sequence`, and then by time. Among messages with the same
-  // time, replies come last. `visit` may call the two functions above.
+  // time, replies come last. `visit` may call has_thread_start() and has_quoted_message().
   //
   // The conversation with the newest message comes last. Parley sorts conversations by the id of their last
   // message, so they then appear in the same order as in the source chat.

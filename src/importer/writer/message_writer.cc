@@ -93,22 +93,10 @@ std::size_t drop_erased_reactions(chat::ImportedDetails& details, const Accounts
   return count;
 }
 
-void count_message(const chat::ImportMessage& message, Counts& counts) {
-  ++counts.messages;
-  if (const auto& details = message.details) {
-    counts.replies += details->thread_key.empty() ? 0U : 1U;
-    counts.edited_messages += details->edited_at_unix_ms == 0 ? 0U : 1U;
-    counts.pins += details->is_pinned ? 1U : 0U;
-    for (const chat::ImportedReaction& reaction : details->reactions) {
-      counts.reactions += reaction.accounts.size();
-    }
-  }
-}
-
 }  // namespace
 
 MessageWriter::MessageWriter(const WriterContext& context, Placement& placement, std::string title)
-    : context_(context), placement_(placement), title_(std::move(title)) {}
+    : context_(context), placement_(placement), title_(std::move(title)), sender_(context, title_) {}
 
 Status MessageWriter::add(Message message) {
   for (std::string* const key :
@@ -117,10 +105,16 @@ Status MessageWriter::add(Message message) {
   }
   pending_weight_ += weight_of(message);
   pending_.push_back(std::move(message));
-  return pending_weight_ >= kBatchWeight || pending_.size() == base::kMaxIdsPerRequest ? flush() : Status();
+  return pending_weight_ >= kBatchWeight || pending_.size() == base::kMaxIdsPerRequest ? send_pending()
+                                                                                       : Status();
 }
 
 Status MessageWriter::flush() {
+  const Status sent = send_pending();
+  return sent ? sender_.finish() : sent;
+}
+
+Status MessageWriter::send_pending() {
   const auto known = look_up_pending();
   if (!known) {
     return std::unexpected(known.error());
@@ -139,7 +133,7 @@ Status MessageWriter::flush() {
   }
   pending_.clear();
   pending_weight_ = 0;
-  return send(commands);
+  return commands.empty() ? Status() : sender_.send(std::move(commands));
 }
 
 Result<MessageWriter::KnownMessages> MessageWriter::look_up_pending() {
@@ -260,29 +254,6 @@ Result<chat::ImportMessage> MessageWriter::to_command(Message message, const Kno
       .sent_at_unix_ms = to_unix_ms(message.sent_at_unix_us),
       .body = std::move(message.text),
       .details = details == chat::ImportedDetails() ? std::nullopt : std::optional(std::move(details))};
-}
-
-// Each command names the previous message, so a command that is refused or applied late makes all later
-// commands fail too. This function then sends the batch again from the first failed command on.
-Status MessageWriter::send(std::span<chat::Command> commands) {
-  while (!commands.empty()) {
-    const auto results = context_.destination.propose(commands);
-    if (!results) {
-      return std::unexpected(results.error());
-    }
-    std::size_t done = 0;
-    for (; done < commands.size() && results->at(done).verdict == chat::Verdict::done; ++done) {
-      count_message(std::get<chat::ImportMessage>(commands[done]), context_.counts);
-    }
-    commands = commands.subspan(done);
-    if (!commands.empty() && results->at(done).verdict == chat::Verdict::too_many_pins) {
-      std::get<chat::ImportMessage>(commands.front()).details->is_pinned = false;
-      context_.report.add(Reason::too_many_pins, title_);
-    } else if (done == 0) {
-      return std::unexpected(chat::error_of(results->front().verdict).message);
-    }
-  }
-  return {};
 }
 
 }  // namespace parley::importer

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "importer/writer/batch_sender.h"
 #include "importer/writer/placement.h"
 
 namespace parley::importer {
@@ -17,12 +18,13 @@ class MessageWriter {
 
   // The messages must be added in order.
   [[nodiscard]] Status add(Message message);
-  // Sends the messages that are still pending.
+  // Sends the messages that are still pending, and waits until all are stored.
   [[nodiscard]] Status flush();
 
  private:
   using KnownMessages = std::map<std::string, chat::ImportedItem>;  // By import key.
 
+  [[nodiscard]] Status send_pending();
   // Returns which of the pending messages, and of the messages that they refer to, were imported earlier.
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
@@ -31,11 +33,11 @@ class MessageWriter {
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);
-  [[nodiscard]] Status send(std::span<chat::Command> commands);
 
   const WriterContext& context_;
   Placement& placement_;
   std::string title_;
+  BatchSender sender_;
   std::vector<Message> pending_;
   std::size_t pending_weight_ = 0;
   std::string previous_key_;  // The import key of the last command that was built. Empty before the first.

@@ -94,7 +94,7 @@ class Speed(ProgramTest):
                 print(f"  {rate:,.0f} messages/s, which is {rate / baseline:.2f} times the {baseline:,.0f} batched sends/s, and "
                       f"{rate / best_case:.2f} times the {best_case:,.0f} into a single conversation", flush=True)
                 self.assertLessEqual(large_mib, 1.2 * small_mib, "the memory grows with the number of messages")
-                self.assertGreaterEqual(rate, baseline / 2)
+                self.assertGreaterEqual(rate, max(baseline, best_case) / 2)
 
 
 class Kills(ImportWithKills):

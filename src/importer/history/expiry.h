@@ -1,0 +1,26 @@
+// Predicts how many of an export's messages the receiving chat would erase because of its retention periods.
+// An imported message keeps its original time, so it can be past its period as soon as it arrives.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "importer/history/history.h"
+
+namespace parley::importer {
+
+// A chat or a room that keeps its messages forever has no entry here.
+struct RetentionPeriods {
+  std::optional<std::chrono::days> chat;
+  std::map<std::string, std::chrono::days> by_room_name;
+};
+
+// Returns an upper bound. A channel's history goes either into the room with the channel's name, or into an
+// archive that follows the chat's period. That is decided only while writing, so the shorter period counts.
+[[nodiscard]] Result<std::uint64_t> count_expired_messages(History& history, const RetentionPeriods& periods,
+                                                           std::chrono::system_clock::time_point now);
+
+}  // namespace parley::importer
