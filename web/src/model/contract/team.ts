@@ -58,8 +58,8 @@ export interface Rooms {
   // Increases whenever one of those rooms or its member list changes.
   readonly changes: ReadonlySignal<number>;
   wasDeleted(id: bigint | undefined): boolean; // Whether this tab has received the event of the room's deletion.
-  // Reloads the user's rooms. Events report most changes, but only a reload shows that the user has inherited a room's
-  // ownership.
+  // Reloads the user's rooms. Events normally keep them up to date. Before state format 5, however, no event reports
+  // that the user has become a room's owner because its last owner left.
   refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
   // Finds a room by `id` if that is given, and otherwise by its current or a former name.
