@@ -58,6 +58,15 @@ class StateDestination final : public Destination {
     return crashes ? Result<decltype(results)>(std::unexpected("interrupted")) : results;
   }
 
+  // With faults, some proposals are applied only when their results are read, so later ones overtake them.
+  std::future<ProposalResults> start_proposal(std::span<const chat::Command> commands) override {
+    if (!happens(3)) {
+      return Destination::start_proposal(commands);
+    }
+    return std::async(std::launch::deferred,
+                      [this, copy = std::vector(commands.begin(), commands.end())] { return propose(copy); });
+  }
+
   Status write_chunk(chat::FileId file, std::uint64_t offset_bytes, std::string_view bytes) override {
     for (const bool is_stored : {false, true}) {
       const chat::ImportChunk chunk{

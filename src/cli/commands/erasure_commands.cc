@@ -175,8 +175,9 @@ ExitCode show_or_set_retention(RpcHelper& rpc, const ErasureArgs& args) {
   } else {
     return current.error();
   }
-  const std::string effect = fmt::format("erases all messages in {} that are more than {} day{} old", title,
-                                         days, days == 1 ? "" : "s");
+  const std::string effect = fmt::format(
+      "erases all messages in {} that are more than {} day{} old{}", title, days, days == 1 ? "" : "s",
+      request.room_id() == 0 ? ", except in rooms with their own period" : "");
   const ExitCode code = days == 0 ? ExitCode::done : confirm_erasure(rpc.context(), args, effect);
   return code == ExitCode::done ? rpc.write<v1::SetRetentionResponse>(request, retention_line(title, days))
                                 : code;

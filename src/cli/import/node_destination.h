@@ -47,7 +47,7 @@ class NodeDestination final : public importer::Destination {
 
  private:
   [[nodiscard]] std::shared_ptr<client::AdminClient> current_connection();
-  // If the node's release lacks the method, returns `if_unimplemented`, or an error if that is empty.
+  // If the node lacks the method, returns `if_unimplemented` when it is given, and otherwise an error.
   template <class Response>
   Result<Response> call(const google::protobuf::Message& request,
                         std::optional<Response> if_unimplemented = std::nullopt);

@@ -121,13 +121,12 @@ class ImportRun {
       return {};
     }
     std::string text = fmt::format(
-        "Up to {} of the export's messages are older than this chat's retention periods allow. Parley erases "
-        "such messages within hours of an import.",
+        "Up to {} of the export's messages are older than one of this chat's retention periods. Parley "
+        "erases them soon after an import, unless they are in a room that keeps messages for longer.",
         fmt::group_digits(*expired));
     if (!options_.allows_expiry) {
       text += fmt::format(
-          " Add --allow-expiry to accept that, or first lengthen the periods that this command shows: {} "
-          "retention",
+          " The import therefore runs only with --allow-expiry. To see the periods, run: {} retention",
           options_.admin_command);
       if (!summary_.is_dry_run) {
         return import_refused(base::Code::failed_precondition, "HISTORY_WOULD_EXPIRE",

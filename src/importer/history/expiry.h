@@ -19,7 +19,7 @@ struct RetentionPeriods {
 };
 
 // Returns an upper bound. A channel's history goes either into the room with the channel's name, or into an
-// archive that follows the chat's period. That is decided only while writing, so the shorter period counts.
+// archive that follows the chat's period. The writer chooses later, so this uses the shorter period.
 [[nodiscard]] Result<std::uint64_t> count_expired_messages(History& history, const RetentionPeriods& periods,
                                                            std::chrono::system_clock::time_point now);
 

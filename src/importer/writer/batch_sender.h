@@ -20,7 +20,8 @@ class BatchSender {
   // `title` names the conversation in the report.
   BatchSender(const WriterContext& context, std::string title);
 
-  // Starts to propose a batch. An error refers to an earlier batch.
+  // Starts to propose a batch, after waiting until at most one other is in flight. An error means that an
+  // earlier batch has failed, and that this batch was not sent.
   [[nodiscard]] Status send(std::vector<chat::Command> commands);
   // Waits until the messages of all batches are stored.
   [[nodiscard]] Status finish();

@@ -15,7 +15,7 @@ export function TextLink({ link, children }: { readonly link: Link; readonly chi
   const place = placeInThisChat(link.href);
   if (place !== undefined) return <a href={place}>{children}</a>;
   // A label can be misleading, so the real host is shown beside it. A label that equals the host is shown only
-  // once, and is isolated so that the text around it cannot reverse its letters.
+  // once. <bdi> keeps a right-to-left override in the preceding text from reversing the host's letters.
   const isLabelTheHost = textOf(link.children) === link.host;
   return (
     <a
