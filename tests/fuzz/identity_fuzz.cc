@@ -18,7 +18,7 @@
 namespace parley {
 namespace {
 
-constexpr std::int64_t kLoginTime_unix_ms = 1'800'000'000'000;
+constexpr std::int64_t kLoginUnixTime_ms = 1'800'000'000'000;
 
 // Returns valid client data for the challenge "abc" at https://a.example.
 std::string passkey_client_data(const std::string& type) {
@@ -56,7 +56,7 @@ void fuzz_id_token(std::string_view bytes) {
   }
   std::ignore = identity::verify_token_signature(token, identity::read_signing_keys(*json));
   if (identity::check_token_claims(*json, {.issuer = "https://a.example", .client_id = "chat"}, "abc",
-                                   kLoginTime_unix_ms)) {
+                                   kLoginUnixTime_ms)) {
     const identity::Identity person = identity::make_identity(*json, *json);
     base::ensure(!person.subject.empty() && base::is_utf8(person.claims_json),
                  "accepted claims identify a person");
@@ -67,8 +67,8 @@ void fuzz_id_token(std::string_view bytes) {
 void fuzz_typed_code(std::string_view bytes) {
   const std::string normalized = identity::normalize_typed_code(bytes);
   const std::string secret(20, 's');
-  base::ensure(identity::match_totp(secret, bytes, kLoginTime_unix_ms) ==
-                       identity::match_totp(secret, normalized, kLoginTime_unix_ms) &&
+  base::ensure(identity::match_totp(secret, bytes, kLoginUnixTime_ms) ==
+                       identity::match_totp(secret, normalized, kLoginUnixTime_ms) &&
                    identity::recovery_code_hash(bytes) == identity::recovery_code_hash(normalized),
                "a code has the same result as its normalized form");
 }

@@ -47,7 +47,7 @@ class SkippingClock(contextlib.ExitStack):
         newest = max(applied())
         wait_until(lambda: min(applied()) >= newest, "all nodes have applied all writes")
         # Only a leader adds the skipped hours to the cluster's time.
-        wait_until(cluster.leader, "all nodes follow one leader")
+        wait_until(lambda: any(cluster.metric(node, "parley_leader_id") == node for node in cluster.running), "a node is the leader")
         self.skipped_ms.value += round(hours * 3_600_000)
         wait_until(lambda: all(map(cluster.is_ready, cluster.running)), "all nodes are ready after the skip")
 
