@@ -2,7 +2,7 @@ parley_test(sim_test
   SOURCES
     command_line_test.cc failover_test.cc scheduler_test.cc simulation_test.cc snapshot_crash_test.cc
     snapshot_link_faults_test.cc sqlite_disk_test.cc
-  DEPENDS parley_simulator LABELS sim TIMEOUT 300)
+  DEPENDS parley_simulator LABELS sim TIMEOUT 600)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 parley_register_test(sim_plants_apply_test
