@@ -2,9 +2,10 @@
 """Tests that deleted content leaves every file of the nodes' data folders (docs/purging.md)."""
 import base64
 import json
+import subprocess
 import unittest
 
-from fixtures import BUILD, PASSWORD, Cluster, ProgramTest, inbox, register, retry_while_unavailable, send, wait_until, write
+from fixtures import BUILD, PASSWORD, TIMEOUT_S, Cluster, ProgramTest, inbox, register, retry_while_unavailable, send, wait_until, write
 from purging import SkippingClock, files_containing, has_message_row, wait_until_purged
 
 
@@ -76,12 +77,15 @@ class Purging(ProgramTest):
         (cluster.data_folder(3) / "set-aside-20261226-073000").mkdir()
 
         def reported_copies() -> list[tuple[str, str]]:
-            findings = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
-            return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each.get("subject") == "copies"]
+            """Returns nothing unless the doctor exits with 0, because a copy is a warning and not a failure."""
+            done = subprocess.run([BUILD / "parley", "--json", "cluster", "doctor", "--data", cluster.data_folder(1)],
+                                  capture_output=True, text=True, timeout=TIMEOUT_S)
+            findings = map(json.loads, done.stdout.splitlines() if done.returncode == 0 else [])
+            return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each["subject"] == "copies"]
 
         # The doctor leaves out the findings of a node that responds too slowly.
         expected = [("node 2", "state-2.db.of-lost-log-0, state.db.given-up"), ("node 3", "set-aside-20261226-073000")]
-        wait_until(lambda: reported_copies() == expected, f"the doctor reports {expected}")
+        wait_until(lambda: reported_copies() == expected, f"the doctor succeeds and reports {expected}")
 
 
 if __name__ == "__main__":
