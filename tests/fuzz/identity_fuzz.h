@@ -5,7 +5,7 @@
 
 namespace parley {
 
-// Uses the input as each part of a passkey's response in turn.
+// Parses the input as a WebAuthn attestation object, public key, authenticator data and client data.
 void fuzz_passkey(std::string_view bytes);
 // The input's first line is an ID token. The rest is a JSON object, which serves as both the provider's key
 // set and a token's claims.

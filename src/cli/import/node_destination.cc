@@ -209,7 +209,7 @@ importer::Result<importer::RetentionPeriods> NodeDestination::retention_periods(
   importer::RetentionPeriods periods;
   v1::GetRetentionRequest request;
   for (bool has_more = true; has_more; has_more = !request.page_token().empty()) {
-    // A node of series 0.6 can import, but has no retention periods.
+    // Parley 0.6 lacks this method and keeps all messages, which is what an empty response means.
     const auto page = call<v1::GetRetentionResponse>(request, v1::GetRetentionResponse());
     if (!page) {
       return std::unexpected(page.error());

@@ -106,7 +106,7 @@ class ImportRun {
     return {};
   }
 
-  // No later import can restore a message that has expired, so the operator must decide before the import.
+  // Requires --allow-expiry if imported messages would expire, because no later import can restore them.
   base::Result<void> check_retention() {
     const auto periods = node_ == nullptr ? importer::RetentionPeriods() : node_->retention_periods();
     if (!periods) {

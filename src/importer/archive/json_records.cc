@@ -182,7 +182,7 @@ class RecordReader {
 
   Status feed(std::string_view bytes) {
     std::vector<ParsedRecord> records = splitter_.take_records();
-    // Most files of a Slack export fit into one piece, and so start no thread.
+    // With no records to visit meanwhile, parse on this thread. A small file thus starts no second thread.
     auto parsing = std::async(records.empty() ? std::launch::deferred : std::launch::async, [this, bytes] {
       visited_records_.clear();
       return splitter_.feed(bytes);
@@ -224,7 +224,7 @@ class RecordReader {
   const std::string& path_;
   const RecordVisitor& visit_;
   RecordSplitter splitter_;
-  // The parsing thread frees these records, because it has less other work than the calling thread.
+  // The previous piece's records. They are kept so that the parsing thread does the work of freeing them.
   std::vector<ParsedRecord> visited_records_;
 };
 
