@@ -70,6 +70,18 @@ TEST(JsonRecords, ReportTheVisitorsErrorBeforeALaterSyntaxError) {
   }
 }
 
+TEST(JsonRecords, AnErrorNamesItsOwnFileWhileTheNextFileIsParsed) {
+  const std::vector<std::string_view> paths = {"a", "b", "c"};
+  const std::string ten_records = "{}{}{}{}{}{}{}{}{}\n{}";
+  int count = 0;
+  const Status done = for_each_record_in_files(
+      memory_archive({{"a", ten_records}, {"b", ten_records}, {"c", "{}{]"}}), paths,
+      [&](const Json&) { return ++count == 20 ? Status(std::unexpected("refused")) : Status(); });
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error(), "b, line 2: refused");
+  EXPECT_EQ(count, 20);
+}
+
 TEST(JsonRecords, ErrorsDoNotQuoteTheText) {
   EXPECT_THAT(records_in(R"({"a": "secret\q"})").back(), ::testing::Not(::testing::HasSubstr("secret")));
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstdint>
 #include <future>
@@ -172,59 +173,103 @@ class RecordSplitter {
   bool is_escaped_ = false;
 };
 
-// Reads a file in pieces. While the calling thread visits the records of one piece, a second thread parses
-// the next piece. Only the calling thread uses the archive and the visitor.
+// Reads files in pieces. While the calling thread visits the records of one piece, a second thread parses
+// the next piece, which may belong to the next file. Only the calling thread uses the archive and the
+// visitor.
 class RecordReader {
  public:
-  RecordReader(const Archive& archive, const std::string& path, const RecordVisitor& visit,
-               EmptyFile empty_file)
-      : archive_(archive), path_(path), visit_(visit), splitter_(empty_file) {}
+  RecordReader(const Archive& archive, const RecordVisitor& visit) : archive_(archive), visit_(visit) {}
 
-  Status feed(std::string_view bytes) {
-    std::vector<ParsedRecord> records = splitter_.take_records();
-    // With no records to visit meanwhile, parse on this thread. A small file thus starts no second thread.
-    auto parsing = std::async(records.empty() ? std::launch::deferred : std::launch::async, [this, bytes] {
-      visited_records_.clear();
-      return splitter_.feed(bytes);
-    });
-    const Status visited = visit_all(records);
-    const Status parsed = parsing.get();
-    visited_records_ = std::move(records);
-    return visited && !parsed ? end_with(parsed) : visited;
+  Status read_all(std::span<const std::string_view> paths, EmptyFile empty_file) {
+    Status done;
+    for (std::size_t index = 0; done && index < paths.size(); ++index) {
+      done = read_file(std::string(paths[index]), empty_file);
+    }
+    // The remaining records come before any error in `done`, so an error in them takes precedence.
+    const Status visited = visit_all(unvisited_);
+    return visited ? done : visited;
   }
-
-  Status finish() { return end_with(splitter_.finish()); }
 
  private:
-  // Visits the remaining records before it reports a parsing error, so that the first error in the file is
-  // the one reported.
-  Status end_with(const Status& parsed) {
-    const Status visited = visit_all(splitter_.take_records());
-    return visited && !parsed ? error_at(splitter_.line(), parsed.error()) : visited;
+  struct Piece {
+    std::string path;
+    std::vector<ParsedRecord> records;
+  };
+
+  Status read_file(const std::string& path, EmptyFile empty_file) {
+    auto read = archive_.entries().at(path).open();
+    if (!read) {
+      return std::unexpected(fmt::format("{}: {}", path, read.error()));
+    }
+    RecordSplitter splitter(empty_file);
+    for (bool is_start = true;; is_start = false) {
+      const auto count = (*read)(buffer_);
+      if (!count) {
+        return std::unexpected(fmt::format("{}: {}", path, count.error()));
+      }
+      if (*count == 0) {
+        return with_location(splitter.finish(), path, splitter);
+      }
+      std::string_view bytes(buffer_.data(), *count);
+      if (is_start && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
+        return std::unexpected(fmt::format("{}: the file is encoded as UTF-16; save it as UTF-8", path));
+      }
+      if (is_start && bytes.starts_with(base::kByteOrderMark)) {
+        bytes.remove_prefix(base::kByteOrderMark.size());
+      }
+      if (Status done = parse_while_visiting(bytes, path, splitter); !done) {
+        return done;
+      }
+    }
   }
 
-  [[nodiscard]] Status visit_all(const std::vector<ParsedRecord>& records) const {
-    for (const ParsedRecord& record : records) {
+  Status parse_while_visiting(std::string_view bytes, const std::string& path, RecordSplitter& splitter) {
+    // With only a few records to visit, parse on this thread to avoid the cost of starting another.
+    constexpr std::size_t kMinRecordsForThread = 8;
+    Piece previous = std::exchange(unvisited_, {});
+    const auto policy =
+        previous.records.size() < kMinRecordsForThread ? std::launch::deferred : std::launch::async;
+    auto parsing = std::async(policy, [&] {
+      visited_records_.clear();
+      return splitter.feed(bytes);
+    });
+    Status visited = visit_all(previous);
+    const Status parsed = parsing.get();
+    if (!visited) {
+      return visited;
+    }
+    visited_records_ = std::move(previous.records);
+    unvisited_ = {.path = path, .records = splitter.take_records()};
+    return with_location(parsed, path, splitter);
+  }
+
+  [[nodiscard]] Status visit_all(const Piece& piece) const {
+    for (const ParsedRecord& record : piece.records) {
       if (const Status visited = visit_(record.json); !visited) {
-        return error_at(record.line, visited.error());
+        return error_at(piece.path, record.line, visited.error());
       }
     }
     return {};
   }
 
-  [[nodiscard]] Status error_at(std::int64_t line, const std::string& cause) const {
+  [[nodiscard]] Status with_location(const Status& parsed, const std::string& path,
+                                     const RecordSplitter& splitter) const {
+    return parsed ? parsed : error_at(path, splitter.line(), parsed.error());
+  }
+
+  [[nodiscard]] Status error_at(const std::string& path, std::int64_t line, const std::string& cause) const {
     // Damage in a zip file shows as malformed JSON before the checksum at the file's end is reached. Report
     // the damage in that case, if the file is small enough to check quickly.
     const Status intact =
-        archive_.entries().at(path_).size_bytes <= kMaxRecordBytes ? archive_.verify(path_) : Status();
-    return std::unexpected(intact ? fmt::format("{}, line {}: {}", path_, line, cause) : intact.error());
+        archive_.entries().at(path).size_bytes <= kMaxRecordBytes ? archive_.verify(path) : Status();
+    return std::unexpected(intact ? fmt::format("{}, line {}: {}", path, line, cause) : intact.error());
   }
 
   const Archive& archive_;
-  const std::string& path_;
   const RecordVisitor& visit_;
-  RecordSplitter splitter_;
-  // The previous piece's records. They are kept so that the parsing thread does the work of freeing them.
+  std::string buffer_ = std::string(kReadBufferBytes, '\0');
+  Piece unvisited_;
+  // These records are kept only so that the parsing thread does the work of freeing them.
   std::vector<ParsedRecord> visited_records_;
 };
 
@@ -232,31 +277,12 @@ class RecordReader {
 
 Status for_each_record(const Archive& archive, const std::string& path, const RecordVisitor& visit,
                        EmptyFile empty_file) {
-  auto read = archive.entries().at(path).open();
-  if (!read) {
-    return std::unexpected(fmt::format("{}: {}", path, read.error()));
-  }
-  RecordReader reader(archive, path, visit, empty_file);
-  std::string buffer(kReadBufferBytes, '\0');
-  for (bool is_start = true;; is_start = false) {
-    const auto count = (*read)(buffer);
-    if (!count) {
-      return std::unexpected(fmt::format("{}: {}", path, count.error()));
-    }
-    if (*count == 0) {
-      return reader.finish();
-    }
-    std::string_view bytes(buffer.data(), *count);
-    if (is_start && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
-      return std::unexpected(fmt::format("{}: the file is encoded as UTF-16; save it as UTF-8", path));
-    }
-    if (is_start && bytes.starts_with(base::kByteOrderMark)) {
-      bytes.remove_prefix(base::kByteOrderMark.size());
-    }
-    if (Status fed = reader.feed(bytes); !fed) {
-      return fed;
-    }
-  }
+  return RecordReader(archive, visit).read_all(std::array{std::string_view(path)}, empty_file);
+}
+
+Status for_each_record_in_files(const Archive& archive, std::span<const std::string_view> paths,
+                                const RecordVisitor& visit) {
+  return RecordReader(archive, visit).read_all(paths, EmptyFile::is_error);
 }
 
 }  // namespace parley::importer

@@ -5,7 +5,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "importer/archive/archive.h"
 #include "importer/archive/record_fields.h"
@@ -25,5 +27,8 @@ enum class EmptyFile : std::uint8_t { is_error, is_allowed };
 // error, including one from `visit`, and returns that error with the path and the line number before it.
 [[nodiscard]] Status for_each_record(const Archive& archive, const std::string& path,
                                      const RecordVisitor& visit, EmptyFile empty_file = EmptyFile::is_error);
+// Does the same for several files in order. For many small files, this is faster than one call for each.
+[[nodiscard]] Status for_each_record_in_files(const Archive& archive, std::span<const std::string_view> paths,
+                                              const RecordVisitor& visit);
 
 }  // namespace parley::importer

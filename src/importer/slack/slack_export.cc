@@ -62,8 +62,8 @@ class SlackExportReader {
         return done;
       }
     }
-    for (const auto& [path, entry] : archive_.entries()) {
-      if (Status done = read_other_file(path); !done) {
+    for (const auto& [folder, paths] : find_day_files()) {
+      if (Status done = read_day_files(folder, paths); !done) {
         return done;
       }
     }
@@ -167,26 +167,35 @@ class SlackExportReader {
     return {};
   }
 
-  // Reads a file of messages. Reports any other file, unless it is a list or an attachment.
-  Status read_other_file(const std::string& path) {
-    if (!path.starts_with(root_)) {
-      history_.report().add(Reason::unsupported,
-                            "the file " + path + ", which is outside the export's folder");
-      return {};
+  // Returns the paths of the files with messages, by folder. Reports any other file, unless it is a list or
+  // an attachment.
+  std::map<std::string_view, std::vector<std::string_view>> find_day_files() {
+    std::map<std::string_view, std::vector<std::string_view>> by_folder;
+    for (const auto& [path, entry] : archive_.entries()) {
+      if (!path.starts_with(root_)) {
+        history_.report().add(Reason::unsupported,
+                              "the file " + path + ", which is outside the export's folder");
+        continue;
+      }
+      const std::string_view relative = std::string_view(path).substr(root_.size());
+      if (is_slack_list(relative) || is_slack_attachment(relative)) {
+        continue;
+      }
+      if (is_day_file(file_name_of(path))) {
+        by_folder[folder_of(path)].emplace_back(path);
+      } else {
+        history_.report().add(Reason::unsupported, "the file " + std::string(relative));
+      }
     }
-    const std::string_view relative = std::string_view(path).substr(root_.size());
-    if (is_slack_list(relative) || is_slack_attachment(relative)) {
-      return {};
-    }
-    if (!is_day_file(file_name_of(path))) {
-      history_.report().add(Reason::unsupported, "the file " + std::string(relative));
-      return {};
-    }
-    const auto channel = channels_by_folder_.find(folder_of(path));
-    const SlackFolders folders{archive_, root_, std::string(folder_of(path))};
-    return for_each_record(archive_, path, [&](const Json& record) {
+    return by_folder;
+  }
+
+  Status read_day_files(std::string_view folder, const std::vector<std::string_view>& paths) {
+    const auto channel = channels_by_folder_.find(folder);
+    const SlackFolders folders{archive_, root_, std::string(folder)};
+    return for_each_record_in_files(archive_, paths, [&](const Json& record) {
       if (channel == channels_by_folder_.end()) {
-        history_.report().add(Reason::unlisted_conversation, folder_of(relative));
+        history_.report().add(Reason::unlisted_conversation, folder.substr(root_.size()));
         return Status();
       }
       return add_slack_message(record, channel->second, folders, history_);
