@@ -3,11 +3,13 @@ import json
 import random
 import subprocess
 from collections import defaultdict
+from datetime import date, timedelta
 
 from fixtures import BUILD, ProgramTest, register, retry_while_unavailable, wait_until
 
 ROOMS = [f"room-{number}" for number in range(50)]
 USERS = [f"user-{number}" for number in range(200)]
+MESSAGES_PER_DAY_FILE = 50  # A real Slack export consists of many small files, one for each channel and day.
 
 
 def generated_messages(room, count):
@@ -25,8 +27,10 @@ def write_slack(folder, count):
     (folder / "channels.json").write_text(json.dumps([{"id": room, "name": room, "members": USERS} for room in ROOMS]))
     for room in ROOMS:
         (folder / room).mkdir()
-        (folder / room / "2024-01-01.json").write_text(json.dumps(
-            [{"user": user, "ts": f"{second}.000100", "text": text} for second, user, text in generated_messages(room, count)]))
+        messages = [{"user": user, "ts": f"{second}.000100", "text": text} for second, user, text in generated_messages(room, count)]
+        for day, start in enumerate(range(0, len(messages), MESSAGES_PER_DAY_FILE)):
+            name = f"{date(2020, 1, 1) + timedelta(day)}.json"
+            (folder / room / name).write_text(json.dumps(messages[start:start + MESSAGES_PER_DAY_FILE]))
     return folder
 
 
