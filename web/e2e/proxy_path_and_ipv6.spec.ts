@@ -14,6 +14,7 @@ test('the web app works under a path of another site', async ({ browser, cluster
   const context = await browser.newContext();
   try {
     consoles.watch(context);
+    consoles.addProxy(`http://127.0.0.1:${String(port)}`);
     const chat = new ChatPage(await context.newPage(), `http://127.0.0.1:${String(port)}/chat`);
     await chat.visit();
     await chat.logIn(ann.name, kPassword);

@@ -185,7 +185,8 @@ test('a reply in a room arrives once despite a lost response and a reload, and t
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ben.makeRoom('night', [ann]);
   const question = await ben.post(roomId, 'Who is on call?');
-  const [node, other] = [await cluster.leader(), await cluster.follower()];
+  const node = await cluster.leader();
+  const other = await cluster.follower([node]);
   const chat = await open({ as: ann, node, ...kCalm });
   await chat.page.keyboard.press('Control+k');
   await chat.switcher.getByRole('combobox').fill('#nig');

@@ -28,7 +28,10 @@ for (const viewport of [
     person,
   }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
-    const chat = await open({ as: ann, viewport, locale: 'en-US' });
+    // Choose a time zone in which the day will not end soon. A message that is still unsent at midnight starts a
+    // new group, which changes its height.
+    const timezoneId = new Date().getUTCHours() < 12 ? 'UTC' : 'America/New_York';
+    const chat = await open({ as: ann, viewport, locale: 'en-US', timezoneId });
     await chat.visit(`#/with/${ben.name}`);
     await chat.send('first');
     await chat.expectCommitted('first');

@@ -22,6 +22,7 @@ async function expectRefused({ page }: ChatPage, reason: RegExp): Promise<void> 
 
 test('an admin sets up the provider, and a first login creates an account and opens the wanted page', async ({
   open,
+  cluster,
   admin,
   provider,
 }) => {
@@ -41,6 +42,9 @@ test('an admin sets up the provider, and a first login creates an account and op
   await press(manage, 'Save provider');
   await expectAccessible(manage.getByText('People can log in with Acme.'));
 
+  // The login screen loads the provider with a single stale read. This linearizable read waits until node 2 has
+  // applied the change.
+  await admin.at(cluster.origin(2)).client(LoginService).getLoginSettings({});
   const sam = await open({ node: 2 });
   await sam.visit('#/saved');
   await expectAccessible(sam.page.getByRole('button', { name: 'Log in with Acme' }));

@@ -69,10 +69,11 @@ export class ChatPage {
   }
 
   // Expects a conversation's preview line and unread count. The user's own message starts with "You: ".
+  // If midnight passes during a test, the row shows "Yesterday" in place of the time.
   async expectRow(peer: string, line: string, unread = 0): Promise<void> {
     const count = unread === 0 ? '' : ` ${String(unread)} unread`;
     await expect(this.row(peer)).toHaveAccessibleName(
-      new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`),
+      new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d| Yesterday)? ${escaped(line)}${count}$`),
     );
   }
 

@@ -18,6 +18,7 @@ export class ConsoleWatch {
   private readonly found: string[] = [];
   private readonly networkErrors: string[] = [];
   private readonly refusals = new Set<number>();
+  private readonly proxyOrigins = new Set<string>();
   wasOffline = false;
 
   constructor(private readonly cluster: Cluster) {}
@@ -36,6 +37,11 @@ export class ConsoleWatch {
     this.refusals.add(status);
   }
 
+  // Treats requests to `origin`, a proxy in front of a node, like requests to that node.
+  addProxy(origin: string): void {
+    this.proxyOrigins.add(origin);
+  }
+
   errors(): string[] {
     const excused = this.cluster.wasFaulty || this.wasOffline;
     return [...this.found, ...(excused ? [] : this.networkErrors)];
@@ -45,7 +51,7 @@ export class ConsoleWatch {
     if (message.type() !== 'error' || kIgnoredHeaderWarning.test(message.text())) return;
     const { url } = message.location();
     const line = `console: ${message.text()} (${url})`;
-    const toNode = url !== '' && this.cluster.isOrigin(url);
+    const toNode = url !== '' && (this.cluster.isOrigin(url) || this.proxyOrigins.has(new URL(url).origin));
     const refused = Number(kRefused.exec(message.text())?.[1] ?? 0);
     if (toNode && (this.refusals.has(refused) || kUnavailable.test(message.text()))) return;
     if (toNode && kNetworkError.test(message.text())) this.networkErrors.push(line);
