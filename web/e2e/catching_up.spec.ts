@@ -76,6 +76,8 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await expect(inConversation).toHaveText(['Where is the key?', 'Thanks']);
   await expect(chat.thread).toContainText('Also sent to the conversation');
   await press('Close thread');
+  // Wait until the outbox is empty, or the next answer could be committed before these replies.
+  await chat.expectCommitted('Thanks');
 
   await answer('Put it back later');
   await expect(page.getByRole('button', { name: /4 replies 1 new/ })).toBeVisible();

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fromBinary } from '@bufbuild/protobuf';
 
 import { GetAccountRequestSchema, RoomService } from '../src/gen/parley/v1/api_pb';
-import { audit } from './support/axe';
+import { expectAccessible } from './support/actions';
 import { expect, freshName, test } from './support/test';
 
 test('the composer helps with code, tables, emoji, rooms and mentions', async ({
@@ -51,7 +51,7 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
     await page.getByRole('button', { name: 'Insert emoji' }).click();
     await page.getByLabel('Skin tone').selectOption('3');
     await page.getByRole('dialog').getByRole('textbox').fill('thumbs');
-    expect(await audit(page)).toEqual([]);
+    await expectAccessible(page.getByRole('dialog'));
     for (const key of ['ArrowDown', 'ArrowRight', 'Enter']) await page.keyboard.press(key);
     await expect(composer).toHaveValue('🦉 🎉👎🏽');
     await page.keyboard.press('Enter');

@@ -139,7 +139,9 @@ test('messages from different days have day separators', async ({ browser, conso
     await cluster.startNode(1);
     await cluster.waitUntilWritable();
     await ben.send(ann.name, 'said today');
-    const context = await browser.newContext();
+    // Use a time zone in which midnight is hours away, so that the date does not change during the test.
+    const hour = new Date().getUTCHours();
+    const context = await browser.newContext({ timezoneId: hour >= 6 && hour < 18 ? 'UTC' : 'Etc/GMT+12' });
     consoles.watch(context);
     const chat = new ChatPage(await context.newPage(), cluster.origin(1));
     await chat.visit();

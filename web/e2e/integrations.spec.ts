@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 
 import type { Locator, Page } from '@playwright/test';
 
+import { expectAccessible } from './support/actions';
 import { audit } from './support/axe';
 import { Cluster } from './support/cluster';
 import { watchNotifications } from './support/notifications';
@@ -111,8 +112,9 @@ test('an iPhone is guided to the Home Screen before it can be notified', async (
   await page.reload();
   await chat.logIn(ann.name);
   await press(page, 'Notify me');
-  await expect(page.getByRole('dialog', { name: 'Install Parley' })).toContainText('Add to Home Screen');
-  expect(await audit(page)).toEqual([]);
+  const guide = page.getByRole('dialog', { name: 'Install Parley' });
+  await expect(guide).toContainText('Add to Home Screen');
+  await expectAccessible(guide);
   const icon = await page
     .locator('link[rel=apple-touch-icon]')
     .evaluate((link: HTMLLinkElement) => link.href);
