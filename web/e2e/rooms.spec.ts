@@ -38,7 +38,8 @@ test('a team sets up display names, a room and its members, and gets mentions an
   cluster,
 }) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
-  const [anna, ben, dana] = await Promise.all([register('anna'), register('ben'), register('dana')]);
+  // Dana's account is older than Ben's, which shows that the mention suggestions below are sorted by name.
+  const [anna, dana, ben] = [await register('anna'), await register('dana'), await register('ben')];
   await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
   const [annas, bens] = await Promise.all([
     open({ as: anna, ...kCalm }),

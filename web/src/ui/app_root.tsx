@@ -84,7 +84,8 @@ function SearchReturn() {
 function useWindowEvents(): void {
   const view = useView();
   const team = useTeam();
-  useEffect(() => {
+  // An ordinary effect would run only after the first paint, and a shortcut pressed before then would be lost.
+  useLayoutEffect(() => {
     const keys = (event: KeyboardEvent): void => {
       handleKey(view, event);
     };

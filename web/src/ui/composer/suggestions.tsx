@@ -42,7 +42,7 @@ function suggestPeople(typed: string, room: Room, others: readonly RoomMember[])
     .filter(({ name, displayName }) =>
       isEnded ? name.startsWith(lower) : matches(name) || matches(displayName),
     )
-    .sort((a, b) => rank(a.name) - rank(b.name))
+    .sort((a, b) => rank(a.name) - rank(b.name) || a.name.localeCompare(b.name))
     .slice(0, kMaxSuggestions)
     .map(({ name, id }) =>
       option(`@${name}`, <Avatar name={name} id={id} size={28} />, <Name name={name} id={id} />),

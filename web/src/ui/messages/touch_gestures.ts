@@ -1,6 +1,6 @@
 // The touch gestures on a message: a long press opens its menu, and a sideways swipe starts a reply. The
 // swipe works in both directions, so that it suits both left-to-right and right-to-left languages.
-import { useEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import { preloadMessageDialogs } from './list_dialogs';
 import type { MessageActions } from './message_actions';
@@ -119,7 +119,7 @@ export function useTouchGestures(
   list: { readonly current: HTMLElement | null },
   target: GestureTarget,
 ): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const lifetime = new AbortController();
     if (list.current) new TouchGestures(target).listen(list.current, lifetime.signal);
     return () => {
