@@ -6,6 +6,7 @@
 #
 # DEPENDS may name any target: parley_*, fmt::fmt, SQLiteCpp, PkgConfig::sodium, PkgConfig::readline ...
 # A test has the label unit (the default), sim or process. It also gets the name of its folder as a label, such as raft.
+# The additional label slow keeps a unit or sim test out of plain `./dev test`.
 # The target tests_<label> builds all tests with that label.
 
 set(PARLEY_SANITIZER "" CACHE STRING "The sanitizer: address, thread, or empty for none")

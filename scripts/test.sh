@@ -56,7 +56,9 @@ test_labels() { run_ctest_without_long_cases "$1" -L "$(any_of "${@:2}")"; }
 
 # The unit tests wait for about a third of their time, so one job more than there are cores keeps the cores busy. With
 # --all, the background stages use that idle time instead.
-test_quick_unit_tests() { run_ctest_without_long_cases release -L "$(any_of unit sim)" -j $((CPU_COUNT + 1)); }
+test_quick_unit_tests() {
+  run_ctest_without_long_cases release -L "$(any_of unit sim)" -LE '^slow$' -j $((CPU_COUNT + 1))
+}
 
 test_core_suites() { run_ctest_without_long_cases release -R "$(any_of "${core_suites[@]}")"; }
 test_other_suites() { run_ctest_without_long_cases release -L '^process$' -E "$(any_of "${core_suites[@]}")"; }
@@ -102,9 +104,9 @@ Without arguments, builds the release preset and runs the quick tests: the unit 
 persistence and fault tolerance suites on real processes, the web app's unit tests, and one journey in Chromium.
 A table at the end shows the time, the CPU time and the result of each stage.
 
-  --all            also run all other tests: the other process suites and browser tests, 2,000 simulator seeds, a
-                   journey in WebKit, and the unit tests and three process suites under AddressSanitizer and
-                   UndefinedBehaviorSanitizer
+  --all            also run all other tests: the other process suites and browser tests, the simulator's scenarios
+                   and 2,000 seeds, the model checker, a build of the Raft library alone, a journey in WebKit, and the
+                   unit tests and three process suites under AddressSanitizer and UndefinedBehaviorSanitizer
 
 The other arguments select CTest tests, which then run with their long cases:
 

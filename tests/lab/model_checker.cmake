@@ -7,7 +7,7 @@ if(NOT PARLEY_SANITIZER STREQUAL "")
 endif()
 
 parley_test(lab_model_checker_search_test SOURCES model_checker/search_test.cc
-  DEPENDS parley_lab_model_checker LABELS sim TIMEOUT 300)
+  DEPENDS parley_lab_model_checker LABELS sim slow TIMEOUT 300)
 
 # Each planted bug is a program that contains the Raft core with one patched file. It cannot take the other files from
 # parley_raft, because a unity build compiles them together with the original of the patched file.

@@ -12,6 +12,9 @@ set(launcher "")
 find_program(ccache ccache)
 if(ccache)
   set(launcher -DCMAKE_CXX_COMPILER_LAUNCHER=${ccache})
+  # With these settings, clones in different folders share their cached results.
+  set(ENV{CCACHE_BASEDIR} ${FOLDER})
+  set(ENV{CCACHE_NOHASHDIR} 1)
 endif()
 set(targets raft_script_test raft_example_test)
 execute_process(COMMAND ${CMAKE_COMMAND} -S ${FOLDER}/copy/src/raft -B ${FOLDER}/build -G Ninja ${launcher}
