@@ -39,6 +39,14 @@ pkg_check_modules(zip REQUIRED IMPORTED_TARGET GLOBAL libzip)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET GLOBAL libsystemd)
 pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
+
+# Programs that depend on parley_allocator use tcmalloc, for speed. jemalloc and mimalloc are as fast, but they hang
+# under libfaketime. Sanitizer builds use the sanitizer's own allocator.
+add_library(parley_allocator INTERFACE)
+if(NOT PARLEY_SANITIZER)
+  pkg_check_modules(tcmalloc REQUIRED IMPORTED_TARGET GLOBAL libtcmalloc_minimal)
+  target_link_libraries(parley_allocator INTERFACE PkgConfig::tcmalloc)
+endif()
 # Readline's feature macros add nothing to _GNU_SOURCE, which C++ always defines, and conflict with precompiled headers.
 set_property(TARGET PkgConfig::readline PROPERTY INTERFACE_COMPILE_OPTIONS "")
 find_library(zxcvbn_library zxcvbn REQUIRED)

@@ -38,6 +38,7 @@ parley_library(parley_chat
     tables/integrations/subscription_table.cc
     model/change_journal.cc query/encoded_message_cache.cc integrity/change_recorder.cc tables/lane_cache.cc
     commands/plain_send_codec.cc sqlite/wal_write_buffer.cc query/whole_chat_reader.cc sqlite/unallocated_space.cc
+    commands/plain_import_codec.cc
     apply/apply_imported_messages.cc apply/apply_imports.cc query/reader_imports.cc search/date_filter.cc
     tables/imports/import_table.cc
     apply/apply_logins.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc

@@ -44,4 +44,4 @@ parley_library(parley_cli
     commands/claim_links_command.cc
     cluster/backup_stream.cc commands/cluster_export_command.cc
   DEPENDS parley_args parley_base parley_version parley_backup parley_backup_repository parley_client parley_exporter parley_health_probe parley_import_writer parley_launcher parley_load_engine parley_time_zone fmt::fmt tomlplusplus::tomlplusplus PkgConfig::idn2 PkgConfig::qrencode PkgConfig::readline)
-parley_program(parley SOURCES main.cc DEPENDS parley_cli)
+parley_program(parley SOURCES main.cc DEPENDS parley_cli parley_allocator)

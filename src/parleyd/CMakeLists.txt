@@ -7,10 +7,4 @@ parley_library(parley_parleyd
     parley_backup_repository parley_operations_backups parley_operations_public_certificate parley_outbound
     parley_args parley_base parley_version parley_chat parley_http_client parley_node parley_tls parley_wal parley_web_push
     PkgConfig::systemd tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
-parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway parley_operations)
-# parleyd uses tcmalloc for speed. jemalloc and mimalloc are as fast, but they hang under libfaketime.
-# Sanitizer builds use the sanitizer's own allocator.
-if(PARLEY_SANITIZER STREQUAL "")
-  pkg_check_modules(tcmalloc REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
-  target_link_libraries(parleyd PRIVATE PkgConfig::tcmalloc)
-endif()
+parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway parley_operations parley_allocator)

@@ -30,7 +30,7 @@ parley_test(chat_state_test
   SOURCES
     checksum_vfs_test.cc cluster_records_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc
     state_inspection_test.cc sqlite/wal_size_test.cc sqlite/wal_write_buffer_test.cc
-    commands/plain_send_codec_test.cc sqlite/state_purge_test.cc
+    commands/plain_send_codec_test.cc sqlite/state_purge_test.cc commands/plain_import_codec_test.cc
   DEPENDS chat_test_harness)
 # The SQL cost tests extract the SQL statements from the source code.
 set_property(SOURCE sql_cost_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")

@@ -73,6 +73,28 @@ TEST_F(ImportedHistory, ConversationIsReadOnlyUntilItsImportEnds) {
   EXPECT_EQ(harness.try_send(ann, "bob").verdict, Verdict::done);
 }
 
+TEST_F(ImportedHistory, EachKeyIsImportedOnceInAnyOrderAndAcrossRestarts) {
+  const chat::RoomId general = create_room(ann, "general");
+  set_posts("general", {slack_post(1)});
+  run_until<chat::ImportMessage>();
+  const auto import_keys = [&](const Texts& keys) {
+    for (const std::string& key : keys) {
+      const chat::ImportMessage command{.key = key,
+                                        .scope = general,
+                                        .conversation = general,
+                                        .sender = bob.id,
+                                        .sent_at_unix_ms = 1'000,
+                                        .body = key};
+      EXPECT_EQ(harness.apply(command).verdict, Verdict::done);
+    }
+  };
+  import_keys({"m", "é", "a", "é", "z", "m", "é"});
+  EXPECT_EQ(texts("general"), (Texts{"m", "é", "a", "z"}));
+  harness.crash_and_reopen();
+  import_keys({"b", "z", "é", "a"});
+  EXPECT_EQ(texts("general"), (Texts{"m", "é", "a", "z", "b"}));
+}
+
 TEST_F(ImportedHistory, CanBeReactedToAndRetracted) {
   set_posts("general",
             {slack_post(1, R"(, "text": "<@U1>", "reactions": [{"name": "+1", "users": ["U1", "U3"]}])")});

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "chat/commands/command.h"
 #include "chat/commands/for_each_field.h"
+#include "chat/commands/plain_import_codec.h"
 #include "chat/commands/plain_send_codec.h"
 #include "parley/internal/v1/command.pb.h"
 
@@ -193,6 +194,16 @@ std::expected<Command, std::string> decode_by_reflection(std::string_view bytes)
   return command;
 }
 
+std::expected<Command, std::string> decode_without_validation(std::string_view bytes) {
+  if (auto send = decode_plain_send(bytes)) {
+    return *std::move(send);
+  }
+  if (auto message = decode_plain_import(bytes)) {
+    return *std::move(message);
+  }
+  return decode_by_reflection(bytes);
+}
+
 }  // namespace
 
 std::string encode(const Command& command) {
@@ -200,6 +211,10 @@ std::string encode(const Command& command) {
   base::ensure(validity.has_value(), validity ? "" : validity.error());
   if (const auto* const send = std::get_if<SendMessage>(&command); send != nullptr && is_plain(*send)) {
     return encode_plain_send(*send);
+  }
+  if (const auto* const message = std::get_if<ImportMessage>(&command);
+      message != nullptr && is_plain(*message)) {
+    return encode_plain_import(*message);
   }
   pb::Command out;
   std::visit([&out]<class T>(
@@ -212,8 +227,7 @@ std::expected<Command, std::string> decode_command(std::string_view bytes) {
   if (bytes.size() > base::kMaxRequestBytes) {
     return std::unexpected(kUnparsableCommand);
   }
-  auto send = decode_plain_send(bytes);
-  auto command = send ? std::expected<Command, std::string>(*std::move(send)) : decode_by_reflection(bytes);
+  auto command = decode_without_validation(bytes);
   if (command) {
     if (auto validity = check_well_formed(*command); !validity) {
       command = std::unexpected(std::move(validity).error());

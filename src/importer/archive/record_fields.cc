@@ -27,6 +27,10 @@ Status check_arrays(const Json& object, std::initializer_list<const char*> names
 }
 
 std::int64_t integer_member(const Json& object, const char* name) {
+  if (const Json& value = member(object, name); value.is_number_integer()) {
+    // A number above the range of the result converts to a negative one, so it gives 0 too.
+    return std::max<std::int64_t>(value.get<std::int64_t>(), 0);
+  }
   const std::string text = text_member(object, name);
   // Tools that treat every number as a float write 12 as 12.0.
   return parse_digits(text.ends_with(".0") ? text.substr(0, text.size() - 2) : text).value_or(0);

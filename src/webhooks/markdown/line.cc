@@ -126,6 +126,10 @@ void append_mention(MarkedLine& line, const Span& span, std::string_view followi
 }  // namespace
 
 std::string render_line(std::span<const Span> spans) {
+  // A line that is already Markdown needs neither emphasis markers nor escaping.
+  if (spans.size() == 1 && spans.front().kind == SpanKind::markdown) {
+    return spans.front().text;
+  }
   MarkedLine line;
   for (std::size_t index = 0; index < spans.size(); ++index) {
     const Span& span = spans[index];

@@ -4,7 +4,7 @@ namespace parley::webhooks {
 
 const Json& member(const Json& object, const char* name) {
   static const Json kNull;
-  const auto found = object.find(name);
+  const auto found = object.find(std::string_view(name));
   return found == object.end() ? kNull : *found;
 }
 

@@ -12,6 +12,7 @@ import itertools
 import json
 import random
 import shutil
+import statistics
 import subprocess
 import sys
 import time
@@ -24,6 +25,8 @@ from generated_export import ROOMS, USERS, ImportWithKills, write_mattermost, wr
 MESSAGES = int(sys.argv.pop(1))
 # The batched sends have the same shape as those in docs/performance.md.
 CLIENTS, BATCH, ACCOUNTS = 8, 128, 64
+# A shared machine's speed can change by half within minutes, so the rates are compared as the median of several rounds.
+ROUNDS = 3
 
 
 def encoded_batch(number, recipients):
@@ -63,9 +66,8 @@ class Speed(ProgramTest):
                 list(pool.map(send_batches, batches, itertools.cycle(tokens)))
             return calls * CLIENTS * BATCH / (time.monotonic() - started)
 
-    def measure_import(self, write_export, count):
+    def measure_import(self, export, count):
         """Returns the messages per second from the command's start to its end, and its peak memory in MiB."""
-        export = write_export(self.folder / "export", count)
         latencies_ms = []
         with self.new_chat() as (cluster, leader, token):
             def timed_send(body):
@@ -77,24 +79,35 @@ class Speed(ProgramTest):
                 # The peak memory of a direct child would include this process's own memory, so GNU time starts the program.
                 done = subprocess.run(["time", "-f", "%e %M", BUILD / "parley", "--json", "import", export, "--data",
                                        cluster.data_folder(leader)], capture_output=True, text=True, check=True)
-        shutil.rmtree(export)
         self.assertEqual(json.loads(done.stdout)["counts"]["messages"], count - count % len(ROOMS))
         elapsed_s, peak_kib = map(float, done.stderr.split())
         print(f"  {count:,} messages: {elapsed_s:.1f} s and {peak_kib / 1_024:.0f} MiB; another user's sends meanwhile: "
               f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms", flush=True)
         return count / elapsed_s, peak_kib / 1_024
 
+    def measure_round(self, export):
+        """Imports the export between two runs of batched sends. Returns the importer's peak memory in MiB, and its rate
+        relative to sends to many accounts and to sends into a single conversation.
+        """
+        to_many = self.batched_sends_per_second(ACCOUNTS)
+        rate, peak_mib = self.measure_import(export, MESSAGES)
+        to_one = self.batched_sends_per_second(1)
+        print(f"  {rate:,.0f} messages/s, which is {rate / to_many:.2f} times the {to_many:,.0f} batched sends/s, and "
+              f"{rate / to_one:.2f} times the {to_one:,.0f} into a single conversation", flush=True)
+        return peak_mib, rate / to_many, rate / to_one
+
     def test_import_has_half_the_rate_of_batched_sends_in_constant_memory(self):
         for name, write_export in (("Slack", write_slack), ("Mattermost", write_mattermost)):
             with self.subTest(name):
                 print(name)
-                _, small_mib = self.measure_import(write_export, MESSAGES // 10)
-                rate, large_mib = self.measure_import(write_export, MESSAGES)
-                baseline, best_case = self.batched_sends_per_second(ACCOUNTS), self.batched_sends_per_second(1)
-                print(f"  {rate:,.0f} messages/s, which is {rate / baseline:.2f} times the {baseline:,.0f} batched sends/s, and "
-                      f"{rate / best_case:.2f} times the {best_case:,.0f} into a single conversation", flush=True)
-                self.assertLessEqual(large_mib, 1.2 * small_mib, "the memory grows with the number of messages")
-                self.assertGreaterEqual(rate, max(baseline, best_case) / 2)
+                small_export = write_export(self.folder / f"small_{name}", MESSAGES // 10)
+                _, small_mib = self.measure_import(small_export, MESSAGES // 10)
+                export = write_export(self.folder / name, MESSAGES)
+                peaks_mib, *ratios = zip(*(self.measure_round(export) for _ in range(ROUNDS)))
+                to_many, to_one = map(statistics.median, ratios)
+                print(f"  medians: {to_many:.2f} times the batched sends, and {to_one:.2f} times those into a single conversation")
+                self.assertLessEqual(max(peaks_mib), 1.2 * small_mib, "the memory grows with the number of messages")
+                self.assertGreaterEqual(min(to_many, to_one), 0.5)
 
 
 class Kills(ImportWithKills):

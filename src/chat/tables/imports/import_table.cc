@@ -17,7 +17,7 @@ std::string concealed_import_key(const std::string& key) {
 }  // namespace
 
 void ImportTable::clear_cache() {
-  last_scope_ = {};
+  message_keys_.reset();
   locked_.reset();
 }
 
@@ -32,14 +32,34 @@ std::optional<ImportKeyRow> ImportTable::find_key(const ImportScope& scope, cons
 }
 
 bool ImportTable::has_key(const ImportScope& scope, const std::string& key) {
-  return (scope == last_scope_ && key == last_key_) || find_key(scope, key).has_value();
+  if (message_keys_ && message_keys_->scope == scope) {
+    if (key == message_keys_->last_inserted) {
+      return true;
+    }
+    // Both std::string and SQLite compare keys as unsigned bytes.
+    if (key > message_keys_->greatest) {
+      return false;
+    }
+  }
+  return find_key(scope, key).has_value();
 }
 
 void ImportTable::insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row) {
   sql_.execute("INSERT INTO import_key VALUES (?, ?, ?, ?, ?)", scope.kind, scope.conversation, SqlBlob{key},
                row.id, row.fingerprint);
-  last_scope_ = scope;
-  last_key_ = key;
+  if (scope.kind != ImportKeyKind::message) {
+    return;
+  }
+  if (!message_keys_ || message_keys_->scope != scope) {
+    const auto greatest = sql_.first<std::string>(
+        "SELECT key FROM import_key WHERE kind = ? AND scope = ? ORDER BY key DESC LIMIT 1", scope.kind,
+        scope.conversation);
+    message_keys_ = {.scope = scope, .greatest = greatest.value_or(key)};
+  }
+  message_keys_->last_inserted = key;
+  if (key > message_keys_->greatest) {
+    message_keys_->greatest = key;
+  }
 }
 
 std::optional<ImportLockRow> ImportTable::find_lock(ConversationId conversation) {

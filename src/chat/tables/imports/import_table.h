@@ -32,8 +32,8 @@ class ImportTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<ImportKeyRow> find_key(const ImportScope& scope, const std::string& key);
-  // Whether the key is stored. The last inserted key is cached, because the next ImportMessage usually checks
-  // it as its `previous_key`.
+  // Whether the key is stored. Each ImportMessage checks two keys, and usually neither check needs a query:
+  // its `previous_key` is the last inserted key, and its own key sorts after all stored keys of its scope.
   [[nodiscard]] bool has_key(const ImportScope& scope, const std::string& key);
   void insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row);
   // Replaces the room's key, which can contain the room's name, with a hash that find_key() still finds.
@@ -50,9 +50,16 @@ class ImportTable {
   [[nodiscard]] Position end_of_imports(Position applied);
 
  private:
+  // What is known about the message keys of the scope that was last inserted into. Message keys are never
+  // deleted, so only an insertion can change these values.
+  struct MessageKeyCache {
+    ImportScope scope;
+    std::string last_inserted;
+    std::string greatest;
+  };
+
   Statements sql_;
-  ImportScope last_scope_;
-  std::string last_key_;
+  std::optional<MessageKeyCache> message_keys_;
   std::optional<std::vector<ConversationId>> locked_;
 };
 
