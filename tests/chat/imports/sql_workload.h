@@ -7,6 +7,13 @@ namespace parley::chat::testing {
 
 inline void exercise_imports(ChatHarness& harness) {
   const RoomId room = harness.apply(LockForImport{.key = "key", .name = {"imported", "imported"}}).room;
+  const ImportMessage message{.key = "1",
+                              .scope = room,
+                              .conversation = room,
+                              .sender = harness.create_account("imported-author").id,
+                              .sent_at_unix_ms = 1'000,
+                              .body = "text"};
+  EXPECT_EQ(harness.apply(message).verdict, Verdict::done);
   EXPECT_EQ(harness.apply(ImportMembers{room}).verdict, Verdict::done);
   EXPECT_EQ(harness.apply(UnlockAfterImport{room}).verdict, Verdict::done);
 }
