@@ -173,6 +173,14 @@ std::string escape_json(std::string_view json) {
 }
 
 bool is_utf8(std::string_view text) {
+  // Most text is ASCII. The compiler vectorizes this check, because its loop has no early exit.
+  std::uint8_t all_bits = 0;
+  for (const char c : text) {
+    all_bits |= static_cast<std::uint8_t>(c);
+  }
+  if (all_bits < 0x80) {
+    return true;
+  }
   while (!text.empty()) {
     const std::size_t length_bytes = decode_utf8(text).length_bytes;
     if (length_bytes == 0) {

@@ -8,19 +8,22 @@ namespace parley::webhooks {
 namespace {
 
 // Whether the line could be a quote, a heading, a list item, a horizontal rule or the second row of a table.
-bool looks_like_block(const MarkedLine& line) {
-  const std::string_view text = line.text;
-  const std::size_t start = text.find_first_not_of(" \t");
-  if (start == std::string_view::npos || !line.marks[start].is_literal) {
+bool looks_like_block(std::string_view line) {
+  const std::size_t start = line.find_first_not_of(" \t");
+  if (start == std::string_view::npos) {
     return false;
   }
-  const char first = text[start];
-  const std::size_t after_digits = std::min(text.find_first_not_of("0123456789", start), text.size());
-  return first == '>' || (first == '#' && is_space(line.at(text.find_first_not_of('#', start)))) ||
-         (is_one_of(first, "-*") && is_space(line.at(start + 1))) ||
-         (after_digits > start && is_one_of(line.at(after_digits), ".)") &&
-          is_space(line.at(after_digits + 1))) ||
-         text.find_first_not_of("-*_|: \t") == std::string_view::npos;
+  const auto at = [line](std::size_t index) { return index < line.size() ? line[index] : ' '; };
+  const char first = line[start];
+  const std::size_t after_digits = std::min(line.find_first_not_of("0123456789", start), line.size());
+  return first == '>' || (first == '#' && is_space(at(line.find_first_not_of('#', start)))) ||
+         (is_one_of(first, "-*") && is_space(at(start + 1))) ||
+         (after_digits > start && is_one_of(at(after_digits), ".)") && is_space(at(after_digits + 1))) ||
+         line.find_first_not_of("-*_|: \t") == std::string_view::npos;
+}
+
+bool has_escapable_character(std::string_view line) {
+  return std::ranges::any_of(std::string_view("`]@\\~*_"), [line](char c) { return line.contains(c); });
 }
 
 class LiteralEscaper {
@@ -33,9 +36,10 @@ class LiteralEscaper {
         has_several_backticks_(text_.find('`') != text_.rfind('`')) {}
 
   [[nodiscard]] std::string escape() const {
-    std::string escaped(looks_like_block(line_) ? kWordJoiner : "");
-    // Most lines have none of the characters that the loop below can escape.
-    if (std::ranges::none_of(std::string_view("`]@\\~*_"), [this](char c) { return text_.contains(c); })) {
+    const bool starts_unwanted_block =
+        looks_like_block(text_) && line_.marks[text_.find_first_not_of(" \t")].is_literal;
+    std::string escaped(starts_unwanted_block ? kWordJoiner : "");
+    if (!has_escapable_character(text_)) {
       escaped += text_;
       return escaped;
     }
@@ -122,6 +126,10 @@ class LiteralEscaper {
 };
 
 }  // namespace
+
+bool may_need_escaping(std::string_view line) {
+  return has_escapable_character(line) || looks_like_block(line);
+}
 
 std::string escape_literals(const MarkedLine& line) { return LiteralEscaper(line).escape(); }
 

@@ -17,6 +17,10 @@ namespace parley::webhooks {
 // accent".
 inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 
+// A quick check of a line that consists only of literal text. If the result is false, escape_literals() would
+// not change the line.
+[[nodiscard]] bool may_need_escaping(std::string_view line);
+
 // Returns the text of `line`, in which no literal byte can start or end formatting, a named link or a
 // mention. A URL in literal text remains a working link.
 [[nodiscard]] std::string escape_literals(const MarkedLine& line);

@@ -123,11 +123,17 @@ void append_mention(MarkedLine& line, const Span& span, std::string_view followi
   append_markup(line, fmt::format("@{}{}", span.text, is_name_complete ? "" : kWordJoiner), span.style);
 }
 
+// Whether a line that consists only of `span` needs neither emphasis markers nor escaping. Most lines are
+// like that, and render_line() saves time by returning them as they are.
+bool renders_unchanged(const Span& span) {
+  return span.kind == SpanKind::markdown ||
+         (span.kind == SpanKind::literal && span.style == Style{} && !may_need_escaping(span.text));
+}
+
 }  // namespace
 
 std::string render_line(std::span<const Span> spans) {
-  // A line that is already Markdown needs neither emphasis markers nor escaping.
-  if (spans.size() == 1 && spans.front().kind == SpanKind::markdown) {
+  if (spans.size() == 1 && renders_unchanged(spans.front())) {
     return spans.front().text;
   }
   MarkedLine line;
