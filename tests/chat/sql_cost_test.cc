@@ -427,7 +427,7 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
   exercise_activity(harness, ada, eve);
   exercise_settling_in(harness, ada, {eve.id, zoe.id});
   exercise_records(harness);
-  testing::exercise_imports(harness);
+  testing::exercise_imports(harness, ada);
   testing::exercise_integrations(harness, ada);
   testing::exercise_delivery_queries(harness, ada, eve);
   testing::exercise_erasure(harness, ada, eve);

@@ -5,12 +5,12 @@
 
 namespace parley::chat::testing {
 
-inline void exercise_imports(ChatHarness& harness) {
+inline void exercise_imports(ChatHarness& harness, const User& author) {
   const RoomId room = harness.apply(LockForImport{.key = "key", .name = {"imported", "imported"}}).room;
   const ImportMessage message{.key = "1",
                               .scope = room,
                               .conversation = room,
-                              .sender = harness.create_account("imported-author").id,
+                              .sender = author.id,
                               .sent_at_unix_ms = 1'000,
                               .body = "text"};
   EXPECT_EQ(harness.apply(message).verdict, Verdict::done);
