@@ -39,6 +39,11 @@ pkg_check_modules(zip REQUIRED IMPORTED_TARGET GLOBAL libzip)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET GLOBAL libsystemd)
 pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
+# Readline's feature macros add nothing to _GNU_SOURCE, which C++ always defines, and conflict with precompiled headers.
+set_property(TARGET PkgConfig::readline PROPERTY INTERFACE_COMPILE_OPTIONS "")
+find_library(zxcvbn_library zxcvbn REQUIRED)
+# The pkg-config file of cjose requires the development package of Jansson, which its headers do not need.
+find_library(cjose_library cjose REQUIRED)
 
 # Programs that depend on parley_allocator use tcmalloc, for speed. jemalloc and mimalloc are as fast, but they hang
 # under libfaketime. Sanitizer builds use the sanitizer's own allocator.
@@ -47,11 +52,6 @@ if(NOT PARLEY_SANITIZER)
   pkg_check_modules(tcmalloc REQUIRED IMPORTED_TARGET GLOBAL libtcmalloc_minimal)
   target_link_libraries(parley_allocator INTERFACE PkgConfig::tcmalloc)
 endif()
-# Readline's feature macros add nothing to _GNU_SOURCE, which C++ always defines, and conflict with precompiled headers.
-set_property(TARGET PkgConfig::readline PROPERTY INTERFACE_COMPILE_OPTIONS "")
-find_library(zxcvbn_library zxcvbn REQUIRED)
-# The pkg-config file of cjose requires the development package of Jansson, which its headers do not need.
-find_library(cjose_library cjose REQUIRED)
 
 include(cmake/Parley.cmake)
 include(cmake/Version.cmake)

@@ -76,8 +76,8 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await expect(inConversation).toHaveText(['Where is the key?', 'Thanks']);
   await expect(chat.thread).toContainText('Also sent to the conversation');
   await press('Close thread');
-  // Wait until the outbox is empty, or the next answer could be committed before these replies. The
-  // thread's first message previews "Thanks" too, so the reply itself is the last match.
+  // Wait until Ann's replies are committed, so that Ben's next reply follows them. "Thanks" also appears in the
+  // preview under the thread's first message, so use the last match.
   await expect(chat.statusIcon('Thanks').last()).toHaveAccessibleName(/^(Sent|Read)$/);
 
   await answer('Put it back later');

@@ -333,7 +333,8 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   await anns.room('gallery').click();
   await anns.attach(kNotes);
   await anns.send('soon gone');
-  await anns.expectCommitted('soon gone'); // The list "Your uploads" below is loaded only once.
+  // Wait for the commit, because the list "Your uploads" loads only once and could otherwise miss this file.
+  await anns.expectCommitted('soon gone');
   await button(page, 'Members and details').click();
   await anns.attach(picture, 'Add a picture');
   await expect(bens.room('gallery').locator('img')).toHaveJSProperty('naturalWidth', 256);

@@ -38,7 +38,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
   cluster,
 }) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
-  // Dana's account is older than Ben's, which shows that the mention suggestions below are sorted by name.
+  // Register Dana before Ben, so that the test fails if mention suggestions are sorted by id instead of name.
   const [anna, dana, ben] = [await register('anna'), await register('dana'), await register('ben')];
   await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
   const [annas, bens] = await Promise.all([

@@ -42,8 +42,8 @@ test('an admin sets up the provider, and a first login creates an account and op
   await press(manage, 'Save provider');
   await expectAccessible(manage.getByText('People can log in with Acme.'));
 
-  // The login screen loads the provider with a single stale read. This linearizable read waits until node 2 has
-  // applied the change.
+  // The login screen reads the provider only once, possibly from stale state. So first make a linearizable read
+  // at node 2, which waits until that node has applied the change.
   await admin.at(cluster.origin(2)).client(LoginService).getLoginSettings({});
   const sam = await open({ node: 2 });
   await sam.visit('#/saved');

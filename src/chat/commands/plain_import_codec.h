@@ -1,5 +1,5 @@
-// Encodes and decodes a plain import, which is an ImportMessage without details, directly in protobuf's wire
-// format. Most commands of an import have this form. The general codec (chat/commands/command_codec.cc) gives
+// Encodes and decodes a plain ImportMessage, which has only text and no `details`, directly in protobuf's
+// wire format. Most imported messages are plain. The general codec (chat/commands/command_codec.cc) gives
 // the same results, but is slower because it uses reflection. Private to src/chat. Thread-safe.
 #pragma once
 

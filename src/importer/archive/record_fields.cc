@@ -28,7 +28,7 @@ Status check_arrays(const Json& object, std::initializer_list<const char*> names
 
 std::int64_t integer_member(const Json& object, const char* name) {
   if (const Json& value = member(object, name); value.is_number_integer()) {
-    // A number above the range of the result converts to a negative one, so it gives 0 too.
+    // Negative numbers give 0. So do numbers above INT64_MAX, which the conversion makes negative.
     return std::max<std::int64_t>(value.get<std::int64_t>(), 0);
   }
   const std::string text = text_member(object, name);

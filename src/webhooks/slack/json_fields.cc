@@ -4,6 +4,7 @@ namespace parley::webhooks {
 
 const Json& member(const Json& object, const char* name) {
   static const Json kNull;
+  // With a string_view, the lookup computes the name's length once instead of in every comparison.
   const auto found = object.find(std::string_view(name));
   return found == object.end() ? kNull : *found;
 }

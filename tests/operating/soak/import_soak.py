@@ -25,7 +25,8 @@ from generated_export import ROOMS, USERS, ImportWithKills, write_mattermost, wr
 MESSAGES = int(sys.argv.pop(1))
 # The batched sends have the same shape as those in docs/performance.md.
 CLIENTS, BATCH, ACCOUNTS = 8, 128, 64
-# A shared machine's speed can change by half within minutes, so the rates are compared as the median of several rounds.
+# A shared machine's speed can change by half within minutes, so the test computes the ratio of the import rate to the
+# send rate in several rounds, and checks the median.
 ROUNDS = 3
 
 
@@ -104,6 +105,7 @@ class Speed(ProgramTest):
                 _, small_mib = self.measure_import(small_export, MESSAGES // 10)
                 export = write_export(self.folder / name, MESSAGES)
                 peaks_mib, *ratios = zip(*(self.measure_round(export) for _ in range(ROUNDS)))
+                shutil.rmtree(export)
                 to_many, to_one = map(statistics.median, ratios)
                 print(f"  medians: {to_many:.2f} times the batched sends, and {to_one:.2f} times those into a single conversation")
                 self.assertLessEqual(max(peaks_mib), 1.2 * small_mib, "the memory grows with the number of messages")

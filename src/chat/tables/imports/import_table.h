@@ -50,8 +50,8 @@ class ImportTable {
   [[nodiscard]] Position end_of_imports(Position applied);
 
  private:
-  // What is known about the message keys of the scope that was last inserted into. Message keys are never
-  // deleted, so only an insertion can change these values.
+  // The last inserted key and the greatest stored key of the scope that most recently received a message key.
+  // Message keys are never deleted, and a rollback clears this cache.
   struct MessageKeyCache {
     ImportScope scope;
     std::string last_inserted;

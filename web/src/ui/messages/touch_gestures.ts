@@ -119,6 +119,7 @@ export function useTouchGestures(
   list: { readonly current: HTMLElement | null },
   target: GestureTarget,
 ): void {
+  // A layout effect runs before the first paint, so no touch on the visible list is missed.
   useLayoutEffect(() => {
     const lifetime = new AbortController();
     if (list.current) new TouchGestures(target).listen(list.current, lifetime.signal);
