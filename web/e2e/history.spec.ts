@@ -5,6 +5,7 @@ import { Api, kPassword } from './support/api';
 import { ChatPage } from './support/chat_page';
 import { Cluster } from './support/cluster';
 import { expect, freshName, test } from './support/test';
+import { daytimeZone } from './support/time_zone';
 
 const kMany = 3_000;
 const kMostShown = 300;
@@ -139,9 +140,7 @@ test('messages from different days have day separators', async ({ browser, conso
     await cluster.startNode(1);
     await cluster.waitUntilWritable();
     await ben.send(ann.name, 'said today');
-    // Use a time zone in which midnight is hours away, so that the date does not change during the test.
-    const hour = new Date().getUTCHours();
-    const context = await browser.newContext({ timezoneId: hour >= 6 && hour < 18 ? 'UTC' : 'Etc/GMT+12' });
+    const context = await browser.newContext({ timezoneId: daytimeZone() });
     consoles.watch(context);
     const chat = new ChatPage(await context.newPage(), cluster.origin(1));
     await chat.visit();

@@ -141,7 +141,7 @@ test('after a message was deleted by keyboard its neighbour has the focus', asyn
   const chat = await open({ as: ann });
   await chat.open(ben.name);
   await expect(chat.messages).toHaveCount(3);
-  // Wait for the composer to take the focus, or it could take the focus from the message later.
+  // Opening a conversation focuses the composer after a delay. Wait for that before focusing a message.
   await expect(chat.composer).toBeFocused();
   const deleteFocused = async (count: number): Promise<void> => {
     await chat.page.locator('article:focus').getByRole('button', { name: 'Delete' }).press('Enter');

@@ -1,5 +1,6 @@
 // Checks frame by frame that sending does not change the layout.
 import { expect, test, type ChatPage } from './support/test';
+import { daytimeZone } from './support/time_zone';
 
 // Records every height that each message has in any frame, keyed by its text.
 async function watchHeights(chat: ChatPage): Promise<() => Promise<Record<string, number[]>>> {
@@ -28,10 +29,8 @@ for (const viewport of [
     person,
   }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
-    // Choose a time zone in which the day will not end soon. A message that is still unsent at midnight starts a
-    // new group, which changes its height.
-    const timezoneId = new Date().getUTCHours() < 12 ? 'UTC' : 'America/New_York';
-    const chat = await open({ as: ann, viewport, locale: 'en-US', timezoneId });
+    // The date must not change, because a message on a new day is laid out with a different height.
+    const chat = await open({ as: ann, viewport, locale: 'en-US', timezoneId: daytimeZone() });
     await chat.visit(`#/with/${ben.name}`);
     await chat.send('first');
     await chat.expectCommitted('first');

@@ -118,7 +118,7 @@ class WireReader {
 
   [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(in_.CurrentPosition()); }
   void require(bool condition) { is_valid_ = is_valid_ && condition; }
-  // Rejects a padded varint. Protobuf accepts only some of those, so the general codec must handle them.
+  // Rejects a varint that has more bytes than its value needs. Protobuf's own parser decides such cases.
   std::uint64_t read_shortest_varint() {
     const std::size_t begin = position();
     std::uint64_t value = 0;
