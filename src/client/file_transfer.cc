@@ -1,43 +1,55 @@
 #include "client/file_transfer.h"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <future>
 
 #include "base/limits.h"
+#include "client/transfer_window.h"
 
 namespace parley::client {
 namespace {
 
-constexpr std::size_t kMaxChunksInFlight = 4;
-// If a chunk keeps the transfer waiting for longer than this, only one chunk is sent at a time. On a slow
-// connection, parallel chunks would only compete for the bandwidth.
-constexpr std::chrono::milliseconds kSlowChunkTime{500};
+template <class Response>
+struct ChunkCall {
+  std::chrono::steady_clock::time_point started_at;
+  std::future<base::Result<Response>> response;
+};
+
+// Waits for the call's response, and adjusts `window` to the time that it took.
+template <class Response>
+base::Result<Response> await_chunk(ChunkCall<Response>& call, TransferWindow& window) {
+  const auto blocked_since = std::chrono::steady_clock::now();
+  auto response = call.response.get();
+  const auto now = std::chrono::steady_clock::now();
+  window.on_response({.call = now - call.started_at, .blocked = now - blocked_since});
+  return response;
+}
 
 // Makes one call for each chunk of `file`. `fill` completes each request, and `on_response` receives the
 // responses in order. Stops at the first error.
 template <class Request, class Response>
 base::Result<void> for_each_chunk(Client& client, const v1::File& file, const CallOptions& call, auto fill,
                                   auto on_response) {
-  std::deque<std::future<base::Result<Response>>> in_flight;
-  std::size_t max_in_flight = 1;
+  std::deque<ChunkCall<Response>> in_flight;
+  TransferWindow window;
   base::Result<void> result;
   for (std::uint64_t offset_bytes = 0; result && (offset_bytes < file.size_bytes() || !in_flight.empty());) {
-    if (offset_bytes < file.size_bytes() && in_flight.size() < max_in_flight) {
+    if (offset_bytes < file.size_bytes() && in_flight.size() < window.size()) {
       Request request;
       request.set_file_id(file.id());
       request.set_offset_bytes(std::exchange(offset_bytes, offset_bytes + base::kChunkBytes));
       if (result = fill(request); result) {
         // Despite its name, Client::read() is used for uploads too. It simply retries a failed call, which is
         // safe because writing a chunk is idempotent, so there is no unknown outcome to track.
-        in_flight.push_back(std::async(std::launch::async, [&, request = std::move(request)] {
+        auto response = std::async(std::launch::async, [&, request = std::move(request)] {
           return client.read<Response>(request, call);
-        }));
+        });
+        in_flight.push_back({std::chrono::steady_clock::now(), std::move(response)});
       }
     } else {
-      max_in_flight =
-          in_flight.front().wait_for(kSlowChunkTime) == std::future_status::ready ? kMaxChunksInFlight : 1;
-      const auto response = in_flight.front().get();
+      const auto response = await_chunk(in_flight.front(), window);
       in_flight.pop_front();
       result = response ? on_response(*response) : std::unexpected(response.error());
     }

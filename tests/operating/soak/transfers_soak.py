@@ -11,6 +11,7 @@ import collections
 import contextlib
 import ctypes
 import ctypes.util
+import filecmp
 import json
 import os
 import random
@@ -28,7 +29,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from fixtures import BUILD, ROOT, Cluster, ProgramTest, free_port, register, request_id, wait_until, write
+from fixtures import BUILD, PASSWORD, ROOT, Cluster, DelayedLink, ProgramTest, free_port, register, request_id, wait_until, write
 
 PARSER = argparse.ArgumentParser(description=__doc__)
 PARSER.add_argument("large_file_mb", type=int, nargs="?", default=200)
@@ -40,7 +41,9 @@ LARGE_FILE_MB: int = OPTIONS.large_file_mb
 SMALL_FILES: int = OPTIONS.small_files
 CHUNK_BYTES = 262_144
 SMALL_FILE_BYTES = 2_000
-CHUNKS_IN_FLIGHT = 4  # As many as the CLI sends.
+CHUNKS_IN_FLIGHT = 16  # As many as the CLI sends on a fast connection.
+CLI_FILE_MB = 50
+CLI_ROUND_TRIP_MS = 80
 SMALL_FILE_CLIENTS = (16, 64)
 SEND_PAUSE_S = 0.02  # Between the messages whose latency is measured during the uploads.
 CONCURRENT_COPIES = "hashing and syncing three copies at once"
@@ -81,7 +84,8 @@ def comparisons(samples: dict[str, list[float]]) -> list[dict[str, Any]]:
     def speed(name: str, sample: str, baseline: str) -> dict[str, Any]:
         return {"name": f"{name} of a {LARGE_FILE_MB} MB file", "unit": "MB/s", "values": samples[f"this build: {sample}, MB/s"],
                 "baseline": baseline, "baseline_values": samples[f"{baseline}, MB/s"]}
-    return [speed("Upload", "upload", CONCURRENT_COPIES), speed("Download", "second download", "nginx")]
+    return [speed("Upload", "upload", SEQUENTIAL_COPIES), speed("Upload", "upload", CONCURRENT_COPIES),
+            speed("Download", "second download", "nginx")]
 
 
 class Uploader:
@@ -150,6 +154,10 @@ class Uploader:
             write_s = self.call_all("FileService/WriteFile", "json", writes, clients)[0]
         return create_s + write_s + self.call_all("MessageService/SendMessage", "json", sends, clients)[0] + duration_s(os.sync)
 
+    def newest_sent_file(self) -> int:
+        page = self.cluster.call("MessageService/ListMessages", self.token, peer="ann", newestFirst=True, pageSize=1)
+        return int(page["messages"][0]["details"]["files"][0]["id"])
+
     def wait_for_all_copies(self) -> None:
         """Waits until all nodes have the same number of blobs, so that no replication disturbs the next measurement."""
         wait_until(lambda: len({len(list(self.cluster.data_folder(node).glob("blobs/??/*"))) for node in self.cluster.ids}) == 1,
@@ -180,6 +188,30 @@ class TransfersSoak(ProgramTest):
         cluster.start()
         return Uploader(cluster)
 
+    def cli_speeds(self, uploader: Uploader, server: str) -> dict[str, float]:
+        """Uploads and downloads a new file with the CLI of the cluster's build. The times include the CLI's start."""
+        def parley(*arguments: object) -> str:
+            return self.command(uploader.cluster.build / "parley", "--password-stdin", "--servers", server,
+                                "--profile", uploader.cluster.folder.name, *arguments, stdin=PASSWORD + "\n")
+
+        sent, received = self.folder / "sent", self.folder / f"received-{time.time_ns()}"
+        sent.write_bytes(random.randbytes(CLI_FILE_MB * 1_000_000))
+        parley("login", "ann")
+        os.sync()
+        upload_s = duration_s(lambda: parley("send", "ann", "--file", sent))
+        uploader.wait_for_all_copies()
+        file = uploader.newest_sent_file()
+        get_s = duration_s(lambda: parley("get", file, "--output", received))
+        self.assertTrue(filecmp.cmp(sent, received, shallow=False))
+        return {"upload": CLI_FILE_MB / upload_s, "download": CLI_FILE_MB / get_s}
+
+    def measure_cli(self, name: str, uploader: Uploader) -> dict[str, float]:
+        port = uploader.cluster.client[uploader.leader]
+        with DelayedLink(port, CLI_ROUND_TRIP_MS / 1_000) as link:
+            servers = {"over loopback": f"127.0.0.1:{port}", f"with a round trip of {CLI_ROUND_TRIP_MS} ms": link.address}
+            return {f"{name}: the CLI's {direction} {path}, MB/s": speed
+                    for path, server in servers.items() for direction, speed in self.cli_speeds(uploader, server).items()}
+
     def measure_round(self, uploaders: dict[str, Uploader], nginx_url: str) -> dict[str, float]:
         size_bytes = LARGE_FILE_MB * 1_000_000
         filling = random.randbytes(CHUNK_BYTES - 16)
@@ -205,6 +237,7 @@ class TransfersSoak(ProgramTest):
             for clients in SMALL_FILE_CLIENTS:
                 results[f"{name}: small files per second, {clients} clients"] = SMALL_FILES / uploader.upload_small_s(clients)
                 uploader.wait_for_all_copies()
+            results |= self.measure_cli(name, uploader)
         return results
 
     def test_transfer_speeds(self) -> None:

@@ -1,0 +1,24 @@
+#include "client/transfer_window.h"
+
+#include <algorithm>
+
+namespace parley::client {
+namespace {
+
+constexpr std::size_t kUsualWindow = 4;
+// A node lets at most this many chunks wait for the disk of another node, so a larger window would only
+// queue.
+constexpr std::size_t kMaxWindow = 16;
+constexpr std::chrono::milliseconds kSlowChunkTime{500};
+
+}  // namespace
+
+void TransferWindow::on_response(const ChunkTimes& times) {
+  if (times.blocked > kSlowChunkTime) {
+    size_ = 1;
+    return;
+  }
+  size_ = std::clamp(times.call > kSlowChunkTime ? size_ - 1 : size_ + 1, kUsualWindow, kMaxWindow);
+}
+
+}  // namespace parley::client
