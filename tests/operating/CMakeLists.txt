@@ -3,8 +3,8 @@
 set(suites
   acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite
   file_membership_suite files_suite health_suite hooks_suite membership_suite monitoring_suite people_suite push_suite
-  rooms_suite safeguards_suite scheduled_backup_suite setup_suite starvation_suite tls_suite tutorial_suite
-  version_suite watchers_suite)
+  rooms_suite safeguards_suite scheduled_backup_suite setup_suite snapshot_cost_suite starvation_suite tls_suite
+  tutorial_suite version_suite watchers_suite)
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
@@ -21,6 +21,7 @@ add_dependencies(hooks_suite web_packages)
 add_dependencies(push_suite web_packages)
 add_dependencies(watchers_suite watch_clients)
 if(PARLEY_SANITIZER STREQUAL "")
+  add_dependencies(snapshot_cost_suite parley_count_preload)
   add_dependencies(watchers_suite parley_count_preload)
 endif()
 

@@ -19,6 +19,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
+from cost_counters import Cost, CostCounters, counting_library  # noqa: E402, F401
 from delayed_link import DelayedLink  # noqa: E402, F401
 from local_cluster import TIMEOUT_S, Cluster, Refused, free_port, memory_mib, wait_until  # noqa: E402, F401
 
@@ -28,6 +29,7 @@ NEW_KEY_OPTIONS = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nod
 SERVICE_UID = 65534  # The user id and group id that stand in for those of the parley service.
 
 needs_root = unittest.skipUnless(os.geteuid() == 0, "needs root")
+needs_cost_counters = unittest.skipUnless(counting_library(BUILD).exists(), "sanitizers change the counts")
 
 
 def request_id() -> str:

@@ -1,17 +1,12 @@
 """Tests many watches on one node. `./dev soak watchers` measures the same at full size."""
-import os
 import resource
 import socket
-import struct
 import unittest
 from collections.abc import Callable
-from unittest import mock
 
-from fixtures import BUILD, TIMEOUT_S, ProgramTest, register, wait_until
+from fixtures import BUILD, TIMEOUT_S, Cost, CostCounters, ProgramTest, needs_cost_counters, register, wait_until
 from room_workload import post, start_with_users
 from watchers.watch_clients import WatchClients, create_rooms
-
-COUNTING_LIBRARY = BUILD / "tests/libparley_count_preload.so"
 
 
 class Watchers(ProgramTest):
@@ -45,21 +40,19 @@ class Watchers(ProgramTest):
             received = bytearray()
             wait_until(lambda: received.extend(connection.recv(65_536)) or b"deadline_exceeded" in received, "the watch ends")
 
-    @unittest.skipUnless(COUNTING_LIBRARY.exists(), "sanitizers change the counts")
+    @needs_cost_counters
     def test_opening_delivery_and_heartbeats_stay_within_allocation_and_syscall_budget(self) -> None:
         cluster = self.cluster(1)
         members = create_rooms(cluster, start_with_users(cluster, 900), 900)
         cluster.stop()
-        counters = self.folder / "counters"  # The layout is that of tests/process/support/cost_counters.h.
-        counters.write_bytes(bytes(4_096))
-        with mock.patch.dict(os.environ, LD_PRELOAD=str(COUNTING_LIBRARY), PARLEY_TEST_COST_PAGE=str(counters)):
+        counters = CostCounters(BUILD, self.folder / "counters")
+        with counters.attach_to_new_processes():
             cluster.start()
 
-        def cost_per_watch(action: Callable[[], object]) -> list[float]:
-            """Runs `action`, and returns the node's numbers of allocations and of socket calls per watch."""
-            before = struct.unpack_from("2Q", counters.read_bytes())
+        def cost_per_watch(action: Callable[[], object]) -> Cost:
+            before = counters.total()
             action()
-            return [(after - start) / len(members) for start, after in zip(before, struct.unpack_from("2Q", counters.read_bytes()))]
+            return counters.average_since(before, len(members))
 
         with WatchClients(cluster, 1, connections=len(members)) as clients:
             opening = cost_per_watch(lambda: clients.open(members))
@@ -69,16 +62,16 @@ class Watchers(ProgramTest):
             clients.open(members)
             heartbeat = min(cost_per_watch(lambda: clients.wait(heartbeats=len(members))) for _ in range(2))
         print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}; "
-              "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(*opening, *delivery, *heartbeat))
-        self.assertLess(opening[0], 138)
-        self.assertLess(opening[1], 6)
-        self.assertLess(delivery[0], 5.5)
-        self.assertLess(delivery[1], 1.3)
-        self.assertGreaterEqual(delivery[1], 1)
+              "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(*opening[:2], *delivery[:2], *heartbeat[:2]))
+        self.assertLess(opening.allocations, 138)
+        self.assertLess(opening.socket_calls, 6)
+        self.assertLess(delivery.allocations, 5.5)
+        self.assertLess(delivery.socket_calls, 1.3)
+        self.assertGreaterEqual(delivery.socket_calls, 1)
         # These two counts include the node's background activity during two seconds. If each heartbeat had a socket
         # write of its own, the second count would be 0.9 higher.
-        self.assertLess(heartbeat[0], 8)
-        self.assertLess(heartbeat[1], 0.8)
+        self.assertLess(heartbeat.allocations, 8)
+        self.assertLess(heartbeat.socket_calls, 0.8)
 
 
 if __name__ == "__main__":

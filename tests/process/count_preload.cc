@@ -146,6 +146,13 @@ ssize_t pread64(int file, void* bytes, std::size_t size, off_t offset) {
 ssize_t pread(int file, void* bytes, std::size_t size, off_t offset) {
   return pread64(file, bytes, size, offset);
 }
+int sync_file_range(int file, off64_t offset, off64_t size, unsigned flags) {
+  static auto* const real = next_symbol<int(int, off64_t, off64_t, unsigned)>("sync_file_range");
+  if ((flags & SYNC_FILE_RANGE_WRITE) != 0) {
+    counters().written_back_bytes += static_cast<std::uint64_t>(size);
+  }
+  return real(file, offset, size, flags);
+}
 int fdatasync(int file) {
   static auto* const real = next_symbol<int(int)>("fdatasync");
   ++counters().file_calls;

@@ -11,32 +11,27 @@
 #include <string>
 #include <system_error>
 
+#include "base/os/file_descriptor.h"
+#include "chat/sqlite/write_back.h"
+
 namespace parley::chat {
 namespace {
 
-constexpr ::off_t kPartBytes = ::off_t{512} * 1024;
-
 // Writes the file's dirty pages to the disk in small parts, and returns an errno or zero. A checkpoint begins
-// by syncing SQLite's whole WAL at once, which would otherwise stall the Raft log on the same disk.
-//
-// The kernel may report a write error only to this function and not to SQLite's sync, so the caller must
-// treat the error as a failed sync. Other errors, such as a kernel without sync_file_range(), are ignored.
+// by syncing SQLite's whole WAL at once, which would otherwise stall the Raft log on the same disk. The
+// caller must treat an error as a failed sync.
 int flush_in_parts(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const base::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct ::stat file_info{};
-  if (file < 0) {
+  if (file.fd() < 0 || ::fstat(file.fd(), &file_info) != 0) {
     return 0;  // SQLite will report the problem when it opens the file.
   }
-  int error = ::fstat(file, &file_info) == 0 ? 0 : errno;
-  for (::off_t at = 0; error == 0 && at < file_info.st_size; at += kPartBytes) {
-    error = ::sync_file_range(
-                file, at, kPartBytes,
-                SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0
-                ? 0
-                : errno;
+  int error = 0;
+  for (::off_t at = 0; error == 0 && at < file_info.st_size; at += kWriteBackPartBytes) {
+    error = write_back(file.fd(), at, kWriteBackPartBytes,
+                       SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
   }
-  ::close(file);
-  return error == EIO || error == ENOSPC || error == EDQUOT ? error : 0;
+  return error;
 }
 
 // Returns null if the file cannot be opened, which can happen while another state file is replacing it.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "base/os/file_descriptor.h"
 #include "chat/sqlite/checksum_vfs.h"
 #include "chat/sqlite/wal_rewrite.h"
 
@@ -21,22 +22,6 @@ constexpr int kBusyTimeout_ms = 1'000;
 // No connection is used by two threads at once, and SQLite's mutexes would add 4% to the cost of a send.
 constexpr int kNoMutex = SQLITE_OPEN_NOMUTEX;
 
-class FileDescriptor {
- public:
-  explicit FileDescriptor(int fd) : fd_(fd) {}
-  FileDescriptor(const FileDescriptor&) = delete;
-  FileDescriptor& operator=(const FileDescriptor&) = delete;
-  ~FileDescriptor() {
-    if (fd_ >= 0) {
-      ::close(fd_);
-    }
-  }
-  [[nodiscard]] int get() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 [[noreturn]] void throw_errno(const std::string& operation, const std::string& path) {
   const int error = errno;
   throw StateException{{.what = operation + " " + path + ": " + std::strerror(error),
@@ -47,8 +32,8 @@ class FileDescriptor {
 // files the same mode. An existing file must not be opened here, because closing the descriptor would release
 // the POSIX locks that this process's other connections hold on the file.
 void create_owner_only(const std::string& path) {
-  const FileDescriptor created(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (created.get() < 0 && (errno != EEXIST || ::chmod(path.c_str(), 0600) != 0)) {
+  const base::FileDescriptor created(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (created.fd() < 0 && (errno != EEXIST || ::chmod(path.c_str(), 0600) != 0)) {
     throw_errno("cannot create", path);
   }
 }
@@ -166,8 +151,9 @@ std::unique_ptr<SQLite::Database> open_immutable(const StateOptions& options) {
 
 std::unique_ptr<SQLite::Database> create_copy_destination(const StateOptions& options) {
   if (options.vfs.empty()) {
-    const FileDescriptor created(::open(options.path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (created.get() < 0) {
+    const base::FileDescriptor created(
+        ::open(options.path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (created.fd() < 0) {
       throw_errno("cannot create", options.path);
     }
   } else if (exists(options.path, options)) {

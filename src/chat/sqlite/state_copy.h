@@ -6,10 +6,12 @@
 
 #include <SQLiteCpp/Backup.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "base/os/file_descriptor.h"
 #include "chat/sqlite/sqlite.h"
 
 namespace parley::chat {
@@ -31,9 +33,15 @@ class StateCopy {
   [[nodiscard]] bool step(int max_pages);
 
  private:
+  void write_back_new_pages();
+
   StateOptions destination_;
   std::unique_ptr<SQLite::Database> file_;
   std::optional<SQLite::Backup> backup_;  // Must be destroyed before either connection.
+  // The destination file, opened again because SQLite does not expose its own descriptor. There is no
+  // descriptor if the file is on a simulated disk.
+  base::FileDescriptor descriptor_;
+  std::int64_t written_back_bytes_ = 0;  // The kernel has been asked to write the file up to this offset.
   bool is_complete_ = false;
 };
 

@@ -1,0 +1,51 @@
+"""Limits the allocations and system calls of a snapshot's transfer. `./dev soak snapshot` measures its speed."""
+import shutil
+import unittest
+
+from fixtures import BUILD, Cluster, CostCounters, ProgramTest, needs_cost_counters, register, send, wait_until
+
+MESSAGES = 80_000
+PAGE_BYTES = 4_096
+
+
+class SnapshotCost(ProgramTest):
+    def restored_node(self) -> Cluster:
+        """Returns a stopped node that was restored from a backup. Its log lacks the messages, so a new node needs a snapshot."""
+        cluster = self.cluster(1)
+        cluster.start()
+        token = register(cluster)
+        for _ in range(MESSAGES // 1_000):
+            send(cluster, token, ["hello"] * 1_000)
+        self.parley("cluster", "backup", "backup", "--data", cluster.data_folder(1))
+        cluster.stop()
+        shutil.rmtree(cluster.data_folder(1))
+        self.command(BUILD / "parleyd", "--data", cluster.data_folder(1), "--restore", "backup")
+        return cluster
+
+    @needs_cost_counters
+    def test_transfer_stays_within_allocation_and_syscall_budget(self) -> None:
+        cluster = self.restored_node()
+        sender, receiver = (CostCounters(BUILD, self.folder / name) for name in ("sender", "receiver"))
+        with sender.attach_to_new_processes():
+            cluster.start()
+        sender_before, receiver_before = sender.total(), receiver.total()
+        with receiver.attach_to_new_processes():
+            cluster.launch(2)
+        installed = cluster.data_folder(2) / "state-2.db"
+        wait_until(installed.exists, "the new node has verified the snapshot")
+        pages = installed.stat().st_size / PAGE_BYTES
+        sending, receiving = sender.average_since(sender_before, pages), receiver.average_since(receiver_before, pages)
+        print(f"for each of {pages:.0f} pages, at the sender: {sending}; at the receiver: {receiving}")
+        # The counts include heartbeats and the new node's start, so the limits leave a margin for a busy machine. A page
+        # holds about 26 messages, so one more allocation for each message would still exceed them.
+        self.assertLess(sending.allocations, 25)
+        self.assertLess(receiving.allocations, 36)
+        self.assertLess(sending.socket_calls, 2)
+        self.assertLess(receiving.socket_calls, 2)
+        self.assertLess(sending.file_calls, 2.5)
+        self.assertLess(receiving.file_calls, 3.5)
+        self.assertGreater(sending.written_back_bytes, PAGE_BYTES / 2, "the sender leaves its copy in the page cache")
+
+
+if __name__ == "__main__":
+    unittest.main()
