@@ -4,6 +4,8 @@
 #include <chrono>
 #include <deque>
 #include <future>
+#include <ranges>
+#include <utility>
 
 #include "base/limits.h"
 #include "client/transfer_window.h"
@@ -11,46 +13,93 @@
 namespace parley::client {
 namespace {
 
-template <class Response>
-struct ChunkCall {
-  std::chrono::steady_clock::time_point started_at;
-  std::future<base::Result<Response>> response;
-};
+constexpr int kMaxChunkRepeats = 4;
 
-// Waits for the call's response, and adjusts `window` to the time that it took.
-template <class Response>
-base::Result<Response> await_chunk(ChunkCall<Response>& call, TransferWindow& window) {
-  const auto blocked_since = std::chrono::steady_clock::now();
-  auto response = call.response.get();
-  const auto now = std::chrono::steady_clock::now();
-  window.on_response({.call = now - call.started_at, .blocked = now - blocked_since});
-  return response;
-}
+// The calls of one transfer that are in flight, oldest first. The destructor waits for them.
+template <class Request, class Response>
+class ChunkCalls {
+ public:
+  ChunkCalls(Client& client, const CallOptions& options) : client_(client), options_(options) {}
+
+  [[nodiscard]] bool is_empty() const { return calls_.empty(); }
+  [[nodiscard]] bool is_full() const { return calls_.size() >= window_.size(); }
+
+  void start(Request request) {
+    Call& call = calls_.emplace_back(std::move(request), std::chrono::steady_clock::now());
+    call.response = std::async(std::launch::async, [this, &call] { return send(call.request); });
+  }
+
+  // Waits for the response to the oldest call.
+  base::Result<Response> take_response() {
+    const auto blocked_since = std::chrono::steady_clock::now();
+    Call& oldest = calls_.front();
+    auto response = oldest.response.get();
+    const bool is_first_chunk = oldest.request.offset_bytes() == 0;  // The first chunk is always sent alone.
+    if (!response && has_run_out_of_time(response.error()) && !is_first_chunk) {
+      response = repeat_oldest_alone();
+    }
+    const auto now = std::chrono::steady_clock::now();
+    window_.on_response({.call = now - oldest.started_at, .blocked = now - blocked_since});
+    calls_.pop_front();
+    return response;
+  }
+
+ private:
+  struct Call {
+    Request request;
+    std::chrono::steady_clock::time_point started_at;
+    std::future<base::Result<Response>> response;
+  };
+
+  // When a call's time is up, the client returns the error of the last attempt, which may be a lost
+  // connection.
+  static bool has_run_out_of_time(const base::Error& error) {
+    return error.code == base::Code::deadline_exceeded || error.code == base::Code::unavailable;
+  }
+
+  // If the connection suddenly becomes slow, all chunks in flight can run out of time together, although each
+  // would succeed alone. A repeated call can time out too, because it queues behind the data that the earlier
+  // calls have left in the socket's buffer.
+  base::Result<Response> repeat_oldest_alone() {
+    for (const Call& other : calls_ | std::views::drop(1)) {
+      other.response.wait();
+    }
+    for (int repeats = 1;; ++repeats) {
+      auto response = send(calls_.front().request);
+      if (response || response.error().code != base::Code::deadline_exceeded || repeats == kMaxChunkRepeats) {
+        return response;
+      }
+    }
+  }
+
+  // Despite its name, Client::read() is used for uploads too. It simply retries a failed call, which is safe
+  // because writing a chunk is idempotent, so there is no unknown outcome to track.
+  base::Result<Response> send(const Request& request) { return client_.read<Response>(request, options_); }
+
+  Client& client_;
+  const CallOptions& options_;
+  TransferWindow window_;
+  std::deque<Call> calls_;
+};
 
 // Makes one call for each chunk of `file`. `fill` completes each request, and `on_response` receives the
 // responses in order. Stops at the first error.
 template <class Request, class Response>
 base::Result<void> for_each_chunk(Client& client, const v1::File& file, const CallOptions& call, auto fill,
                                   auto on_response) {
-  std::deque<ChunkCall<Response>> in_flight;
-  TransferWindow window;
+  ChunkCalls<Request, Response> in_flight(client, call);
   base::Result<void> result;
-  for (std::uint64_t offset_bytes = 0; result && (offset_bytes < file.size_bytes() || !in_flight.empty());) {
-    if (offset_bytes < file.size_bytes() && in_flight.size() < window.size()) {
+  for (std::uint64_t offset_bytes = 0;
+       result && (offset_bytes < file.size_bytes() || !in_flight.is_empty());) {
+    if (offset_bytes < file.size_bytes() && !in_flight.is_full()) {
       Request request;
       request.set_file_id(file.id());
       request.set_offset_bytes(std::exchange(offset_bytes, offset_bytes + base::kChunkBytes));
       if (result = fill(request); result) {
-        // Despite its name, Client::read() is used for uploads too. It simply retries a failed call, which is
-        // safe because writing a chunk is idempotent, so there is no unknown outcome to track.
-        auto response = std::async(std::launch::async, [&, request = std::move(request)] {
-          return client.read<Response>(request, call);
-        });
-        in_flight.push_back({std::chrono::steady_clock::now(), std::move(response)});
+        in_flight.start(std::move(request));
       }
     } else {
-      const auto response = await_chunk(in_flight.front(), window);
-      in_flight.pop_front();
+      const auto response = in_flight.take_response();
       result = response ? on_response(*response) : std::unexpected(response.error());
     }
   }

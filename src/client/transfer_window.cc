@@ -6,8 +6,8 @@ namespace parley::client {
 namespace {
 
 constexpr std::size_t kUsualWindow = 4;
-// A node lets at most this many chunks wait for the disk of another node, so a larger window would only
-// queue.
+// A larger window would gain little for uploads, because a node replicates at most 16 chunks at a time
+// (kDiskWindowBytes in blobs/upload_quorum_replicator.cc).
 constexpr std::size_t kMaxWindow = 16;
 constexpr std::chrono::milliseconds kSlowChunkTime{500};
 

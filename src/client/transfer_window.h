@@ -4,9 +4,11 @@
 // On a slow connection they only compete for the bandwidth, until all of them time out. The window therefore
 // has three ranges:
 //
-// - It is 1 at the start, and whenever the transfer has had to wait long for a response.
-// - It is at least 4 while responses keep arriving promptly.
-// - It grows from 4 to at most 16 while each whole call is fast, and shrinks again when calls become slow.
+// - It is 1 at the start, and after a gap of more than 500 ms between two responses.
+// - Otherwise it is at least 4.
+// - It grows by one, up to 16, for each call that takes at most 500 ms from its request to its response. It
+// shrinks by
+//   one for each slower call.
 //
 // Not thread-safe.
 #pragma once
