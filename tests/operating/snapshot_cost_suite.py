@@ -36,15 +36,16 @@ class SnapshotCost(ProgramTest):
         pages = installed.stat().st_size / PAGE_BYTES
         sending, receiving = sender.average_since(sender_before, pages), receiver.average_since(receiver_before, pages)
         print(f"for each of {pages:.0f} pages, at the sender: {sending}; at the receiver: {receiving}")
-        # The counts include heartbeats and the new node's start, so the limits leave a margin for a busy machine. A page
-        # holds about 26 messages, so one more allocation for each message would still exceed them.
+        # The limits are for one database page, which holds about 26 messages. They allow for the heartbeats of about 20
+        # seconds, in case the machine is busy, but not for an additional allocation per message.
         self.assertLess(sending.allocations, 25)
         self.assertLess(receiving.allocations, 36)
         self.assertLess(sending.socket_calls, 2)
         self.assertLess(receiving.socket_calls, 2)
         self.assertLess(sending.file_calls, 2.5)
         self.assertLess(receiving.file_calls, 3.5)
-        self.assertGreater(sending.written_back_bytes, PAGE_BYTES / 2, "the sender leaves its copy in the page cache")
+        # How much of its copy the sender flushes depends on the speed of the disk.
+        self.assertGreater(sending.write_backs, 0)
 
 
 if __name__ == "__main__":

@@ -148,9 +148,7 @@ ssize_t pread(int file, void* bytes, std::size_t size, off_t offset) {
 }
 int sync_file_range(int file, off64_t offset, off64_t size, unsigned flags) {
   static auto* const real = next_symbol<int(int, off64_t, off64_t, unsigned)>("sync_file_range");
-  if ((flags & SYNC_FILE_RANGE_WRITE) != 0) {
-    counters().written_back_bytes += static_cast<std::uint64_t>(size);
-  }
+  ++counters().write_backs;
   return real(file, offset, size, flags);
 }
 int fdatasync(int file) {

@@ -14,7 +14,7 @@ class Cost(NamedTuple):
     socket_calls: float
     file_calls: float
     frames: float
-    written_back_bytes: float
+    write_backs: float
 
 
 def counting_library(build: Path) -> Path:

@@ -26,12 +26,7 @@ int flush_in_parts(const std::string& path) {
   if (file.fd() < 0 || ::fstat(file.fd(), &file_info) != 0) {
     return 0;  // SQLite will report the problem when it opens the file.
   }
-  int error = 0;
-  for (::off_t at = 0; error == 0 && at < file_info.st_size; at += kWriteBackPartBytes) {
-    error = write_back(file.fd(), at, kWriteBackPartBytes,
-                       SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
-  }
-  return error;
+  return write_back_in_parts(file, 0, file_info.st_size);
 }
 
 // Returns null if the file cannot be opened, which can happen while another state file is replacing it.

@@ -5,7 +5,10 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstring>
+#include <functional>
+#include <system_error>
 
 #include "chat/sqlite/write_back.h"
 
@@ -19,6 +22,7 @@ StateCopy::StateCopy(SQLite::Database& source, const StateOptions& destination)
 }
 
 StateCopy::~StateCopy() {
+  stop_write_back_.request_stop();
   backup_.reset();
   file_.reset();
   if (!is_complete_) {
@@ -32,6 +36,9 @@ bool StateCopy::step(int max_pages) {
     write_back_new_pages();
     return false;
   }
+  // The copy need not be durable, so the kernel may write any remaining pages later.
+  stop_write_back_.request_stop();
+  finish_write_back();
   backup_.reset();
   file_.reset();
   is_complete_ = true;
@@ -39,25 +46,32 @@ bool StateCopy::step(int max_pages) {
 }
 
 // Starts writing the newly copied pages to the disk. Otherwise they would collect in the page cache, and the
-// kernel would later write hundreds of megabytes at once. The previous part must finish first, which keeps
-// the disk's queue short even if the disk is slower than the copying.
+// kernel would later write hundreds of megabytes at once. Another thread does the writing, so that a slow
+// disk does not delay the applying of entries.
 void StateCopy::write_back_new_pages() {
-  if (descriptor_.fd() < 0) {
+  if (descriptor_.fd() < 0 ||
+      (write_back_.valid() && write_back_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)) {
     return;
   }
-  const ::off_t new_bytes = ::lseek(descriptor_.fd(), 0, SEEK_END) - written_back_bytes_;
-  if (new_bytes < kWriteBackPartBytes) {
+  finish_write_back();
+  const ::off_t end = ::lseek(descriptor_.fd(), 0, SEEK_END);
+  if (end - write_back_end_ < kWriteBackPartBytes) {
     return;
   }
-  int error = write_back(descriptor_.fd(), 0, written_back_bytes_, SYNC_FILE_RANGE_WAIT_BEFORE);
-  if (error == 0) {
-    error = write_back(descriptor_.fd(), written_back_bytes_, new_bytes, SYNC_FILE_RANGE_WRITE);
+  try {
+    write_back_ = std::async(std::launch::async, write_back_in_parts, std::cref(descriptor_), write_back_end_,
+                             end, stop_write_back_.get_token());
+  } catch (const std::system_error&) {
+    return;  // The process has reached its limit on threads. The next step tries again.
   }
-  if (error != 0) {
+  write_back_end_ = end;
+}
+
+void StateCopy::finish_write_back() {
+  if (const int error = write_back_.valid() ? write_back_.get() : 0; error != 0) {
     throw StateException{{.what = "cannot write " + destination_.path + ": " + std::strerror(error),
                           .is_disk_full = error != EIO}};
   }
-  written_back_bytes_ += new_bytes;
 }
 
 }  // namespace parley::chat

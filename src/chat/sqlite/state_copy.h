@@ -7,8 +7,10 @@
 #include <SQLiteCpp/Backup.h>
 
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 
 #include "base/os/file_descriptor.h"
@@ -34,6 +36,8 @@ class StateCopy {
 
  private:
   void write_back_new_pages();
+  // Waits for the write-back in progress, if there is one, and throws if it has failed.
+  void finish_write_back();
 
   StateOptions destination_;
   std::unique_ptr<SQLite::Database> file_;
@@ -41,7 +45,9 @@ class StateCopy {
   // The destination file, opened again because SQLite does not expose its own descriptor. There is no
   // descriptor if the file is on a simulated disk.
   base::FileDescriptor descriptor_;
-  std::int64_t written_back_bytes_ = 0;  // The kernel has been asked to write the file up to this offset.
+  std::int64_t write_back_end_ = 0;  // The offset in the file at which the latest write-back ends.
+  std::stop_source stop_write_back_;
+  std::future<int> write_back_;  // Yields an errno or zero. Must be destroyed before `descriptor_`.
   bool is_complete_ = false;
 };
 

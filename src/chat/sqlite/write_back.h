@@ -1,22 +1,38 @@
-// Writes part of a file from the page cache to the disk. The Raft log is on the same disk as the state, and
-// its syncs wait behind any large write. Large files are therefore written back in small parts. This alone
-// does not make the data durable. Private to src/chat. Thread-safe.
+// Writes a file from the page cache to the disk in small parts. The Raft log is on the same disk as the
+// state, and its syncs would wait behind one large write. This does not replace a sync. Private to src/chat.
+// Thread-safe.
 #pragma once
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <stop_token>
+
+#include "base/os/file_descriptor.h"
 
 namespace parley::chat {
 
 inline constexpr ::off_t kWriteBackPartBytes = ::off_t{512} * 1024;
 
-// Calls sync_file_range(), and returns the errno of a failed write, or zero. The kernel may not report that
-// failure again to a later sync, so the caller must handle it. Other errors, such as a kernel without this
-// system call, are ignored.
-[[nodiscard]] inline int write_back(int fd, ::off_t offset_bytes, ::off_t size_bytes, unsigned flags) {
-  const int error = ::sync_file_range(fd, offset_bytes, size_bytes, flags) == 0 ? 0 : errno;
-  return error == EIO || error == ENOSPC || error == EDQUOT ? error : 0;
+// Blocks until the bytes from offset `begin` to offset `end` are written. A stop request ends the work after
+// the current part.
+//
+// Returns the errno of a failed write, or zero. The kernel may not report that failure again to a later sync,
+// so the caller must handle it. Other errors, such as a kernel without sync_file_range(), are ignored.
+[[nodiscard]] inline int write_back_in_parts(const base::FileDescriptor& file, ::off_t begin, ::off_t end,
+                                             const std::stop_token& stop = {}) {
+  constexpr unsigned kWriteAndWait =
+      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  for (::off_t at = begin; at < end; at += kWriteBackPartBytes) {
+    if (::sync_file_range(file.fd(), at, std::min(kWriteBackPartBytes, end - at), kWriteAndWait) != 0) {
+      return errno == EIO || errno == ENOSPC || errno == EDQUOT ? errno : 0;
+    }
+    if (stop.stop_requested()) {
+      break;
+    }
+  }
+  return 0;
 }
 
 }  // namespace parley::chat

@@ -11,10 +11,10 @@ namespace parley::testing {
 
 struct CostCounters {
   std::atomic<std::uint64_t> allocations;
-  std::atomic<std::uint64_t> socket_calls;        // Sends, receives and epoll waits.
-  std::atomic<std::uint64_t> file_calls;          // Reads, writes and syncs.
-  std::atomic<std::uint64_t> frames;              // HTTP/2 frames and peer frames that were sent.
-  std::atomic<std::uint64_t> written_back_bytes;  // Bytes that sync_file_range() was asked to write.
+  std::atomic<std::uint64_t> socket_calls;  // Sends, receives and epoll waits.
+  std::atomic<std::uint64_t> file_calls;    // Reads, writes and syncs.
+  std::atomic<std::uint64_t> frames;        // HTTP/2 frames and peer frames that were sent.
+  std::atomic<std::uint64_t> write_backs;   // Calls of sync_file_range().
 };
 
 inline constexpr const char* kCostCountersVariable = "PARLEY_TEST_COST_PAGE";
