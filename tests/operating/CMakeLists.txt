@@ -3,8 +3,8 @@
 set(suites
   acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite
   file_membership_suite files_suite health_suite hooks_suite membership_suite monitoring_suite people_suite push_suite
-  rooms_suite safeguards_suite scheduled_backup_suite setup_suite snapshot_cost_suite starvation_suite tls_suite
-  tutorial_suite version_suite watchers_suite)
+  rooms_suite safeguards_suite scheduled_backup_suite setup_suite starvation_suite tls_suite tutorial_suite
+  version_suite watchers_suite)
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
@@ -21,7 +21,6 @@ add_dependencies(hooks_suite web_packages)
 add_dependencies(push_suite web_packages)
 add_dependencies(watchers_suite watch_clients)
 if(PARLEY_SANITIZER STREQUAL "")
-  add_dependencies(snapshot_cost_suite parley_count_preload)
   add_dependencies(watchers_suite parley_count_preload)
 endif()
 
@@ -34,28 +33,22 @@ endfunction()
 register_watch_failover_test(watchers_resume_elsewhere process)
 register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 
-add_custom_target(purge_suite)
-add_dependencies(purge_suite parley parleyd parley_fault_preload)
-parley_register_test(purge_suite
-  COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
-    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/erasure/purge_suite.py
-  LABELS process TIMEOUT 400)
-
 parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
 add_dependencies(tls_suite parley_exit_preload)
 
-add_custom_target(file_store_suite)
-add_dependencies(file_store_suite parley parleyd)
-parley_register_test(file_store_suite
-  COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
-    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/file_store/file_store_suite.py
-  LABELS process TIMEOUT 400)
-
-if(PARLEY_SANITIZER STREQUAL "")
-  add_custom_target(erasure_suite)
-  add_dependencies(erasure_suite parley parleyd parley_fault_preload)
-  parley_register_test(erasure_suite
+# Registers FOLDER/SUITE.py, which may import the fixtures of this folder. Any further arguments are targets that the
+# suite needs.
+function(register_suite_in_folder folder suite)
+  add_custom_target(${suite})
+  add_dependencies(${suite} parley parleyd ${ARGN})
+  parley_register_test(${suite}
     COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
-      /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/erasure/erasure_suite.py
+      /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${suite}.py
     LABELS process TIMEOUT 400)
+endfunction()
+register_suite_in_folder(erasure purge_suite parley_fault_preload)
+register_suite_in_folder(file_store file_store_suite)
+if(PARLEY_SANITIZER STREQUAL "")
+  register_suite_in_folder(erasure erasure_suite parley_fault_preload)
+  register_suite_in_folder(snapshots snapshot_cost_suite parley_count_preload)
 endif()
