@@ -113,8 +113,13 @@ function(parley_register_test name)
   endforeach()
 endfunction()
 
+# Builds a GoogleTest program and registers it as a test.
+#
+# OWN_NETWORK runs the program in a new network namespace, which requires root. Every test that adds a network interface
+# needs this option. Browser tests run at the same time, and Chromium aborts its pending requests with
+# ERR_NETWORK_CHANGED whenever an IP address appears or disappears in Chromium's namespace.
 function(parley_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;OWN_NETWORK" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE parley_options ${arg_DEPENDS} GTest::gmock GTest::gtest GTest::gtest_main)
   target_include_directories(${name} PRIVATE ${parley_root})  # For includes of the form "tests/<folder>/<helper>.h".
@@ -127,7 +132,11 @@ function(parley_test name)
   if(arg_ALONE)
     set(alone ALONE)
   endif()
-  parley_register_test(${name} ${alone} COMMAND ${name} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
+  set(command $<TARGET_FILE:${name}>)
+  if(arg_OWN_NETWORK)
+    list(PREPEND command unshare --net sh -c [[ip link set lo up && exec "$0"]])
+  endif()
+  parley_register_test(${name} ${alone} COMMAND ${command} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
 endfunction()
 
 # Builds tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. The library is not sanitized: the sanitizer's runtime is

@@ -2,7 +2,8 @@
 // address. The last machine is behind a NAT gateway that forwards the client and peer ports to it. The test
 // process is one more host on the switch.
 //
-// Requires root, and aborts the test without it.
+// Requires root, and aborts the test without it. Network adds an interface to the test's own namespace, so
+// register a suite that uses this class with the option OWN_NETWORK (see cmake/Parley.cmake).
 #pragma once
 
 #include <memory>
