@@ -146,7 +146,8 @@ class SearchIndexTest : public ::testing::Test {
     std::erase_if(queries, [](const std::string& sql) { return !sql.contains(" MATCH "); });
     return queries.size();
   }
-  // Closes the index, deletes its term filters, and reopens it. A release without filters writes such a file.
+  // Closes the index, deletes its term filters, and reopens it. This imitates an index file written by an
+  // older Parley release that has no filters.
   void reopen_without_filters() {
     index_.reset();
     {
@@ -279,8 +280,9 @@ TEST_F(SearchIndexTest, RebuildsAnIndexOfThePreviousVersion) {
   EXPECT_FALSE(index_file_bytes().contains("retractedlongago"));
 }
 
-// FTS5 stores a word without the prefix that it shares with the previous word. These tests therefore give
-// each word a unique first character, and look for the rest of the word in the file.
+// FTS5 stores words in sorted order, and omits the prefix that a word shares with the previous word, so the
+// file may not contain a word in full. These tests therefore give each word a unique first character, as in
+// "1retractedword", and look for the rest ("retractedword") in the file.
 TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal) {
   const testing::User eve = harness_.create_account("eve");
   const testing::User loner = harness_.create_account("loner");
@@ -323,7 +325,8 @@ TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal)
   EXPECT_EQ(find("small talk").size(), 600U);
 }
 
-// The edits cause shards to split, and the retractions cause shards to be deleted.
+// The edits make shards too large, so that purges split them. The retractions leave shards empty, so that
+// purges delete them.
 TEST_F(SearchIndexTest, FindsExactlyTheRemainingMessagesAfterRandomChangesAndPurges) {
   std::mt19937_64 random(1);
   std::vector<MessageId> remaining;  // Newest first.
@@ -374,8 +377,9 @@ std::string joined_by_spaces(const Words& words) {
   return text.substr(0, text.size() - 1);
 }
 
-// Many of the words start with the same three bytes, so their pairs have the same hash. Searches run both
-// before and after purges, because an edited message keeps its old terms until a purge.
+// The hash of a word pair covers only the first three bytes of the second word. The vocabulary is chosen to
+// make such hashes collide, as for "of then" and "of theory". Searches run both before and after purges,
+// because an edited message keeps its old terms until a purge.
 TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestarts) {
   const Words vocabulary = {"a",    "of",  "the", "then", "they", "theory",
                             "that", "c++", "会",  "議",   "не",   "нет"};
@@ -430,8 +434,9 @@ TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestar
   }
 }
 
-// Each shard has only a few of the words, so most searches skip most shards. The words sort before and after
-// the terms for word pairs, which the filters leave out.
+// Each shard has only a few of the words, so the term filters let most searches skip most shards. A filter is
+// built from two ranges of terms: those that sort before the pair terms (such as "_417"), and those that sort
+// after them. The vocabulary covers both ranges, for example with "0word" and "plan".
 TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRestarts) {
   constexpr std::size_t kTinyShardBytes = 60;
   index_.emplace(file_, kTinyShardBytes);
@@ -461,8 +466,10 @@ TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRes
     } else if (action < 12) {
       victim->second = words;
       change(victim->first, MessageChange::edit, joined_by_spaces(words));
-      if (action == 9) {  // Reopen a file whose filter lacks the new words, and so must not be used.
-        // First give every full shard a filter. One pass may be under way, so this can take two.
+      if (action == 9) {  // Test that a reopened index ignores a stored filter that predates this edit.
+        // Earlier edits may have invalidated filters. A purge builds new filters, so purge all dirty shards
+        // before this edit is indexed. The purge() helper is not enough: it only finishes the current pass
+        // over the shards, and a shard that this pass has already visited may be dirty again.
         while (index_->needs_purge()) {
           ASSERT_TRUE(index_->purge_step().has_value());
         }
@@ -492,8 +499,8 @@ TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRes
   }
 }
 
-// The last shard has no filter, so every search queries it. The hash is fixed, and these words happen to
-// cause no false positives.
+// The last shard has no term filter, so every search queries at least that shard. A filter's false positive
+// would add a shard to the counts below, but the filters are deterministic and have none for these words.
 TEST_F(SearchIndexTest, SearchQueriesOnlyTheShardsThatHaveItsWordsAndTags) {
   const MessageId edited = post("draft");
   post_many(600);
@@ -557,7 +564,8 @@ TEST(TermFilter, HasAllOfItsTermsAndFewOthers) {
   EXPECT_LT(filter.bytes().size(), 2U * kTerms);
 }
 
-// Existing index files hold filters, so this result may change only together with the version of the index.
+// Filters are stored in index files. If these bytes change, raise kIndexVersion in search_index.cc, so that
+// existing indexes are rebuilt.
 TEST(TermFilter, KeepsItsStoredFormat) {
   const std::array terms = {hash_term("plan"), hash_term("_c7"), hash_term("нет")};
   EXPECT_EQ(TermFilter(terms).bytes(), "\x0c\xa2\x73\x5d\xce\xcd");
@@ -578,7 +586,8 @@ TEST_F(SearchIndexTest, PhraseOfCommonWordsReadsOnlyTheMessagesThatHaveItsPairs)
   }
 }
 
-// The index looks a prefix up only if the rest of the query has many candidates. This tests both cases.
+// The index looks up a prefix such as "plan*" in FTS5 only if the rest of the query matches many messages of
+// a shard, as "talk" does. If it matches few, as "rare" does, the search checks their text instead.
 TEST_F(SearchIndexTest, PrefixNarrowsBothRareAndCommonWords) {
   const MessageId id = post("rare planet talk");
   post("rare talk");
@@ -590,9 +599,11 @@ TEST_F(SearchIndexTest, PrefixNarrowsBothRareAndCommonWords) {
   EXPECT_LT(message_lookups(), 50);
 }
 
+// A false candidate is a message that the index returns although its text does not match. Such messages must
+// not count towards the limits on candidates (in search_index.cc) that end a page of results.
 TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
   const MessageId id = post("they know");
-  for (int i = 0; i < 5'400; ++i) {  // More than the limits on candidates of both queries together.
+  for (int i = 0; i < 5'400; ++i) {  // More than kMaxUnscopedCandidates + kMaxExactCandidates.
     post("know they knot");          // "they knot" has the same hash as "they know".
   }
   update_index();
@@ -604,7 +615,7 @@ TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
 }
 
 TEST_F(SearchIndexTest, PhraseSearchThatRunsOutOfTimeContinuesAfterItsFalseCandidates) {
-  index_.emplace(file_);  // One shard, so the deadline is checked only after candidates.
+  index_.emplace(file_);  // Use one large shard, so that pages end after candidates, not between shards.
   std::vector<MessageId> ids;
   for (int i = 0; i < 3; ++i) {
     ids.insert(ids.begin(), post("they know " + joined_by_spaces(Words(1'000, "café"))));
@@ -637,7 +648,8 @@ TEST_F(SearchIndexTest, PageThatRunsOutOfTimeRevealsNoMatchesThatTheCallerCannot
   EXPECT_EQ(page_count_, 1U);
 }
 
-// Each message has 2,000 different pairs, and both words of the phrases.
+// Each of the 50 messages in the loop contains "about" and "would", but not as the phrase "about would". Only
+// the hashes of word pairs can rule these messages out, and that must work although each has 2,000 pairs.
 TEST_F(SearchIndexTest, PhraseSearchReadsFewOfTheLongMessagesThatHaveItsWords) {
   index_.emplace(file_);
   const MessageId brief = post("about would");
@@ -685,7 +697,7 @@ TEST_F(SearchIndexTest, EditNeedsAPurgeOnlyIfItChangesTheWords) {
     return was_needed;
   };
   EXPECT_FALSE(needs_purge_after({"Hello, C++ world. Again!"}));
-  EXPECT_TRUE(needs_purge_after({"hello c++ world"}));  // This edit adds no term.
+  EXPECT_TRUE(needs_purge_after({"hello c++ world"}));  // This edit only removes a word.
   EXPECT_FALSE(needs_purge_after({"Hello C++ World"}));
   EXPECT_TRUE(needs_purge_after({"world c++ hello"}));
   EXPECT_TRUE(needs_purge_after({"something else", "world c++ hello"}));
@@ -759,8 +771,9 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   EXPECT_FALSE(index_->needs_purge()) << "each message must be reindexed only once";
 }
 
-// search_words() has a shortcut for the ASCII parts between spaces. This function prevents that without
-// changing the words: it replaces the spaces with commas, and appends a non-ASCII dash.
+// Returns the words of `text` by the general Unicode rules. search_words() skips those rules for plain ASCII
+// between spaces, so this function turns the text into a single non-ASCII piece with the same words: it
+// replaces the spaces with commas, and appends a non-ASCII dash.
 std::string words_by_general_rules(std::string text) {
   std::ranges::replace(text, ' ', ',');
   return search_words(text + ",—");

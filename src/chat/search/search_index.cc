@@ -34,9 +34,9 @@ constexpr std::size_t kBytesPerStep = 512UL * 1024;
 // entry is unchanged is slow (one query per term), so each byte of such an entry counts this many times.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
-// Limits the work for one page of search results. The page ends after this many messages from the query over
-// the caller's conversations (FtsQueries::exact). Hits and messages that the caller may not see count towards
-// the limit. Visible messages whose text turns out not to match do not count.
+// Limits the work for one page of search results. The page ends after this many candidates (messages that the
+// index returns) from the query over the caller's conversations, FtsQueries::exact. Hits and messages that
+// the caller may not see count towards the limit. Visible messages with the wrong date or text do not.
 constexpr std::size_t kMaxExactCandidates = 5'000;
 // The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
@@ -71,7 +71,9 @@ using Tags = std::vector<std::string>;
 // A tag starts with '_', which real words never contain.
 std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
-// Returns a tag that records how many of a message's files were already deleted when it was indexed.
+// Returns a tag, such as "_d2", that records how many of a message's files were already deleted when the
+// message was indexed. If the tag for the current count is missing, a file has been deleted since then, and
+// the file's name is still in the index.
 std::string deleted_files_tag(std::size_t count) { return "_d" + std::to_string(count); }
 
 std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
@@ -205,8 +207,8 @@ Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bo
   return quote_of(store, merge.empty() ? MessageId() : merge.peek());
 }
 
-// Whether any account can still read the message. A direct message becomes unreadable when its recipient's
-// account is deleted, which is before a sweep removes its row.
+// Whether any account can still read the message. Having a row in the state is not enough: a direct message
+// becomes unreadable as soon as its recipient's account is deleted, but its row stays until a later Sweep.
 bool is_readable(Store& store, const MessageLocation& place) {
   Event event;
   return is_room_lane(place.lane) || set_event_audience(event, store, place);
@@ -292,9 +294,9 @@ class SearchIndex::IndexFile {
     for (step_bytes_ = 0; is_behind() && step_bytes_ < kBytesPerStep;) {
       progress_.events < end ? apply_events(store) : index_messages(store);
     }
-    // Remove the messages of deleted accounts only if the index and the state are at the same position. After
-    // a failed commit the state can be older than the index. It could then show a deleted account as alive,
-    // and that account's messages would stay in the index.
+    // The index can be ahead of the state, for example while the node reapplies entries that state.db lost in
+    // a power failure. Postpone removing the messages of deleted accounts until both are at the same
+    // position. An older state could show a deleted account as alive, so its messages would stay indexed.
     const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);
@@ -317,7 +319,8 @@ class SearchIndex::IndexFile {
   // before one of its files was deleted. Normally the deletion records an event that updates the index, but
   // state formats before 4 have no such event.
   void drop_deleted_file_names(Store& store, const DeletedFileCounts& messages) {
-    // After a failed commit has rolled the state back, the state can be older than the index.
+    // Do not reindex from a state that is behind the index (see advance()), because its texts may be
+    // outdated.
     if (messages.empty() || store.state_row.applied < progress_.events) {
       return;
     }
@@ -331,8 +334,9 @@ class SearchIndex::IndexFile {
     transaction.commit();
   }
 
-  // Compares a batch of the newest indexed messages with ids less than `below` with the state, and removes
-  // deleted content from the index. Returns `below` for the next batch, or none after the last batch.
+  // Rechecks one batch: the newest indexed messages with ids less than `below`. Looks up each message in the
+  // state, and removes from the index any content that has been deleted. Returns the value of `below` for the
+  // next batch, or none after the last batch.
   MessageId recheck(Store& store, MessageId below) {
     const std::vector<MessageId> ids = shards_.newest_ids(below, kRowsPerClear);
     SQLite::Transaction transaction(*db_);
@@ -391,8 +395,8 @@ class SearchIndex::IndexFile {
         break;
       }
     }
-    // Find the deleted accounts in the audit log too. Deleting an account records an event only if the
-    // account had a direct conversation with an account that still exists.
+    // The events above can miss a deleted account, because a deletion records an event only if the account
+    // had a direct conversation with an account that still exists. So look in the audit log too.
     for (const AccountId account :
          store.audit.subjects_between(AuditAction::deleted_account, from, progress_.events)) {
       note_deleted_account(account);
@@ -403,8 +407,8 @@ class SearchIndex::IndexFile {
     if (const auto* const deleted = std::get_if<EventRecord::DeletedPayload>(&record.payload)) {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     } else if (std::holds_alternative<EventRecord::AccountDeletedPayload>(record.payload)) {
-      // The index also finds deleted accounts in the audit log, but state format 1 has no audit log, so it
-      // must handle this event too.
+      // apply_events() also finds deleted accounts in the audit log. This event is still needed, because
+      // state format 1 has no audit log.
       note_deleted_account(record.author);
     } else if (const auto* const changed = std::get_if<EventRecord::MessagePayload>(&record.payload);
                changed != nullptr && changes_content(changed->change)) {
@@ -551,8 +555,10 @@ base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
 base::Result<SearchIndex::Progress> SearchIndex::advance(Reader& reader, Scope scope) {
   return with_file<Progress>(reader, [this, scope](Store& store) {
     const Progress progress = file_->advance(store, scope);
-    // After a failed commit the state can be older than the index, and its newest messages would look
-    // deleted.
+    // A recheck (see begin_recheck()) erases the indexed messages that the state does not have. Run its next
+    // batch only if the index has no other work and is at the same position as the state. The state can be
+    // behind the index, for example after a power failure, and the recheck would then mistake the newest
+    // indexed messages for deleted messages.
     if (progress != Progress::complete || recheck_below_.is_none() ||
         !file_->is_at(store.state_row.applied)) {
       return progress;
@@ -607,7 +613,8 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   // `max_rows` candidates, or the deadline has passed.
   const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
-    // The deadline is checked only here, after some progress, so that the next page never repeats this one.
+    // Records that the search has covered all ids from `id` upwards, and returns whether time remains. Only
+    // this function checks the deadline, so a page that runs out of time has always made some progress.
     const auto continue_below = [&](MessageId id) {
       below = id;
       has_more = std::chrono::steady_clock::now() >= deadline;

@@ -29,14 +29,17 @@ constexpr const char* kShardDefinition =
 // message, and is empty for an erased one. Each shard has its own such table, because dropping a table is the
 // only sure way to overwrite every copy of the deleted words in the file.
 //
-// The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A filter
-// can confirm a guess of a deleted word, so a purge must erase it too. Releases without filters ignore that
-// row, but their purges drop this table, so the filter is erased even after a downgrade.
+// The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A purge
+// must erase the filter too, because someone with the file could guess a deleted word and test the guess
+// against the filter. Older Parley releases, which have no filters, ignore that row. Their purges still drop
+// this table, so the filter is erased even after a downgrade.
 constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
 
-// A shard cannot look up the terms of a message. It can only test whether the message has a given term. So
-// each message gets two extra terms. This tag tests whether the shard contains the message at all. The other,
-// such as "_n12", holds the number of distinct terms, so that replace() notices when a term was removed.
+// A shard has no fast way to list the terms of one message, but can test whether the message has a given
+// term. with_shard_tags() therefore adds two tags to every message:
+// - kEveryEntryTag. Testing for this tag shows whether the shard contains the message at all.
+// - The number of distinct terms, such as "_n12". Without this tag, replace() would miss an edit that only
+//   removes terms, because the message already has all of the remaining terms.
 constexpr const char* kEveryEntryTag = "_a";
 
 using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;
@@ -143,8 +146,10 @@ struct SearchShards::Shard {
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
   void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
 
-  // The id of the filter's row in the table of changes. Every insert increases the shard's size, in releases
-  // without filters too, so a filter that lacks some of the shard's terms is never found under this id.
+  // Returns the id of the filter's row in the table of changes. The id is the shard's size, negated so that
+  // it cannot be a message id. Using the size invalidates an outdated filter, which would make searches miss
+  // newly added terms: every insert increases the size, so the old row is no longer found. This works even if
+  // the insert was made by an older Parley release that has no filters.
   [[nodiscard]] std::int64_t filter_id() const { return -static_cast<std::int64_t>(row.size_bytes); }
 
   // Sets `has_filter` without reading the filter itself.
@@ -176,8 +181,9 @@ struct SearchShards::Shard {
       return filter->may_contain_any(alternatives);
     });
   }
-  // Leaves out the terms for word pairs. A full shard has most of them, so they would rarely rule it out, and
-  // reading them would double the time.
+  // Returns the hashes from which the shard's filter is built. Pair terms are left out. A full shard contains
+  // most of the possible pair terms, so they would rarely let a search skip the shard, and reading them would
+  // double the time to build the filter.
   std::vector<TermHash> word_and_tag_hashes() {
     db.exec("CREATE VIRTUAL TABLE shard_terms USING fts5vocab (" + table + ", row)");
     PreparedStatement select_terms(db,
@@ -200,7 +206,8 @@ struct SearchShards::Shard {
     auto next = unchanged.begin();
     PreparedStatement select_replaced(
         db, "SELECT id, terms FROM " + changes + " WHERE id > ? AND terms != '' ORDER BY id LIMIT 1");
-    // Each row has a query of its own, so that no query is running while `take` changes the schema.
+    // `take` may create and drop tables, and SQLite cannot drop a table while a query is running. So fetch
+    // each row with a separate query, which ends before `take` is called.
     const auto replaced_after = [&select_replaced](MessageId id) {
       StatementRun run(select_replaced, id);
       return run.step() ? std::optional<SearchEntry>({run.id<MessageId>(0), run.text(1)}) : std::nullopt;
@@ -314,7 +321,8 @@ void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.i
 bool SearchShards::replace(const SearchEntry& entry) {
   Shard* const shard = shard_of(entry.id);
   const SearchEntry tagged = with_shard_tags(entry);
-  // Skip the write if the terms are unchanged. A dirty shard may also hold old terms, so it is not compared.
+  // Skip the write if the message's terms are unchanged. has_all_terms() can show that only if the shard is
+  // not dirty, because a dirty shard may also hold terms from earlier versions of the message.
   if (shard == nullptr || (!shard->row.is_dirty && shard->has_all_terms(tagged)) ||
       !shard->record_change(tagged.id, tagged.terms)) {
     return false;
@@ -357,8 +365,9 @@ void SearchShards::for_each_match(const FtsQuery& query, MessageId above, Messag
     if (shard.may_match(query) && !shard.for_each_match(query, above, below, take)) {
       return;
     }
-    // A skipped shard can end a page too. Otherwise a page token would reveal which shards hold a word, even
-    // if the word occurs only in messages that the user cannot see.
+    // `between_shards` can end the page of results, and the page token then shows where the search stopped.
+    // So call it even if the filter ruled this shard out. Otherwise the token would reveal which shards hold
+    // a word, even if the word occurs only in messages that the user cannot see.
     const bool is_oldest = it->first <= above || std::next(it) == shards_.rend();
     if (is_oldest || (between_shards && !between_shards(it->first))) {
       return;
@@ -400,7 +409,8 @@ MessageId SearchShards::purge(MessageId first) {
 void SearchShards::add_missing_filter() {
   const auto found = shards_.find(awaiting_filter_.back());
   awaiting_filter_.pop_back();
-  // A purge may have replaced the shard in the meantime. A dirty shard gets its filter from its next purge.
+  // `awaiting_filter_` was filled when the file was opened, so a purge may have replaced the shard since
+  // then. A dirty shard is skipped, because its next purge builds a filter anyway.
   if (found != shards_.end() && !found->second->has_filter && !found->second->row.is_dirty) {
     found->second->store_filter();
   }

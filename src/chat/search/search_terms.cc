@@ -11,16 +11,20 @@
 namespace parley::chat {
 namespace {
 
-// A word of at most this many bytes, such as "the" or "会", is *short*. No search prefix is shorter.
+// A word of at most this many bytes, such as "the" or "会", is *short*. The prefix in a search such as "pla*"
+// has at least this many bytes (see kMinPrefixBytes in search_query.cc).
 constexpr std::size_t kShortWordBytes = 3;
 // To find phrases, the index stores a hash of every two adjacent words (see pair_term()). This is the number
-// of possible hash values. A small number keeps the index small: about 3% of all 200-byte messages share each
-// value, so the gaps between their ids, which FTS5 stores, fit in one byte.
+// of possible hash values. A small number keeps the index small, because FTS5 stores the gaps between the ids
+// of the messages that have a term. About 3% of all 200-byte messages have any given hash value, so a gap
+// usually fits in one byte.
 constexpr std::uint32_t kPairHashes = 1'024;
-// The number of hash values if both words are short. Such words are common, so the hash must filter better.
+// The number of hash values if both words are short, as in "of the". Such words occur in many messages, so a
+// search relies on the pair's hash to narrow the candidates, and that hash must collide less often.
 constexpr std::uint32_t kShortPairHashes = 16'384;
-// A text of 16 KiB would contain nearly all kPairHashes values, so they could not rule out any phrase. A text
-// of more than kMaxShortTextWords words therefore uses a separate, larger range of hash values.
+// A text of 16 KiB has so many word pairs that it would contain nearly all kPairHashes values, and so match
+// the pair hashes of almost any phrase. A text of more than kMaxShortTextWords words therefore uses a
+// separate, larger range of hash values.
 constexpr std::size_t kMaxShortTextWords = 128;
 constexpr std::uint32_t kLongTextPairHashes = 32'768;
 
@@ -92,8 +96,9 @@ void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
     if (phrase.is_prefix && at + 1 == words.size()) {
       append_operand(slow_part, "AND", fts_string(words[at]) + '*');
       if (at > 0) {
-        // pair_term() treats short words differently, and a 3-byte prefix can also start a longer word. Add
-        // the term for that case. Only 3 bytes are hashed, so 'x' can stand for any ending.
+        // A search for "in the*" must match both "in the" and "in theory". Their pair terms differ, because
+        // pair_term() uses a separate range of hash values if both words are short. So also accept the term
+        // for a longer second word. Only its first 3 bytes are hashed, so 'x' can stand for any ending.
         append_operand(pair, "OR",
                        pair_term(words[at - 1], std::string(words[at]) + 'x', TextLength::short_text));
       }

@@ -99,7 +99,7 @@ std::string with_explicit_boundaries(std::string_view text) {
   return spaced;
 }
 
-// Reduces all spellings of a text to the same characters.
+// Normalizes case, accents, digits and variant letters, so that "Cœur" and "coeur" give the same result.
 CodePoints normalized_for_search(std::string_view text) {
   if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) {
     CodePoints chars(text.begin(), text.end());
@@ -226,8 +226,9 @@ std::string unicode_words(std::string_view text) {
   return words;
 }
 
-// Splits `text` after each space, and returns the length in bytes of the initial run of pieces that are all
-// simple ASCII (if `is_simple` is true) or all not simple ASCII (if it is false).
+// Treats `text` as pieces that each end after a space, and returns the length in bytes of the leading pieces
+// for which is_simple_ascii() equals `is_simple`. For "to a café now", the result is 5 (the length of
+// "to a ") if `is_simple` is true, and 0 if it is false.
 std::size_t leading_pieces_length(std::string_view text, bool is_simple) {
   std::size_t length = 0;
   while (length < text.size()) {
