@@ -245,7 +245,13 @@ void FileStorage::check_store(base::Position position, node::Deadline pause_at, 
         refusal ? std::unexpected(*refusal)
                 : configured_->check.advance(configured_->connection.opener(deadline), position, pause_at);
     if (!checked) {
-      done(std::unexpected(to_client_error(checked.error())));
+      base::Error error = to_client_error(checked.error());
+      if (error.reason == kStoreUnavailable) {
+        error.message =
+            "The files cannot be verified, because the file store is not available. Run "
+            "`parley cluster file-store` to see the cause.";
+      }
+      done(std::unexpected(std::move(error)));
       return;
     }
     if (std::optional<blobs::ScrubReport>& own = reports[access_.status().self]) {

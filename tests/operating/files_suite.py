@@ -89,7 +89,8 @@ class Files(CliTest):
         self.assertIn("file     1.5 MB\naccount  2.1 MB", self.parley("admin", "limits", "--data", "n1"))
         for line, code, message in (
                 ("ann send bob --file nothing", 2, "No such file"), ("ann send bob --file .", 2, "folder"), ("ann send bob", 2, "TEXT is required"),
-                ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"), ("yes | ann send bob --file -", 1, "1.5 MB"),
+                ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"),
+                ("yes | ann send bob --file -", 1, "1.5 MB, which is the size limit; an admin can raise"),
                 ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"), ("ann me --picture a.png", 1, "PNG"),
                 ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
                 ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),

@@ -234,8 +234,11 @@ Error S3Store::explain_response(const outbound::Response& response, const std::s
         fmt::format("the bucket is not in the region {} at this endpoint; check s3-endpoint and s3-region{}",
                     options_.region, region.empty() ? "" : ", which should be " + region);
   } else if (code == "AccessDenied") {
-    cause =
-        fmt::format("the S3 credentials must allow listing, reading, writing and deleting in {}", location());
+    // Some servers also return this code for a bucket that does not exist.
+    cause = fmt::format(
+        "check the bucket's name; if it is right, the S3 credentials must allow listing, "
+        "reading, writing and deleting in {}",
+        location());
   } else if (code.empty() && response.status < 500) {
     cause = "the response does not come from an S3 server; check s3-endpoint";
   }

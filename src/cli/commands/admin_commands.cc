@@ -472,7 +472,7 @@ void add_limits_command(Command& admin, const AdminArgsPtr& args) {
                      .parse = size_into(args->account_bytes)},
                     {.name = "--cluster",
                      .value_name = "SIZE",
-                     .help = "The maximum total size of all files; every node stores all of them",
+                     .help = "The maximum total size of all files; by default, every node stores all of them",
                      .parse = size_into(args->cluster_bytes)}};
   add_request_id_option(limits, args->request_id);
   set_handler(limits, with_rpc_helper(args, show_or_set_file_limits));

@@ -76,6 +76,9 @@ std::expected<std::vector<LocalFile>, ExitCode> open_upload_files(RpcHelper& rpc
   for (const std::string& path : args.paths) {
     auto file = LocalFile::open(path, args.is_picture ? base::kChunkBytes : limit_bytes);
     if (!file) {
+      if (file.error().reason == "FILE_TOO_LARGE" && !args.is_picture && limit_bytes < base::kMaxFileBytes) {
+        file.error().message += "; an admin can raise the limit with `parley admin limits --file SIZE`";
+      }
       return std::unexpected(rpc.context().fail(file.error()));
     }
     files.push_back(*std::move(file));

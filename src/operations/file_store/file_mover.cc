@@ -71,13 +71,27 @@ std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
   const Step next = is_in_charge ? step() : Next::later;
   const bool has_failed = !next && next.error().reason != kRecordChanged && !stop.stop_requested();
   const std::string message = has_failed ? next.error().message : "";
+  log_if_new(message);
   const std::scoped_lock lock(mutex_);
-  if (has_failed && problem_.empty()) {
-    spdlog::warn("the leader cannot continue to move or delete files, and will retry: {}", message);
-  }
   problem_ = message;
   blockers_ = {.has_found_fork = is_in_charge && guard_.has_found_fork(), .silent_member = silent_member_};
   return std::chrono::seconds(!next ? 3 : *next == Next::later ? 1 : 0);
+}
+
+// The text of one problem can differ between attempts, for example in a duration. While the attempts keep
+// failing, a different text is therefore logged at most once a minute.
+void FileMover::log_if_new(const std::string& problem) {
+  if (problem.empty()) {
+    logged_problem_.clear();
+    return;
+  }
+  const std::chrono::seconds now(cluster_.now_unix_s());
+  if (logged_problem_.empty() ||
+      (problem != logged_problem_ && std::chrono::abs(now - logged_at_) >= std::chrono::minutes(1))) {
+    spdlog::warn("the leader cannot continue to move or delete files, and will retry: {}", problem);
+    logged_problem_ = problem;
+    logged_at_ = now;
+  }
 }
 
 std::string FileMover::problem() const {

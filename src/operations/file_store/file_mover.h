@@ -57,6 +57,8 @@ class FileMover final : public Task {
   [[nodiscard]] base::Result<bool> delete_unused_objects(const View& view);
   // Asks all members, and returns false only if none of them can be making a backup from the store.
   [[nodiscard]] bool may_be_making_backup();
+  // `problem` is the reason why the last step failed, or empty if it succeeded.
+  void log_if_new(const std::string& problem);
 
   FileCluster& cluster_;
   const OpenStore open_;
@@ -69,7 +71,9 @@ class FileMover final : public Task {
   bool has_finished_survey_ = false;
   bool was_postponed_by_backup_ = false;  // The last result of may_be_making_backup().
   base::NodeId silent_member_;            // The member that held up the deletion in this step, or none.
-  mutable std::mutex mutex_;              // Guards the fields below.
+  std::string logged_problem_;
+  std::chrono::seconds logged_at_{};  // Since the Unix epoch.
+  mutable std::mutex mutex_;          // Guards the fields below.
   std::string problem_;
   DeletionBlockers blockers_;
 };

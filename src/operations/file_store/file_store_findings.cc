@@ -55,7 +55,11 @@ Finding describe_resting_place(FilePlace place, const MemberReports& reports, bo
     return store_finding(Health::warning, move + " does not begin in a rehearsal", kConfirmRemedy);
   }
   if (others.empty()) {
-    return describe_move(move + " is about to begin");
+    const bool is_blocked = std::ranges::any_of(
+        reports, [](const auto& member) { return member.second && !member.second->move_problem.empty(); });
+    return is_blocked ? store_finding(Health::warning, move + " cannot begin",
+                                      "correct the problem that the leader reports")
+                      : describe_move(move + " is about to begin");
   }
   return store_finding(Health::warning, move + " waits for " + name_nodes(others),
                        "give all nodes the same file-store and keep-files settings, start any node that is "
@@ -63,13 +67,18 @@ Finding describe_resting_place(FilePlace place, const MemberReports& reports, bo
 }
 
 Finding describe_freeing(const MemberReports& reports) {
+  const std::string phase = "the file store has all files, and the nodes are deleting their copies";
+  if (const auto silent = members_without(reports, [](const auto&) { return true; }); !silent.empty()) {
+    return store_finding(Health::warning,
+                         phase + "; waiting for " + name_nodes(silent) + ", which did not respond",
+                         "start or reconnect each such node, or remove it from the cluster");
+  }
   std::uint64_t most_blobs = 0;
   for (const auto& [id, report] : reports) {
     most_blobs = std::max(most_blobs, report ? report->surplus_blobs.value_or(0) : 0);
   }
   const auto busy = members_without(reports, [](const auto& report) { return report.surplus_blobs == 0U; });
-  return describe_move("the file store has all files, and the nodes are deleting their copies" +
-                       (busy.empty() ? "" : "; waiting for " + name_nodes(busy)) +
+  return describe_move(phase + (busy.empty() ? "" : "; waiting for " + name_nodes(busy)) +
                        (most_blobs == 0 ? "" : fmt::format(", with up to {} chunks left", most_blobs)));
 }
 
@@ -88,7 +97,8 @@ Finding describe_phase(const node::FileStorageRecord& record, const MemberReport
     case node::FilePhase::copying_back:
       return describe_move(fmt::format("copying the files to the nodes: {}% done", percent));
     case node::FilePhase::emptying:
-      return describe_move("deleting this cluster's objects from the file store");
+      return describe_move(
+          "deleting this cluster's objects from the file store, after a safety delay of about a minute");
   }
   if (record.inherited_folders.empty()) {
     return describe_resting_place(FilePlace::nodes, reports, is_rehearsal);
@@ -106,8 +116,7 @@ Finding describe_fork(const node::FileStorageRecord& record) {
   return store_finding(
       Health::wrong,
       "a copy of this cluster, or this cluster before a rollback, has used the same folder in the file "
-      "store, "
-      "so this cluster deletes no objects there; uploads and downloads still work",
+      "store, so this cluster deletes no objects there; uploads and downloads still work",
       fmt::format(
           "stop the copy for good, and save the files that only it has; then delete all objects in "
           "{}/{}/ in the file store, after which this cluster deletes the objects of all files that it "

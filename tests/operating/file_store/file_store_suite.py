@@ -3,6 +3,7 @@ import hashlib
 import os
 import re
 import shutil
+import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
@@ -83,6 +84,17 @@ class FileStoreSuite(FileStoreTest):
         self.restart(2, *(flag.replace("bucket/chat", "bucket/typo") for flag in self.store_flags))
         wait_until_waiting_prints("this is not the cluster's store")
 
+    def test_waiting_for_a_move_explains_that_its_node_has_stopped(self) -> None:
+        self.start_cluster(1)
+        self.s3.is_down = True
+        self.ask_for("store")
+        command = [BUILD / "parley", "--timeout", str(TIMEOUT_S), "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(1)]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as waiting:
+            self.assertTrue(any("waiting: " in line for line in waiting.stderr))
+            self.nodes.kill_node(1)
+            self.assertIn("the move is not cancelled", waiting.stderr.read())
+        self.assertEqual(waiting.returncode, 3)
+
     def test_messages_go_on_while_the_store_is_down(self) -> None:
         self.start_with_files(1)
         self.move_to_store()
@@ -95,6 +107,7 @@ class FileStoreSuite(FileStoreTest):
             self.assertNotIn("127.0.0.1", error)
         wait_until(lambda: "node 1 cannot use the file store" in self.cluster_command("doctor", code=None), "doctor reports the store")
         self.assertEqual(self.nodes.metric(1, "parley_file_store_failing"), 1)
+        self.assertIn("The files cannot be verified", self.cluster_command("verify", code=3))
         self.s3.is_down = False
         self.upload(2_000)
         self.assert_files_open()

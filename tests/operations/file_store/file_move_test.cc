@@ -2,9 +2,11 @@
 // runs, and PARLEY_RUNS sets their number.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/spdlog.h>
 
 #include <cstdlib>
+#include <memory>
 #include <optional>
 #include <tuple>
 
@@ -218,6 +220,26 @@ TEST_F(FileMove, BeginsOnlyWhenEveryMemberAsksForItAndCanUseTheStore) {
               other && other->place == FilePlace::store ? "node 2 cannot use the store: no access" : "");
     EXPECT_THAT(cluster.writes_by_phase, testing::IsEmpty());
   }
+}
+
+TEST_F(FileMove, LogsAChangedProblemAtMostOnceAMinute) {
+  const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(10);
+  const auto usual_logger = spdlog::default_logger();
+  spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", log));
+  FileMover mover(cluster, cluster.opener(), 1);
+  const auto fail_at = [&](std::int64_t time_s, const char* problem) {
+    cluster.clock_s = time_s;
+    cluster.other_members[base::NodeId(2)] =
+        MemberReport{.place = FilePlace::store, .store_problem = problem};
+    std::ignore = mover.run_once({});
+  };
+  fail_at(0, "wrong key");
+  fail_at(59, "wrong region");
+  fail_at(60, "wrong bucket");
+  fail_at(200, "wrong bucket");
+  spdlog::set_default_logger(usual_logger);
+  EXPECT_THAT(log->last_formatted(),
+              testing::ElementsAre(testing::HasSubstr("wrong key"), testing::HasSubstr("wrong bucket")));
 }
 
 TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {

@@ -118,6 +118,21 @@ TEST(FileStoreFindings, ShowProgressAndTheMembersThatHoldUpAMove) {
   EXPECT_EQ(findings[2].description, "node 2 has no file-store setting");
 }
 
+TEST(FileStoreFindings, DoNotAnnounceAMoveThatIsBlocked) {
+  MemberReports reports{{base::NodeId(1), MemberReport{.place = FilePlace::store}}};
+  EXPECT_THAT(diagnose_file_store({}, reports, false).front().description, HasSubstr("is about to begin"));
+  reports.begin()->second->move_problem = "the key is wrong";
+  EXPECT_THAT(diagnose_file_store({}, reports, false).front().description, HasSubstr("cannot begin"));
+}
+
+TEST(FileStoreFindings, NameTheMemberThatIsDownWhileTheNodesDeleteTheirCopies) {
+  const MemberReports reports{
+      {base::NodeId(1), MemberReport{.place = FilePlace::store, .surplus_blobs = 0}},
+      {base::NodeId(2), std::unexpected(base::refused(base::Code::unavailable, "DOWN", "no connection"))}};
+  EXPECT_THAT(diagnose_file_store({.phase = node::FilePhase::freeing}, reports, false).front().description,
+              HasSubstr("waiting for node 2, which did not respond"));
+}
+
 TEST(FileStoreFindings, ExplainWhyTheLeaderDeletesNothing) {
   const MemberReport leader{.place = FilePlace::store,
                             .blockers = {.has_found_fork = true, .silent_member = base::NodeId(3)}};
