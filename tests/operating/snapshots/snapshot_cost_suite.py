@@ -2,7 +2,7 @@
 import shutil
 import unittest
 
-from fixtures import BUILD, Cluster, CostCounters, ProgramTest, needs_cost_counters, register, send, wait_until
+from fixtures import BUILD, Cluster, CostCounters, ProgramTest, register, send, wait_until
 
 MESSAGES = 80_000
 PAGE_BYTES = 4_096
@@ -22,7 +22,6 @@ class SnapshotCost(ProgramTest):
         self.command(BUILD / "parleyd", "--data", cluster.data_folder(1), "--restore", "backup")
         return cluster
 
-    @needs_cost_counters
     def test_transfer_stays_within_allocation_and_syscall_budget(self) -> None:
         cluster = self.restored_node()
         sender, receiver = (CostCounters(BUILD, self.folder / name) for name in ("sender", "receiver"))
