@@ -6,9 +6,8 @@
 //
 // - It is 1 at the start, and after a gap of more than 500 ms between two responses.
 // - Otherwise it is at least 4.
-// - It grows by one, up to 16, for each call that takes at most 500 ms from its request to its response. It
-// shrinks by
-//   one for each slower call.
+// - It grows by one, up to 16, for each call that takes at most 500 ms from its request to its response.
+//   It shrinks by one for each slower call.
 //
 // Not thread-safe.
 #pragma once

@@ -1,7 +1,7 @@
 // SearchShards manages the full-text tables of the search index. Each table, called a shard, covers a range
 // of message ids and has a bounded size. Private to src/chat. Used only on the search thread.
 //
-// A shard is a contentless FTS5 table without positions: it stores only the list of message ids for each
+// A shard is a contentless FTS5 table without word offsets: it stores only the list of message ids for each
 // term. Such a table cannot delete a row. An ordinary FTS5 table would not help, because it leaves the
 // deleted words in the file, and FTS5's secure-delete option needs SQLite 3.42. So each shard has a second
 // table, which lists the messages that were replaced or erased. A shard with such changes is dirty. A purge
@@ -49,15 +49,15 @@ class SearchShards {
   // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
   // terms. Returns false if the entry is unchanged, in which case its shard does not become dirty.
   bool replace(const SearchEntry& entry);
-  // A shard does not become dirty if it does not have the message.
+  // Marks the message for removal by the next purge. Its shard becomes dirty only if it has the message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
   // Returns the ids of up to `max_count` indexed messages that are older than `below`, newest first.
   [[nodiscard]] std::vector<MessageId> newest_ids(MessageId below, std::size_t max_count);
   // Calls `take` for the matches of `query` with an id in (above, below), newest first, until `take` returns
   // false. A few of those messages may match only `query.fast_part`, so the caller must check their text. If
-  // `between_shards` is given, it is called after each shard but the last, with that shard's lowest id, and
-  // can end the search by returning false.
+  // `between_shards` is given, it is called before moving on to an older shard, with the lowest id of the
+  // shard just searched. It can end the search by returning false.
   void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take,
                       const std::function<bool(MessageId)>& between_shards = {});
@@ -65,10 +65,10 @@ class SearchShards {
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
-  // Purges the shard that starts at `first`, by rewriting it. Returns the highest message id in that shard,
-  // or `first` if that is higher.
+  // Purges the shard that starts at `first`, by rewriting it and its filter. Returns the highest message id
+  // that remains in that shard, or `first` if none remains.
   MessageId purge(MessageId first);
-  // Whether add_missing_filter() has work left. Shards lack filters if a release without filters wrote them.
+  // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
   // Builds the filter of at most one shard, the newest first. Requires lacks_filters().
   void add_missing_filter();
