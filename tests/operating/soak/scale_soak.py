@@ -3,8 +3,8 @@
     scale_soak.py [MESSAGES] [--json FILE]
 
 The test starts two clusters of one node each. One holds MESSAGES messages of 200 bytes of prose, and the other ten times
-as many. Each operation is measured on the small node and then on the large node, six times. The first pair of
-measurements is a warm-up, and the result is the median ratio of the other five pairs. The CPU time of a send includes
+as many. Each operation is measured six times, and each time gives a pair of figures, one for each node. The first
+pair is a warm-up, and the result is the median ratio of the other five pairs. The CPU time of a send includes
 indexing it for search. The memory is the node's resident memory after the operation. MESSAGES must be large enough to
 fill a node's caches, or else the larger node uses more memory for that reason alone.
 
@@ -72,13 +72,6 @@ class Operations:
     def search_absent_word(self) -> None:
         assert not self.chat.search("0absent").get("hits")
 
-    def measure(self, operation: Callable[["Operations"], None], times: int) -> Sample:
-        def run() -> None:
-            for _ in range(times):
-                operation(self)
-            self.chat.wait_for_index()
-        return {"CPU time": 1_000 * self.chat.cpu_ms(run) / times, "memory": memory_mib(self.node.running[1].pid, "VmRSS")}
-
 
 # Each operation, with the number of times that it runs for one sample.
 OPERATIONS = {"send": (Operations.send, 500), f"batch of {BATCH_MESSAGES} sends": (Operations.send_batch, 20),
@@ -94,12 +87,21 @@ def prepare(node: Cluster, messages: int) -> Operations:
     # Restart the node, so that filling it leaves nothing in its memory.
     node.stop()
     node.start()
+    chat.prose.random.seed(0)  # From here on, both nodes get the same texts and search words.
     print(f"a node holds {messages:,} messages", flush=True)
     return Operations(chat)
 
 
-def measure_pairs(small: Operations, large: Operations, name: str) -> list[tuple[Sample, Sample]]:
-    return [(small.measure(*OPERATIONS[name]), large.measure(*OPERATIONS[name])) for _ in range(1 + PAIRS)][1:]
+def measure_pair(sides: list[Operations], operation: Callable[[Operations], None], times: int) -> list[Sample]:
+    """Returns one sample for each node. The calls alternate, so that changes in the machine's speed affect both nodes alike."""
+    cpu_before_s = [side.node.cpu_seconds() for side in sides]
+    for _ in range(times):
+        for side in sides:
+            operation(side)
+    for side in sides:
+        side.chat.wait_for_index()
+    return [{"CPU time": 1e6 * (side.node.cpu_seconds() - before_s) / times, "memory": memory_mib(side.node.running[1].pid, "VmRSS")}
+            for side, before_s in zip(sides, cpu_before_s)]
 
 
 def main() -> int:
@@ -112,7 +114,7 @@ def main() -> int:
         nodes = [stack.enter_context(Cluster(BUILD, stack.enter_context(tempfile.TemporaryDirectory()), 1)) for _ in range(2)]
         small, large = prepare(nodes[0], arguments.messages), prepare(nodes[1], FACTOR * arguments.messages)
         for name in OPERATIONS:
-            pairs = measure_pairs(small, large, name)
+            pairs = [measure_pair([small, large], *OPERATIONS[name]) for _ in range(1 + PAIRS)][1:]
             for figure, unit in UNITS.items():
                 at_small, at_large = ([pair[side][figure] for pair in pairs] for side in range(2))
                 ratio = statistics.median(second / first for first, second in zip(at_small, at_large))
