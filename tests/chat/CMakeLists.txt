@@ -7,7 +7,7 @@ parley_test(chat_test
     access_control_and_login_limit_test.cc accounts_and_sessions_test.cc command_schema_test.cc
     direct_messages_model_test.cc direct_messages_test.cc durability_test.cc events_test.cc
     file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
-    search_index_test.cc session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
+    session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
     activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
     delivery/scan_model_test.cc delivery/scan_test.cc
@@ -17,6 +17,9 @@ parley_test(chat_test
 parley_test(chat_activity_model_test
   SOURCES activity_model.cc activity_model_test.cc
   DEPENDS chat_test_harness fmt::fmt)
+parley_test(chat_search_test
+  SOURCES search/search_index_test.cc search/search_words_test.cc
+  DEPENDS chat_test_harness)
 parley_test(chat_logins_test
   SOURCES logins/second_factors_test.cc logins/sso_test.cc
   DEPENDS chat_test_harness)
@@ -34,5 +37,5 @@ parley_test(chat_state_test
   DEPENDS chat_test_harness)
 # The SQL cost tests extract the SQL statements from the source code.
 set_property(SOURCE sql_cost_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")
-set_property(SOURCE search_index_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
+set_property(SOURCE search/search_words_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
   "PARLEY_SEARCH_WORDS=\"${CMAKE_CURRENT_SOURCE_DIR}/search_words.tsv\"")
