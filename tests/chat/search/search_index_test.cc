@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/hex.h"
+#include "chat/model/text_normalization.h"
 #include "chat/search/search_index.h"
 #include "chat/search/term_filter.h"
 #include "chat/search/word_forms.h"
