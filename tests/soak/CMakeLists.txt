@@ -4,8 +4,9 @@ add_library(parley_soak STATIC support/chat_model.cc support/mixed_workload.cc s
 target_link_libraries(parley_soak PUBLIC parley_process_fixture)
 
 parley_test(soak_history_checker_test SOURCES history_checker_test.cc DEPENDS parley_soak)
-foreach(run members faults history)
-  parley_test(${run}_soak SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
+parley_test(members_soak SOURCES members_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
+foreach(run faults history)
+  parley_test(${run}_soak OWN_NETWORK SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
 endforeach()
 # The regular tests run only one kind of fault: a power failure on all nodes.
 set_property(TEST faults_soak APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=PowerFails.*")
