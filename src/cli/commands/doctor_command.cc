@@ -238,7 +238,8 @@ ExitCode show_file_store(CliContext& context, const FileStoreArgs& args) {
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     findings = fetch_file_store_findings(*admin, call);
-    if (!findings && findings.error().code == base::Code::unavailable) {
+    if (!findings && (findings.error().code == base::Code::unavailable ||
+                      findings.error().code == base::Code::deadline_exceeded)) {
       findings.error().message = fmt::format(
           "this node stopped responding ({}); the move is not cancelled, and you can follow it by "
           "running this command on any node that is up",

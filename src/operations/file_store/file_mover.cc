@@ -78,8 +78,9 @@ std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
   return std::chrono::seconds(!next ? 3 : *next == Next::later ? 1 : 0);
 }
 
-// The text of one problem can differ between attempts, for example in a duration. While the attempts keep
-// failing, a different text is therefore logged at most once a minute.
+// Logs the first of a series of failures at once. A later failure is logged only if its message differs from
+// the last logged one and a minute has passed. Without that limit, a message that contains a changing figure,
+// such as an elapsed time, would be logged on every retry.
 void FileMover::log_if_new(const std::string& problem) {
   if (problem.empty()) {
     logged_problem_.clear();

@@ -68,14 +68,19 @@ Finding describe_resting_place(FilePlace place, const MemberReports& reports, bo
 
 Finding describe_freeing(const MemberReports& reports) {
   const std::string phase = "the file store has all files, and the nodes are deleting their copies";
-  if (const auto silent = members_without(reports, [](const auto&) { return true; }); !silent.empty()) {
+  std::uint64_t most_blobs = 0;
+  std::vector<std::uint32_t> silent;
+  for (const auto& [id, report] : reports) {
+    if (report) {
+      most_blobs = std::max(most_blobs, report->surplus_blobs.value_or(0));
+    } else if (report.error().code != base::Code::unimplemented) {  // An older release gets its own finding.
+      silent.push_back(id.value());
+    }
+  }
+  if (!silent.empty()) {
     return store_finding(Health::warning,
                          phase + "; waiting for " + name_nodes(silent) + ", which did not respond",
                          "start or reconnect each such node, or remove it from the cluster");
-  }
-  std::uint64_t most_blobs = 0;
-  for (const auto& [id, report] : reports) {
-    most_blobs = std::max(most_blobs, report ? report->surplus_blobs.value_or(0) : 0);
   }
   const auto busy = members_without(reports, [](const auto& report) { return report.surplus_blobs == 0U; });
   return describe_move(phase + (busy.empty() ? "" : "; waiting for " + name_nodes(busy)) +

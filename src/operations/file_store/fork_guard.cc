@@ -90,8 +90,10 @@ base::Result<ForkGuard::Survey> ForkGuard::survey_claims(const ChunkStore& store
     restart_wait();
   }
 
-  // A leader may have crashed between its two writes, or the operator may have deleted the claims. Failing
-  // here also keeps new claims out of the log while the store rejects writes.
+  // Write the newest recorded claim to the store if it is missing there. A leader may have crashed after
+  // adding the claim to the cluster record but before writing it to the store, or the operator may have
+  // deleted it. If this write fails, the caller makes no new claim, so the record does not fill with claims
+  // that never reached the store.
   if (!recorded.empty() && !std::ranges::binary_search(survey.listed, recorded.back())) {
     if (const auto put = store.put_claim(recorded.back()); !put) {
       return std::unexpected(put.error());

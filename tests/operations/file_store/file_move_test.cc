@@ -78,8 +78,8 @@ class FileWorkload {
     }
   }
 
-  // Runs a leader and a scrubber for long enough to finish any move and two sweeps. Returns the leader's
-  // problem.
+  // Runs a leader and a scrubber for long enough to finish any move and two sweeps. Returns the error
+  // message of the leader's last step, or empty text if that step succeeded.
   std::string settle() {
     FileMover mover(cluster, cluster.opener(), 2);
     for (int step = 0; step < 50; ++step) {

@@ -128,7 +128,8 @@ TEST(FileStoreFindings, DoNotAnnounceAMoveThatIsBlocked) {
 TEST(FileStoreFindings, NameTheMemberThatIsDownWhileTheNodesDeleteTheirCopies) {
   const MemberReports reports{
       {base::NodeId(1), MemberReport{.place = FilePlace::store, .surplus_blobs = 0}},
-      {base::NodeId(2), std::unexpected(base::refused(base::Code::unavailable, "DOWN", "no connection"))}};
+      {base::NodeId(2), std::unexpected(base::refused(base::Code::unavailable, "DOWN", "no connection"))},
+      {base::NodeId(3), std::unexpected(base::refused(base::Code::unimplemented, "OLDER_RELEASE", "older"))}};
   EXPECT_THAT(diagnose_file_store({.phase = node::FilePhase::freeing}, reports, false).front().description,
               HasSubstr("waiting for node 2, which did not respond"));
 }
