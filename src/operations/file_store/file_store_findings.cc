@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "health/task_diagnosis.h"
+#include "operations/file_store/claim.h"
 
 namespace parley::operations {
 namespace {
