@@ -39,9 +39,13 @@ class SearchIndex {
   SearchIndex(const SearchIndex&) = delete;
   SearchIndex& operator=(const SearchIndex&) = delete;
 
-  // `behind` means that messages or events remain to be indexed. `cleaning_up` means that the only work left
-  // is to remove the messages of deleted accounts, to finish a recheck, or to add missing term filters.
-  enum class Progress : std::uint8_t { behind, cleaning_up, complete };
+  enum class Progress : std::uint8_t {
+    behind,  // The state has messages or events that are not indexed yet.
+    // Everything is indexed, but background work remains: removing the messages of deleted accounts,
+    // finishing the comparison that begin_recheck() started, or building the filters of term_filter.h.
+    cleaning_up,
+    complete,
+  };
   // With `changes_only`, the index applies edits and deletions but adds no new messages.
   enum class Scope : std::uint8_t { everything, changes_only };
   // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
@@ -53,9 +57,9 @@ class SearchIndex {
 
   // Whether the file still contains words that advance() has removed from the search results.
   [[nodiscard]] bool needs_purge() const;
-  // Erases the words that advance() has removed from the search results, from one shard (see search_shards.h)
-  // and from SQLite's WAL. Successive calls make one pass over the shards. Returns whether the pass has more
-  // shards to purge.
+  // When advance() removes a message from the search results, the message's words stay in the file. Each call
+  // of this function erases such words from one shard (see search_shards.h) and from SQLite's WAL. Returns
+  // true if the caller should call again, because later shards still have words to erase.
   [[nodiscard]] base::Result<bool> purge_step();
 
   // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
@@ -82,7 +86,9 @@ class SearchIndex {
   const std::string path_;
   const std::size_t shard_bytes_;
   std::unique_ptr<IndexFile> file_;
-  MessageId recheck_below_;  // The messages with a lower id remain to be rechecked. None if there are none.
+  // How far the comparison that begin_recheck() started has progressed. It runs from the newest message to
+  // the oldest, so messages with a lower id have not been compared yet. Zero while no comparison is running.
+  MessageId recheck_below_;
 };
 
 }  // namespace parley::chat

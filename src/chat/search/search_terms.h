@@ -20,7 +20,8 @@ namespace parley::chat {
 // Returns the terms to index for a text, separated by spaces. `words` must come from search_words().
 [[nodiscard]] std::string index_terms(std::string_view words);
 
-// In byte order, the hashes of word pairs are exactly the terms in [kPairTermsBegin, kPairTermsEnd).
+// The term for a pair of words is '_' followed by a decimal hash, such as "_417". The character ':' comes
+// after '9', so the sorted range [kPairTermsBegin, kPairTermsEnd) contains all such terms and no others.
 inline constexpr std::string_view kPairTermsBegin = "_0";
 inline constexpr std::string_view kPairTermsEnd = "_:";
 

@@ -64,8 +64,8 @@ class FileMover final : public Task {
   const OpenStore open_;
   const std::size_t chunks_per_step_;
   ForkGuard guard_;
-  // When the record's version differs from this one, `next_bucket_`, `has_finished_survey_` and the guard's
-  // wait are reset.
+  // The version of the file storage record that the last step read. A new version resets the next two fields,
+  // and restarts the delay that ForkGuard requires before objects may be deleted.
   base::Position known_version_;
   unsigned next_bucket_ = 0;  // Where the running sweep, or the emptying of the store, continues.
   bool has_finished_survey_ = false;
