@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import shutil
 import ssl
 import subprocess
 import sys
@@ -85,6 +86,21 @@ def send(cluster: Cluster, token: str, bodies: list[str], recipient: str = "ann"
     messages = [{"recipient": recipient, "body": body, "requestId": request_id()} for body in bodies]
     wait_until(lambda: all(int(result["position"]) for result in retry_while_unavailable(
         lambda: cluster.call("MessageService/SendMessages", token, node, messages=messages))["results"]), "all are sent")
+
+
+def restore_without_log(cluster: Cluster) -> None:
+    """Stops a cluster of one node, and replaces the node's data folder with a restored backup of that folder.
+
+    The restored log lacks the earlier entries, so a node that joins later needs a snapshot.
+    """
+    def run(*command: str | Path) -> None:
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=10 * TIMEOUT_S)
+
+    data, backup = cluster.data_folder(1), cluster.folder / "backup"
+    run(BUILD / "parley", "cluster", "backup", backup, "--data", data)
+    cluster.stop()
+    shutil.rmtree(data)
+    run(BUILD / "parleyd", "--data", data, "--restore", backup)
 
 
 def inbox(cluster: Cluster, token: str, node: int = 1) -> list[str]:

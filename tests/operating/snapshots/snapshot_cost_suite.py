@@ -1,8 +1,7 @@
 """Limits the allocations and system calls of a snapshot's transfer. `./dev soak snapshot` measures its speed."""
-import shutil
 import unittest
 
-from fixtures import BUILD, Cluster, CostCounters, ProgramTest, register, send, wait_until
+from fixtures import BUILD, Cluster, CostCounters, ProgramTest, register, restore_without_log, send, wait_until
 
 MESSAGES = 80_000
 PAGE_BYTES = 4_096
@@ -16,10 +15,7 @@ class SnapshotCost(ProgramTest):
         token = register(cluster)
         for _ in range(MESSAGES // 1_000):
             send(cluster, token, ["hello"] * 1_000)
-        self.parley("cluster", "backup", "backup", "--data", cluster.data_folder(1))
-        cluster.stop()
-        shutil.rmtree(cluster.data_folder(1))
-        self.command(BUILD / "parleyd", "--data", cluster.data_folder(1), "--restore", "backup")
+        restore_without_log(cluster)
         return cluster
 
     def test_transfer_stays_within_allocation_and_syscall_budget(self) -> None:

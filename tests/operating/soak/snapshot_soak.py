@@ -26,7 +26,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, register, send, wait_until
+from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, register, restore_without_log, send, wait_until
 
 Figures = dict[str, float]  # The measurements of one transfer and its baseline, by name.
 
@@ -64,10 +64,7 @@ def prepared_folder(messages: int) -> Path:
         register(cluster, "ben")
         for _ in range(messages // 1_000):
             send(cluster, token, [rng.randbytes(100).hex() for _ in range(1_000)], "ben")
-        run(BUILD / "parley", "cluster", "backup", cluster.folder / "backup", "--data", cluster.data_folder(1))
-        cluster.stop()
-        shutil.rmtree(cluster.data_folder(1))
-        run(BUILD / "parleyd", "--data", cluster.data_folder(1), "--restore", cluster.folder / "backup")
+        restore_without_log(cluster)
         cluster.start()
         wait_for_search_index(cluster, 1)
         cluster.stop()
