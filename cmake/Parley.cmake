@@ -117,7 +117,8 @@ endfunction()
 #
 # OWN_NETWORK runs the program in a new network namespace, which requires root. Every test that adds a network interface
 # needs this option. Browser tests run at the same time, and Chromium aborts its pending requests with
-# ERR_NETWORK_CHANGED whenever an IP address appears or disappears in Chromium's namespace.
+# ERR_NETWORK_CHANGED whenever an IP address appears or disappears in Chromium's namespace. Only this option links the
+# library parley_namespace_network, so a test that uses the library without the option fails to build.
 function(parley_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;OWN_NETWORK" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
   add_executable(${name} ${arg_SOURCES})
@@ -134,7 +135,8 @@ function(parley_test name)
   endif()
   set(command $<TARGET_FILE:${name}>)
   if(arg_OWN_NETWORK)
-    list(PREPEND command unshare --net sh -c [[ip link set lo up && exec "$0"]])
+    target_link_libraries(${name} PRIVATE parley_namespace_network)
+    list(PREPEND command ${parley_root}/tests/support/own_network.sh)
   endif()
   parley_register_test(${name} ${alone} COMMAND ${command} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
 endfunction()

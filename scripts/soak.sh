@@ -95,11 +95,12 @@ dev_soak() {
   "soak_$name" "$@"
 }
 
-# run_cxx_soak NAME ROUNDS: runs a program of tests/soak. Set PARLEY_SEED to repeat the faults of an earlier run.
+# run_cxx_soak NAME ROUNDS [WRAPPER]: runs a program of tests/soak, through the script WRAPPER if one is given. Set
+# PARLEY_SEED to repeat the faults of an earlier run.
 run_cxx_soak() {
   build_targets release "$1_soak"
   PARLEY_ROUNDS=$2 PARLEY_SOURCE_DIR=$REPO_ROOT PARLEY_BINARY_DIR=$REPO_ROOT/build/release \
-    "build/release/tests/$1_soak" --gtest_brief=1
+    "${@:3}" "build/release/tests/$1_soak" --gtest_brief=1
 }
 
 # run_python_soak NAME [ARGUMENT…]: runs tests/operating/soak/NAME_soak.py.
@@ -172,8 +173,8 @@ soak_tsan() {
 
 # ---- Faults on real processes
 
-soak_faults() { run_cxx_soak faults "${1:-3}"; }
-soak_history() { run_cxx_soak history "${1:-200}"; }
+soak_faults() { run_cxx_soak faults "${1:-3}" tests/support/own_network.sh; }
+soak_history() { run_cxx_soak history "${1:-200}" tests/support/own_network.sh; }
 soak_members() { run_cxx_soak members "${1:-10}"; }
 soak_file_membership() { run_python_soak file_membership "$@"; }
 soak_steady() { run_python_soak stable_leader "$@"; }

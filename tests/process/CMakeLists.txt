@@ -4,11 +4,14 @@ add_library(parley_process_fixture STATIC
   api_cases/account_cases.cc api_cases/activity_cases.cc api_cases/api_under_test.cc api_cases/connect_api.cc
   api_cases/message_cases.cc api_cases/scripted_calls.cc api_cases/team_case.cc api_cases/test_user.cc
   support/cluster.cc support/doc_examples.cc support/faulty_proxy.cc support/membership_helpers.cc
-  support/namespace_network.cc support/node_faults.cc support/process.cc support/raw_api.cc support/send_workload.cc
-  support/small_disk.cc)
+  support/node_faults.cc support/process.cc support/raw_api.cc support/send_workload.cc support/small_disk.cc)
 target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
   parley_options parley_client parley_launcher parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)
+
+# Emulates several machines with network namespaces. A test gets this library through parley_test's option OWN_NETWORK.
+add_library(parley_namespace_network STATIC support/namespace_network.cc)
+target_link_libraries(parley_namespace_network PUBLIC parley_process_fixture)
 
 # An LD_PRELOAD library that injects wrong clocks, failing syncs and power failures into a node.
 parley_preload(fault_preload DEPENDS ${CMAKE_DL_LIBS})
