@@ -6,6 +6,7 @@
 This covers the links in every page, including their headings, the files that a page names in backticks, and the pages
 that code cites. --self-check first verifies that each rule catches a deliberate violation.
 """
+import functools
 import re
 import sys
 from collections.abc import Iterator
@@ -29,6 +30,7 @@ def pages(root: Path) -> list[Path]:
             *(page for folder in ("docs", "src", "tests") for page in sorted((root / folder).rglob("*.md")))]
 
 
+@functools.cache
 def anchors(text: str) -> set[str]:
     """Returns the anchors that GitHub generates for the headings."""
     headings = re.findall(r"^#+ +(.+)$", BLOCK.sub("", text), re.MULTILINE)
@@ -55,6 +57,8 @@ def check_page(root: Path, page: Path) -> Iterator[str]:
 def check_code(root: Path, file: Path) -> Iterator[str]:
     name = file.relative_to(root).as_posix()
     for number, line in enumerate(file.read_text(encoding="utf-8").split("\n"), 1):
+        if ".md" not in line:  # This test is much faster than the regular expressions.
+            continue
         for page in CITED_PAGE.findall(URL.sub("", line)):
             if not (root / page).exists() and not (file.parent / page).exists():
                 yield f"{name}:{number}: cites {page}, which does not exist"

@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
 import checks  # noqa: E402
@@ -30,31 +31,41 @@ EXEMPT_FILES = (
 )
 
 
-def word(term: str) -> re.Pattern[str]:
-    """Matches the term at the start of a word, or of a part of a snake_case or CamelCase name."""
-    return re.compile(rf"(?<![A-Za-z])(?i:{term})|(?<!Zoo){term.capitalize()}")
+class RetiredTerm(NamedTuple):
+    stem: str  # Lowercase text that every match contains. Searching for it is much faster than trying the pattern.
+    pattern: re.Pattern[str]
+    advice: str  # What to write instead.
 
 
-# Each retired term, with advice on what to write instead.
-RETIRED = {
-    word("keeper"): "name the class after its job, as in LogCompactor",
-    word("founder"): 'use "bootstrapper" or "initial member"',
-    word("errand"): 'use "RPC helper" or "admin operation"',
-    word("doorway"): 'use "listener"',
-    word("patrol"): 'use "scrubber"',
-    word("spreader"): 'use "replicator"',
-    word("stewardship"): 'use "membership policy"',
-    word("abdication"): 'use "step-down"',
-    re.compile("Owned by:"): "say in a sentence which thread may use the class",
+def word(stem: str, advice: str) -> RetiredTerm:
+    """Matches the stem at the start of a word, or of a part of a snake_case or CamelCase name."""
+    return RetiredTerm(stem, re.compile(rf"(?<![A-Za-z])(?i:{stem})|(?<!Zoo){stem.capitalize()}"), advice)
+
+
+RETIRED = [
+    word("keeper", "name the class after its job, as in LogCompactor"),
+    word("founder", 'use "bootstrapper" or "initial member"'),
+    word("errand", 'use "RPC helper" or "admin operation"'),
+    word("doorway", 'use "listener"'),
+    word("patrol", 'use "scrubber"'),
+    word("spreader", 'use "replicator"'),
+    word("stewardship", 'use "membership policy"'),
+    word("abdication", 'use "step-down"'),
+    RetiredTerm("owned by:", re.compile("Owned by:"), "say in a sentence which thread may use the class"),
     # The ordinary verb is allowed, so this matches only what looks like a name or a path.
-    re.compile(r"\wShipped|Shipped\w|SHIPPED|[_/:]shipped|namespace shipped|shipped(?:[_/(]|::|\.\w| =)"): 'use "simulated"',
-}
+    RetiredTerm("shipped", re.compile(r"\wShipped|Shipped\w|SHIPPED|[_/:]shipped|namespace shipped|shipped(?:[_/(]|::|\.\w| =)"),
+                'use "simulated"'),
+]
 
 
-def problems_in_line(line: str) -> Iterator[str]:
-    for pattern, advice in RETIRED.items():
-        if match := pattern.search(line):
-            yield f'"{match[0]}" is a retired term; {advice}'
+def problems_in_text(text: str) -> Iterator[tuple[int, str]]:
+    """Yields the line number and a description of each problem."""
+    lowercase = text.lower()
+    candidates = [term for term in RETIRED if term.stem in lowercase]
+    for number, line in enumerate(text.split("\n"), 1):
+        for term in candidates:
+            if match := term.pattern.search(line):
+                yield number, f'"{match[0]}" is a retired term; {term.advice}'
 
 
 def check_tree(root: str) -> tuple[int, list[str]]:
@@ -62,10 +73,10 @@ def check_tree(root: str) -> tuple[int, list[str]]:
              if not any(fnmatch.fnmatch(file.as_posix(), pattern) for pattern in EXEMPT_FILES)]
     problems = []
     for file in files:
-        problems += [f"{file}: {problem}" for problem in problems_in_line(file.as_posix())]
+        problems += [f"{file}: {problem}" for _, problem in problems_in_text(file.as_posix())]
         if file.suffix in TEXT_SUFFIXES:
-            for number, line in enumerate((Path(root) / file).read_text(encoding="utf-8").split("\n"), 1):
-                problems += [f"{file}:{number}: {problem}" for problem in problems_in_line(line)]
+            text = (Path(root) / file).read_text(encoding="utf-8")
+            problems += [f"{file}:{number}: {problem}" for number, problem in problems_in_text(text)]
     return len(files), problems
 
 
