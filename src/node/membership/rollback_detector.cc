@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace parley::node {
@@ -38,6 +39,9 @@ bool is_vote_response(const raft::MessageBody& body) {
 
 void RollbackDetector::tick(SteadyTime now) {
   sent_this_tick_.clear();
+  if (log_.core().role() == raft::Role::leader) {
+    note_replication(log_.core().term());
+  }
   positions_.look(log_.core());
   if (now < next_persist_at_ || log_.core().last_index().is_none()) {
     return;
@@ -53,20 +57,41 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
     return false;
   }
   const raft::MessageBody& body = message.message.body;
+  const bool is_vote_message = vote_claim_of(body) || is_vote_response(body);
+  if (!is_vote_message) {
+    note_replication(message.message.term);
+  }
   // Attach the durable positions to all vote messages, and to the first heartbeat to each peer in a tick.
   // Read barriers cause many more heartbeats, which need not repeat the positions.
-  if (vote_claim_of(body) || is_vote_response(body) ||
-      (std::holds_alternative<raft::HeartbeatRequest>(body) &&
-       sent_this_tick_.insert(message.message.to.id).second)) {
+  if (is_vote_message || (std::holds_alternative<raft::HeartbeatRequest>(body) &&
+                          sent_this_tick_.insert(message.message.to.id).second)) {
     message.durable_positions = positions_.all();
   }
   return true;
 }
 
+void RollbackDetector::note_replication(raft::Term term) {
+  first_replication_term_ = std::min(term, first_replication_term_.value_or(term));
+}
+
+// Returns true if `position` shows that this node's log already lacked entries when the process started.
+//
+// Comparing with the current term and log is not enough. A log may be shorter in a later term, so the
+// rollback would be hidden as soon as any message raised this node's term. But a position from a term before
+// `first_replication_term_` was reached by an earlier process, so the data folder must have contained it.
+bool RollbackDetector::was_lost_before_start(const raft::DurablePosition& position) const {
+  const bool is_from_earlier_process = !first_replication_term_ || position.term < *first_replication_term_;
+  return position.member == log_.core().config().self && is_from_earlier_process &&
+         std::pair(term_at_start_, last_index_at_start_) < std::pair(position.term, position.index);
+}
+
 void RollbackDetector::check_own_log(const std::vector<raft::DurablePosition>& known) {
   const raft::Core& core = log_.core();
   positions_.hear(known);
-  if (is_rolled_back_ || !positions_.has_lost(core.config().self, core.term(), core.last_index())) {
+  const bool has_lost_entries =
+      positions_.has_lost(core.config().self, core.term(), core.last_index()) ||
+      std::ranges::any_of(known, [this](const auto& position) { return was_lost_before_start(position); });
+  if (is_rolled_back_ || !has_lost_entries) {
     return;
   }
   is_rolled_back_ = true;

@@ -29,6 +29,8 @@ class RollbackDetector {
 
   RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted, Persist persist)
       : log_(log),
+        term_at_start_(log.core().term()),
+        last_index_at_start_(log.core().last_index()),
         positions_(log.core().config().self, persisted),
         persisted_(persisted),
         persist_(std::move(persist)) {}
@@ -60,8 +62,14 @@ class RollbackDetector {
 
  private:
   void check_own_log(const std::vector<raft::DurablePosition>& known);
+  [[nodiscard]] bool was_lost_before_start(const raft::DurablePosition& position) const;
+  void note_replication(raft::Term term);
 
   const RaftLog& log_;
+  const raft::Term term_at_start_;
+  const raft::Index last_index_at_start_;
+  // The first term in which this process was the leader or responded to a leader.
+  std::optional<raft::Term> first_replication_term_;
   raft::DurablePositions positions_;
   std::vector<raft::DurablePosition> persisted_;  // The positions that were last passed to `persist_`.
   Persist persist_;
