@@ -11,11 +11,12 @@ namespace {
 
 constexpr Duration kRollbackStepTime{3'000'000};
 
-// Starts a cluster of three nodes, and copies their disks. Then cuts off the leader, and lets the other two
-// nodes commit entries in a new term. Both of them lose power, and the follower restarts from its old copy.
+// Starts a cluster of three nodes, and copies the followers' disks. Then cuts off the leader, so that the
+// followers elect a new leader and commit entries in a new term. These two nodes lose power and restart, and
+// the one that was still a follower gets its old disk back. Finally the new leader loses power again.
 //
-// Returns true, with the newer leader down, if the restored node has learned the new term. Returns false if
-// that leader had saved the follower's durable position in time, so that the rollback was detected at once.
+// Returns true if the restored node has learned the new term. Returns false if the new leader had saved that
+// node's durable position before the power failure, so that the rollback was detected at once.
 bool roll_back_and_raise_term(SimulatedCluster& cluster) {
   cluster.start();
   cluster.run_for(cluster.rng.between(Duration(2'000'000), Duration(3'000'000)));

@@ -76,9 +76,10 @@ void RollbackDetector::note_replication(raft::Term term) {
 
 // Returns true if `position` shows that this node's log already lacked entries when the process started.
 //
-// Comparing with the current term and log is not enough. A log may be shorter in a later term, so the
-// rollback would be hidden as soon as any message raised this node's term. But a position from a term before
-// `first_replication_term_` was reached by an earlier process, so the data folder must have contained it.
+// DurablePositions::has_lost() accepts a shorter log in a later term, because a new leader may truncate logs.
+// That check therefore misses a rollback once this node's term has risen. This process has acknowledged no
+// entries in the terms before `first_replication_term_`. A position from such a term must come from before
+// the restart, so an intact data folder had reached at least that position when this process started.
 bool RollbackDetector::was_lost_before_start(const raft::DurablePosition& position) const {
   const bool is_from_earlier_process = !first_replication_term_ || position.term < *first_replication_term_;
   return position.member == log_.core().config().self && is_from_earlier_process &&
