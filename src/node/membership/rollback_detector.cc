@@ -8,27 +8,28 @@
 namespace parley::node {
 namespace {
 
-// The durable positions are written to the log at most this often, because each time costs an idle node an
+// The positions are written to the log at most this often, because each time costs an idle node an
 // extra write.
 constexpr std::chrono::seconds kPersistPositionsInterval{1};
 
-// The last log index that a vote or pre-vote request claims, and the response that would reject the request.
+// The last log entry that a vote or pre-vote request claims, and the response that would reject the request.
 struct VoteClaim {
-  raft::Index last;
+  raft::Term last_term;
+  raft::Index last_index;
   raft::MessageBody rejection;
 };
 std::optional<VoteClaim> vote_claim_of(const raft::MessageBody& body) {
   if (const auto* request = std::get_if<raft::PreVoteRequest>(&body)) {
-    return VoteClaim{request->last_index,
+    return VoteClaim{request->last_term, request->last_index,
                      raft::PreVoteResponse{.next_term = request->next_term, .granted = false}};
   }
   if (const auto* request = std::get_if<raft::VoteRequest>(&body)) {
-    return VoteClaim{request->last_index, raft::VoteResponse{.granted = false}};
+    return VoteClaim{request->last_term, request->last_index, raft::VoteResponse{.granted = false}};
   }
   return std::nullopt;
 }
 
-// Vote responses carry the durable positions too. A candidate thus collects them, and passes them on in its
+// Vote responses carry the positions too. A candidate thus collects them, and passes them on in its
 // later vote requests, from which another node may detect that its own log was rolled back.
 bool is_vote_response(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
@@ -37,17 +38,48 @@ bool is_vote_response(const raft::MessageBody& body) {
 
 }  // namespace
 
+RollbackDetector::RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted,
+                                   Persist persist)
+    : log_(log),
+      term_at_start_(log.core().term()),
+      last_index_at_start_(log.core().last_index()),
+      durable_(log.core().config().self, {}),
+      persisted_(persisted),
+      persist_(std::move(persist)) {
+  merge(persisted);
+}
+
+std::vector<raft::DurablePosition> RollbackDetector::all_positions() const {
+  std::vector<raft::DurablePosition> all = durable_.all();
+  for (const raft::CommittedPosition& position : committed_.all()) {
+    all.push_back({.member = position.member, .term = position.term, .index = position.index});
+  }
+  return all;
+}
+
+void RollbackDetector::merge(const std::vector<raft::DurablePosition>& known) {
+  durable_.hear(known);
+  std::set<raft::Member> listed;
+  for (const raft::DurablePosition& position : known) {
+    const bool is_first_of_member = listed.insert(position.member).second;
+    if (!is_first_of_member) {
+      committed_.merge({.member = position.member, .term = position.term, .index = position.index});
+    }
+  }
+}
+
 void RollbackDetector::tick(SteadyTime now) {
   sent_this_tick_.clear();
   if (log_.core().role() == raft::Role::leader) {
-    note_replication(log_.core().term());
+    replication_terms_.insert(log_.core().term());
   }
-  positions_.look(log_.core());
+  durable_.look(log_.core());
+  committed_.update(log_.core());
   if (now < next_persist_at_ || log_.core().last_index().is_none()) {
     return;
   }
   next_persist_at_ = now + kPersistPositionsInterval;
-  if (auto positions = positions_.all(); positions != persisted_ && persist_(positions)) {
+  if (auto positions = all_positions(); positions != persisted_ && persist_(positions)) {
     persisted_ = std::move(positions);
   }
 }
@@ -57,50 +89,56 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
     return false;
   }
   const raft::MessageBody& body = message.message.body;
-  const bool is_vote_message = vote_claim_of(body) || is_vote_response(body);
-  if (!is_vote_message) {
-    note_replication(message.message.term);
+  if (const auto* response = std::get_if<raft::AppendResponse>(&body);
+      response != nullptr && !response->rejected) {
+    replication_terms_.insert(message.message.term);
   }
-  // Attach the durable positions to all vote messages, and to the first heartbeat to each peer in a tick.
+  const bool is_vote_message = vote_claim_of(body) || is_vote_response(body);
+  // Attach the positions to all vote messages, and to the first heartbeat to each peer in a tick.
   // Read barriers cause many more heartbeats, which need not repeat the positions.
   if (is_vote_message || (std::holds_alternative<raft::HeartbeatRequest>(body) &&
                           sent_this_tick_.insert(message.message.to.id).second)) {
-    message.durable_positions = positions_.all();
+    message.durable_positions = all_positions();
   }
   return true;
 }
 
-void RollbackDetector::note_replication(raft::Term term) {
-  first_replication_term_ = std::min(term, first_replication_term_.value_or(term));
+// Returns true if this node's durable position in `known` shows that the log already lacked entries when the
+// process started.
+//
+// DurablePositions::has_lost() misses a rollback once this node's term has risen. A committed position would
+// reveal it, but committed positions lag behind, and older releases do not send them. This check still works
+// then. If this process neither led nor acknowledged entries in the durable position's term, an earlier
+// process did. An intact data folder had therefore reached that position when this process started.
+bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
+  // Use only this node's first element. Its committed position may name an entry of an old term that this
+  // process has stored just now, while catching up.
+  const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
+  return own != known.end() && !replication_terms_.contains(own->term) &&
+         std::pair(term_at_start_, last_index_at_start_) < std::pair(own->term, own->index);
 }
 
-// Returns true if `position` shows that this node's log already lacked entries when the process started.
-//
-// DurablePositions::has_lost() accepts a shorter log in a later term, because a new leader may truncate logs.
-// That check therefore misses a rollback once this node's term has risen. This process has acknowledged no
-// entries in the terms before `first_replication_term_`. A position from such a term must come from before
-// the restart, so an intact data folder had reached at least that position when this process started.
-bool RollbackDetector::was_lost_before_start(const raft::DurablePosition& position) const {
-  const bool is_from_earlier_process = !first_replication_term_ || position.term < *first_replication_term_;
-  return position.member == log_.core().config().self && is_from_earlier_process &&
-         std::pair(term_at_start_, last_index_at_start_) < std::pair(position.term, position.index);
+bool RollbackDetector::has_lost(const raft::Member& member, raft::Term current_term, raft::Term last_term,
+                                raft::Index last_index) const {
+  return durable_.has_lost(member, current_term, last_index) ||
+         committed_.has_lost(member, last_term, last_index);
 }
 
 void RollbackDetector::check_own_log(const std::vector<raft::DurablePosition>& known) {
   const raft::Core& core = log_.core();
-  positions_.hear(known);
+  merge(known);
+  const raft::Term last_term = core.term_at(core.last_index()).value_or(raft::Term());
   const bool has_lost_entries =
-      positions_.has_lost(core.config().self, core.term(), core.last_index()) ||
-      std::ranges::any_of(known, [this](const auto& position) { return was_lost_before_start(position); });
+      has_lost(core.config().self, core.term(), last_term, core.last_index()) || was_lost_before_start(known);
   if (is_rolled_back_ || !has_lost_entries) {
     return;
   }
   is_rolled_back_ = true;
   spdlog::error(
-      "node {}: the log ends at entry {}, but other nodes recorded that it had stored more; the data folder "
-      "is an old copy, or the disk lost synced writes. This node will discard its data and rejoin as soon as "
-      "the other nodes can continue without it",
-      core.config().self.id.value(), core.last_index().value());
+      "node {}: at startup the log ended at entry {}, but other nodes recorded that it had stored more; the "
+      "data folder is an old copy, or the disk lost synced writes. This node will discard its data and "
+      "rejoin as soon as the other nodes can continue without it",
+      core.config().self.id.value(), last_index_at_start_.value());
 }
 
 void RollbackDetector::on_message(const PeerGossip& gossip) { check_own_log(gossip.durable_positions); }
@@ -113,7 +151,7 @@ RollbackDetector::Verdict RollbackDetector::on_message(const RaftMessage& messag
     return {.may_pass = false};
   }
   auto claim = vote_claim_of(message.message.body);
-  if (!claim || !positions_.has_lost(message.message.from, message.message.term, claim->last)) {
+  if (!claim || !has_lost(message.message.from, message.message.term, claim->last_term, claim->last_index)) {
     return {};
   }
   return {.may_pass = false,

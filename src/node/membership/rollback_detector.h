@@ -7,6 +7,11 @@
 // and receiving Raft messages. Once the leader no longer depends on it, it wipes its data and rejoins as a
 // new incarnation.
 //
+// Each member has two positions: a durable position (raft::DurablePositions) and a committed position
+// (raft::CommittedPositions). Messages and the log carry both kinds in one list, in which a member's first
+// element is its durable position and its second element is its committed position. Releases without
+// committed positions keep only the later of the two, which is always the durable position.
+//
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
 
@@ -18,6 +23,7 @@
 #include "node/log/raft_log.h"
 #include "node/peer/peer_message.h"
 #include "node/util/steady_time.h"
+#include "raft/policy/committed_positions.h"
 #include "raft/policy/durable_positions.h"
 
 namespace parley::node {
@@ -27,23 +33,17 @@ class RollbackDetector {
   // Queues the positions to be written with the log's next batch. Returns false if the queue is full.
   using Persist = std::function<bool(const std::vector<raft::DurablePosition>& positions)>;
 
-  RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted, Persist persist)
-      : log_(log),
-        term_at_start_(log.core().term()),
-        last_index_at_start_(log.core().last_index()),
-        positions_(log.core().config().self, persisted),
-        persisted_(persisted),
-        persist_(std::move(persist)) {}
+  RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted, Persist persist);
 
-  // Updates the known durable positions from the Raft core, and periodically writes them to the log if they
+  // Updates the known positions from the Raft core, and periodically writes them to the log if they
   // have changed. Must be called on each of Raft's ticks.
   void tick(SteadyTime now);
 
-  // Adds the known durable positions to an outgoing message, if its type carries them. Returns false if this
+  // Adds the known positions to an outgoing message, if its type carries them. Returns false if this
   // node's log was rolled back, in which case the message must not be sent.
   [[nodiscard]] bool prepare_outgoing(RaftMessage& message);
-  // Returns a message with all known durable positions. It must be the first message on each new link.
-  [[nodiscard]] PeerGossip positions_message() const { return {positions_.all()}; }
+  // Returns a message with all known positions. It must be the first message on each new link.
+  [[nodiscard]] PeerGossip positions_message() const { return {all_positions()}; }
   void on_message(const PeerGossip& gossip);
   // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log
   // was rolled back, or if the message asks for a vote for a node whose log was. In the second case,
@@ -57,20 +57,24 @@ class RollbackDetector {
   [[nodiscard]] bool is_rolled_back() const { return is_rolled_back_; }
   // Returns the index up to which this node knows that the log of `member` was durable.
   [[nodiscard]] raft::Index durable_index_of(const raft::Member& member) const {
-    return positions_.index_of(member);
+    return durable_.index_of(member);
   }
 
  private:
+  [[nodiscard]] std::vector<raft::DurablePosition> all_positions() const;
+  void merge(const std::vector<raft::DurablePosition>& known);
   void check_own_log(const std::vector<raft::DurablePosition>& known);
-  [[nodiscard]] bool was_lost_before_start(const raft::DurablePosition& position) const;
-  void note_replication(raft::Term term);
+  [[nodiscard]] bool has_lost(const raft::Member& member, raft::Term current_term, raft::Term last_term,
+                              raft::Index last_index) const;
+  [[nodiscard]] bool was_lost_before_start(const std::vector<raft::DurablePosition>& known) const;
 
   const RaftLog& log_;
   const raft::Term term_at_start_;
   const raft::Index last_index_at_start_;
-  // The first term in which this process was the leader or responded to a leader.
-  std::optional<raft::Term> first_replication_term_;
-  raft::DurablePositions positions_;
+  // The terms in which this process was the leader or acknowledged entries.
+  std::set<raft::Term> replication_terms_;
+  raft::DurablePositions durable_;
+  raft::CommittedPositions committed_;
   std::vector<raft::DurablePosition> persisted_;  // The positions that were last passed to `persist_`.
   Persist persist_;
   SteadyTime next_persist_at_{};

@@ -20,13 +20,15 @@ constexpr std::size_t kRecoveryRead_bytes = 4UL * 1024 * 1024;
 
 using RecoveryResult = std::expected<void, std::string>;
 
-RecoverySummary summarize_recovery(const DataFolder& folder) {
+RecoverySummary summarize_recovery(const DataFolder& folder, base::NodeId id) {
+  // The log may list a member twice. DurablePositions keeps only the later of the two positions.
+  const raft::DurablePositions positions({id, folder.recovered.incarnation}, folder.recovered.peer_positions);
   const raft::RecoveredLog& log = folder.recovered.log;
   RecoverySummary summary{.last_index = log.last,
                           .last_write_unix_ms = folder.last_timestamp.wall_unix_ms,
                           .members = log.configurations.empty() ? log.compaction.configuration
                                                                 : log.configurations.back().configuration,
-                          .members_ahead = folder.recovered.peer_positions};
+                          .members_ahead = positions.all()};
   std::erase_if(summary.members_ahead,
                 [&](const raft::DurablePosition& durable) { return durable.index <= log.last; });
   return summary;
@@ -87,7 +89,7 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
     return std::unexpected(options.data_folder + " contains no cluster data");
   }
   const raft::Member self{options.id, folder->recovered.incarnation};
-  const RecoverySummary summary = summarize_recovery(*folder);
+  const RecoverySummary summary = summarize_recovery(*folder, options.id);
   if (raft::all_members(summary.members) == std::vector{self}) {
     return std::unexpected("this node is already a single-node cluster; start it without --recover-alone");
   }

@@ -120,6 +120,10 @@ void SimulatedNode::on_removed() {
 
 void SimulatedNode::on_rollback_detected() {
   context_.trace.record_for(id_, "discards its log, because the log had lost entries");
+  if (!context_.log_checker.is_lost(process_->member())) {
+    context_.history.report_violation(
+        fmt::format("node {} discarded its log as rolled back, but the log was intact", id_.value()));
+  }
   if (!node::write_wipe_marker(*disk_, folder_)) {
     return;  // The node is crashing. It detects the rollback again after its restart.
   }
