@@ -36,6 +36,10 @@ bool is_vote_response(const raft::MessageBody& body) {
          std::holds_alternative<raft::VoteResponse>(body);
 }
 
+raft::Term last_term_of(const raft::Core& core) {
+  return core.term_at(core.last_index()).value_or(raft::Term());
+}
+
 }  // namespace
 
 RollbackDetector::RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted,
@@ -106,15 +110,23 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
 // Returns true if this node's durable position in `known` shows that the log already lacked entries when the
 // process started.
 //
-// DurablePositions::has_lost() misses a rollback once this node's term has risen. A committed position would
-// reveal it, but committed positions lag behind, and older releases do not send them. This check still works
-// then. If this process neither led nor acknowledged entries in the durable position's term, an earlier
-// process did. An intact data folder had therefore reached that position when this process started.
+// DurablePositions::has_lost() misses a rollback once this node's term has risen. Committed positions do not
+// always make up for that, because they lag behind, and older releases do not send them.
 bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
-  // Use only this node's first element. Its committed position may name an entry of an old term that this
-  // process has stored just now, while catching up.
+  // The first element for this node is its durable position. The committed position must not be used here,
+  // because it may name an old entry that this process has stored just now, while catching up.
   const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
-  return own != known.end() && !replication_terms_.contains(own->term) &&
+  if (own == known.end()) {
+    return false;
+  }
+  // A log with an entry of a later term has everything that the leader of that term had at its election.
+  // Stopping this node would save no entry, and could cost the cluster its majority.
+  if (last_term_of(log_.core()) > own->term) {
+    return false;
+  }
+  // If this process neither led nor acknowledged entries in the recorded term, an earlier process did. An
+  // intact data folder had therefore reached the recorded position when this process started.
+  return !replication_terms_.contains(own->term) &&
          std::pair(term_at_start_, last_index_at_start_) < std::pair(own->term, own->index);
 }
 
@@ -127,9 +139,9 @@ bool RollbackDetector::has_lost(const raft::Member& member, raft::Term current_t
 void RollbackDetector::check_own_log(const std::vector<raft::DurablePosition>& known) {
   const raft::Core& core = log_.core();
   merge(known);
-  const raft::Term last_term = core.term_at(core.last_index()).value_or(raft::Term());
   const bool has_lost_entries =
-      has_lost(core.config().self, core.term(), last_term, core.last_index()) || was_lost_before_start(known);
+      has_lost(core.config().self, core.term(), last_term_of(core), core.last_index()) ||
+      was_lost_before_start(known);
   if (is_rolled_back_ || !has_lost_entries) {
     return;
   }

@@ -3,7 +3,7 @@
 // overwrites a committed entry, so such a record stays valid in all later terms.
 //
 // Use this class together with DurablePositions. That class also covers entries that are not yet committed,
-// but its records prove nothing once the member has moved on to a later term.
+// but its has_lost() misses a rollback once the member has moved on to a later term.
 //
 // Core works without this class. The Core's owner may create one beside it. Passive; used on the core thread.
 #pragma once

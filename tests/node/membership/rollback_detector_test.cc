@@ -88,6 +88,16 @@ TEST_F(RollbackDetectorTest, CatchingUpWithEntriesOfAnEarlierTermIsNoRollback) {
   EXPECT_FALSE(detector_.is_rolled_back());
 }
 
+// All nodes were restored from copies, and the one with the newest copy starts last. The others have elected
+// a leader by then, and would lose their majority if they stopped.
+TEST_F(RollbackDetectorTest, LateRecordDoesNotStopANodeThatHasEntriesOfALaterTerm) {
+  log_.step(from_node_2(4, raft::AppendRequest{.prev_index = raft::Index(5),
+                                               .prev_term = raft::Term(2),
+                                               .entries = {raft::testing::entry(6, 4)}}));
+  detector_.on_message(PeerGossip{{position(1, 3, 9), position(1, 3, 9)}});
+  EXPECT_FALSE(detector_.is_rolled_back());
+}
+
 TEST_F(RollbackDetectorTest, SavedCommittedPositionRejectsARolledBackCandidateAfterARestart) {
   detector_.on_message(PeerGossip{{position(2, 2, 9), position(2, 2, 8)}});
   detector_.tick(SteadyTime());
