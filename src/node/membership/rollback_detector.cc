@@ -112,16 +112,13 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
 //
 // DurablePositions::has_lost() misses a rollback once this node's term has risen. Committed positions do not
 // always make up for that, because they lag behind, and older releases do not send them.
+//
+// The result is true even if the log has caught up meanwhile, because the node may also have forgotten votes.
 bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
   // The first element for this node is its durable position. The committed position must not be used here,
   // because it may name an old entry that this process has stored just now, while catching up.
   const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
   if (own == known.end()) {
-    return false;
-  }
-  // A log with an entry of a later term has everything that the leader of that term had at its election.
-  // Stopping this node would save no entry, and could cost the cluster its majority.
-  if (last_term_of(log_.core()) > own->term) {
     return false;
   }
   // If this process neither led nor acknowledged entries in the recorded term, an earlier process did. An

@@ -88,14 +88,19 @@ TEST_F(RollbackDetectorTest, CatchingUpWithEntriesOfAnEarlierTermIsNoRollback) {
   EXPECT_FALSE(detector_.is_rolled_back());
 }
 
-// All nodes were restored from copies, and the one with the newest copy starts last. The others have elected
-// a leader by then, and would lose their majority if they stopped.
-TEST_F(RollbackDetectorTest, LateRecordDoesNotStopANodeThatHasEntriesOfALaterTerm) {
+// An operator relies on the restart after restoring a majority from copies (docs/operate/data-folder.md).
+TEST_F(RollbackDetectorTest, LateRecordStopsANodeWithEntriesOfALaterTermUntilItRestarts) {
   log_.step(from_node_2(4, raft::AppendRequest{.prev_index = raft::Index(5),
                                                .prev_term = raft::Term(2),
                                                .entries = {raft::testing::entry(6, 4)}}));
-  detector_.on_message(PeerGossip{{position(1, 3, 9), position(1, 3, 9)}});
-  EXPECT_FALSE(detector_.is_rolled_back());
+  const PeerGossip late_record{{position(1, 3, 9), position(1, 3, 9)}};
+  detector_.on_message(late_record);
+  EXPECT_TRUE(detector_.is_rolled_back());
+
+  detector_.tick(SteadyTime());
+  RollbackDetector restarted = start_detector();
+  restarted.on_message(late_record);
+  EXPECT_FALSE(restarted.is_rolled_back());
 }
 
 TEST_F(RollbackDetectorTest, SavedCommittedPositionRejectsARolledBackCandidateAfterARestart) {
