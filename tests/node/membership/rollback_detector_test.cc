@@ -88,7 +88,6 @@ TEST_F(RollbackDetectorTest, CatchingUpWithEntriesOfAnEarlierTermIsNoRollback) {
   EXPECT_FALSE(detector_.is_rolled_back());
 }
 
-// An operator relies on the restart after restoring a majority from copies (docs/operate/data-folder.md).
 TEST_F(RollbackDetectorTest, LateRecordStopsANodeWithEntriesOfALaterTermUntilItRestarts) {
   log_.step(from_node_2(4, raft::AppendRequest{.prev_index = raft::Index(5),
                                                .prev_term = raft::Term(2),
