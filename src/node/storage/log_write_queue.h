@@ -31,8 +31,8 @@ class LogWriteQueue {
  public:
   explicit LogWriteQueue(wal::Log& log) : log_(log) {}
 
-  // Appends `jobs` to the queue and executes as many jobs as possible. Returns the number of the last batch
-  // that this call stored, or nullopt if it stored none. After an error, the log must not be used again.
+  // Appends `jobs` to the queue and executes as many jobs as possible. Returns the `number` of the last
+  // raft::StorageBatch that this call stored, if any. After an error, the log must not be used again.
   [[nodiscard]] wal::DiskResult<std::optional<std::uint64_t>> run(std::vector<LogJob> jobs);
 
   // Returns the error that blocks the queue, if any. Calling run() with an empty list retries the blocked

@@ -8,7 +8,7 @@ namespace parley::operations {
 
 class NodeChatAccess final : public ChatAccess {
  public:
-  // Both arguments must outlive this object. The reads go through `cluster`, whose stop() ends them.
+  // Both arguments must outlive this object. After `cluster.stop()`, reads of the chat fail.
   NodeChatAccess(node::ChatNode& node, NodeClusterAccess& cluster) : node_(node), cluster_(cluster) {}
 
   [[nodiscard]] delivery::Now now() const override;

@@ -60,7 +60,7 @@ class IntegrationClient final : public SequentialClient {
   void subscribe();
   void change_subscription();
   void change_settings();
-  // Returns a new message body, and expects that it becomes the room's newest message.
+  // Returns a new message body, and records it in `expected_` as the room's newest message.
   [[nodiscard]] std::string expect_new_message();
 
   // The first bot owns the tokens and hooks. The client never deletes that bot or the incoming hook.

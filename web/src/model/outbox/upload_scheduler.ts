@@ -1,5 +1,6 @@
-// Decides which outbox entries upload their files now: the first of each conversation, among those that this
-// tab may send. An entry stays `queued` during its upload, and other messages can overtake it.
+// Decides which outbox entries upload their files now. In each conversation, that is the first entry that
+// still has files to upload and that this tab may send. An entry stays `queued` during its upload, and other
+// messages can overtake it.
 import { signal } from '@preact/signals';
 
 import { pause, type FailoverCaller } from '../../api/failover_caller';
