@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cstdarg>
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>
@@ -28,7 +29,8 @@ Function* next_symbol(const char* name) {
 CostCounters* map_counters() {
   static CostCounters unshared{};  // Used if the program was started without a file for the counters.
   const char* const path = std::getenv(parley::testing::kCostCountersVariable);
-  const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
+  // This library overrides open(), and that override needs the counters that are being mapped here.
+  const int file = path == nullptr ? -1 : ::openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC);
   void* const memory =
       file < 0 ? MAP_FAILED
                : ::mmap(nullptr, sizeof(CostCounters), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
@@ -69,6 +71,13 @@ void count_peer_frames(int socket, const iovec& written) {
     ++counters().frames;
     bytes.remove_prefix(kHeaderBytes + size_bytes);
   }
+}
+
+// Implements open() and open64(), which are the same function on 64-bit systems.
+int counted_open(const char* path, int flags, std::va_list arguments) {
+  const bool has_mode = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
+  ++counters().metadata_calls;
+  return ::openat(AT_FDCWD, path, flags, has_mode ? va_arg(arguments, mode_t) : 0);
 }
 
 }  // namespace
@@ -155,6 +164,54 @@ int fdatasync(int file) {
   static auto* const real = next_symbol<int(int)>("fdatasync");
   ++counters().file_calls;
   return real(file);
+}
+int fsync(int file) {
+  static auto* const real = next_symbol<int(int)>("fsync");
+  ++counters().folder_syncs;
+  return real(file);
+}
+int syncfs(int file) noexcept {
+  static auto* const real = next_symbol<int(int)>("syncfs");
+  ++counters().folder_syncs;
+  return real(file);
+}
+
+// NOLINTBEGIN(cert-dcl50-cpp): the C library declares these functions as variadic
+int open(const char* path, int flags, ...) {
+  std::va_list arguments;
+  va_start(arguments, flags);
+  const int file = counted_open(path, flags, arguments);
+  va_end(arguments);
+  return file;
+}
+int open64(const char* path, int flags, ...) {
+  std::va_list arguments;
+  va_start(arguments, flags);
+  const int file = counted_open(path, flags, arguments);
+  va_end(arguments);
+  return file;
+}
+// SQLite takes and releases its file locks with this function.
+int fcntl64(int file, int command, ...) {
+  static auto* const real = next_symbol<int(int, int, ...)>("fcntl64");
+  std::va_list arguments;
+  va_start(arguments, command);
+  void* const argument =
+      va_arg(arguments, void*);  // The C library reads the optional argument in the same way.
+  va_end(arguments);
+  ++counters().metadata_calls;
+  return real(file, command, argument);
+}
+// NOLINTEND(cert-dcl50-cpp)
+int rename(const char* from, const char* to) noexcept {
+  static auto* const real = next_symbol<int(const char*, const char*)>("rename");
+  ++counters().metadata_calls;
+  return real(from, to);
+}
+int unlink(const char* path) noexcept {
+  static auto* const real = next_symbol<int(const char*)>("unlink");
+  ++counters().metadata_calls;
+  return real(path);
 }
 }
 // NOLINTEND(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier)

@@ -15,6 +15,8 @@ class Cost(NamedTuple):
     file_calls: float
     frames: float
     write_backs: float
+    folder_syncs: float
+    metadata_calls: float
 
 
 def counting_library(build: Path) -> Path:
