@@ -63,6 +63,7 @@ Hostile clients
 Measurements
   bench                     run the microbenchmarks of the log and the state machine
   load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
+  tls_cost [S]              compare sends with and without TLS, in five pairs of runs of S seconds each (default 5)
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
   watchers [ARGUMENT…]      measure memory and delivery time of 50,000 watches on one node, then kill that node
@@ -74,7 +75,8 @@ Measurements
                             kill the importer and the leader ten times each (default: both parts)
   export [N]                measure the export of a chat with N messages (default 1,000,000)
   erasure [N]               erase a person, delete a room and expire all of N messages (default 1,000,000)
-  scale [N]                 compare CPU time and memory per operation with N and 10 N messages (default 200,000)
+  scale [N]                 compare CPU time and memory per operation with N and 10 N messages (default 200,000), and
+                            with one file for every 20 messages
   activity [PART]           counts: 300 users with threads while leaders are killed, compared with a model; lists: the
                             cost of Activity and the room list; replies: the cost of a thread reply (default: all)
   files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
@@ -275,6 +277,7 @@ soak_load() {
   build_targets release parleyd parley_load
   for nodes in 3 5; do build/release/parley_load --nodes "$nodes" --clients 1 16 64 256 "$@"; done
 }
+soak_tls_cost() { run_python_soak tls_cost "$@"; }
 soak_gap() {
   build_targets release parleyd parley_load
   build/release/parley_load --nodes 3 --clients 64 --kills "${1:-100}"

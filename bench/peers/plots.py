@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Draws latency against throughput, and the CPU time of a send by component.
 
-    peers.py --only etcd --grpc-clients lean --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
+    peers.py --only etcd --grpc-clients stock --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
     plots.py FIGURES docs/images/sends.svg
 """
 import argparse

@@ -26,7 +26,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, register, restore_without_log, send, wait_until
+from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, memory_mib, register, restore_without_log, send, wait_until
 
 Figures = dict[str, float]  # The measurements of one transfer and its baseline, by name.
 
@@ -186,6 +186,7 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
         cluster.launch(node)
         cluster.build = BUILD
         snapshot, transfer = time_transfer(cluster, leader, node, part in LOADS)
+        transfer |= {"sender memory": memory_mib(cluster.running[leader].pid), "receiver memory": memory_mib(cluster.running[node].pid)}
         cluster.kill_node(node)
     if part in LOADS:
         figures = {name: (figures[name] + later) / 2 for name, later in usual_sends(cluster).items()}
@@ -216,6 +217,7 @@ def report(part: str, pairs: list[Figures]) -> None:
 
     print(f"{part}: {median('MB'):.0f} MB at {median('speed'):.0f} MB/s, baseline {median('baseline'):.0f} MB/s, "
           f"ratio {median('speed', 'baseline'):.2f}; " + ", ".join(f"{phase} {median(phase):.2f} s" for phase in PHASES), flush=True)
+    print(f"  peak memory: {median('sender memory'):.0f} MiB at the sender, {median('receiver memory'):.0f} MiB at the new node", flush=True)
     if part in LOADS:
         print(f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node")
         for name, title in (("snapshot", "all phases"), *zip(PHASES[:3], PHASES), ("baseline", "baseline")):

@@ -45,9 +45,11 @@ CHUNKS_IN_FLIGHT = 16  # As many as the CLI sends on a fast connection.
 CLI_FILE_MB = 50
 CLI_ROUND_TRIP_MS = 80
 SMALL_FILE_CLIENTS = (16, 64)
+WRITE_THREADS_PER_NODE = 8  # WriteQueue::kMaxDirectWrites
 SEND_PAUSE_S = 0.02  # Between the messages whose latency is measured during the uploads.
 CONCURRENT_COPIES = "hashing and syncing three copies at once"
 SEQUENTIAL_COPIES = "hashing and syncing three copies one after the other"
+SMALL_COPIES = "hashing and syncing three copies of each small file"
 SODIUM = ctypes.CDLL(ctypes.util.find_library("sodium"))
 
 
@@ -69,6 +71,19 @@ def hash_and_sync(path: Path, chunks: list[bytes]) -> None:
             SODIUM.crypto_generichash(digest, ctypes.c_size_t(32), chunk, ctypes.c_ulonglong(len(chunk)), None, ctypes.c_size_t(0))
             file.write(chunk)
         os.fdatasync(file.fileno())
+
+
+def store_small_copies_s(folder: Path) -> float:
+    """Does the least that three nodes must do for the small files, with as many threads as the nodes have for writing.
+
+    It syncs each file, but syncs their folder only once, at the end. Returns the seconds that it took.
+    """
+    folder.mkdir()
+    contents = [random.randbytes(SMALL_FILE_BYTES) for _ in range(SMALL_FILES)] * 3
+    os.sync()
+    with ThreadPoolExecutor(3 * WRITE_THREADS_PER_NODE) as pool:
+        write_s = duration_s(lambda: list(pool.map(lambda number: hash_and_sync(folder / str(number), [contents[number]]), range(len(contents)))))
+    return write_s + duration_s(os.sync)
 
 
 def download_s(url: str, token: str = "") -> float:
@@ -222,8 +237,9 @@ class TransfersSoak(ProgramTest):
             disk_s = duration_s(lambda: list(pool.map(lambda path: hash_and_sync(path, chunks), copies[:3])))
         sequential_s = duration_s(lambda: [hash_and_sync(path, chunks) for path in copies[3:]])
         nginx_s = download_s(f"{nginx_url}/{copies[0].name}")
+        small_copies_s = store_small_copies_s(self.folder / f"small-{time.time_ns()}")
         results = {f"{CONCURRENT_COPIES}, MB/s": LARGE_FILE_MB / disk_s, f"{SEQUENTIAL_COPIES}, MB/s": LARGE_FILE_MB / sequential_s,
-                   "nginx, MB/s": LARGE_FILE_MB / nginx_s}
+                   "nginx, MB/s": LARGE_FILE_MB / nginx_s, f"{SMALL_COPIES}, files per second": SMALL_FILES / small_copies_s}
         for name, uploader in uploaders.items():
             upload_s, file = uploader.upload_large(chunks)
             uploader.wait_for_all_copies()
@@ -235,7 +251,9 @@ class TransfersSoak(ProgramTest):
                         f"{name}: second download, MB/s": LARGE_FILE_MB / second_s,
                         f"{name}: second download, relative to nginx": nginx_s / second_s}
             for clients in SMALL_FILE_CLIENTS:
-                results[f"{name}: small files per second, {clients} clients"] = SMALL_FILES / uploader.upload_small_s(clients)
+                small_s = uploader.upload_small_s(clients)
+                results |= {f"{name}: small files per second, {clients} clients": SMALL_FILES / small_s,
+                            f"{name}: small files from {clients} clients, relative to {SMALL_COPIES}": small_copies_s / small_s}
                 uploader.wait_for_all_copies()
             results |= self.measure_cli(name, uploader)
         return results
