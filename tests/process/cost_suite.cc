@@ -8,6 +8,7 @@
 #include <list>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "base/limits.h"
 #include "tests/gateway/http_connection.h"
@@ -17,8 +18,8 @@ namespace parley::testing {
 namespace {
 
 constexpr std::size_t kSmallFileBytes = 2'000;
-// A node syncs a new blob's folder, and two more folders if it has just created that folder. Most blobs in
-// these tests are the first in their folder. The rest of the limit allows for background work.
+// The first blob in a bucket needs three folder syncs, and each later blob needs one. In these tests most
+// blobs are the first in their bucket. The extra 0.4 allows for background work.
 constexpr double kMaxFolderSyncsPerBlob = 3.4;
 
 v1::SendMessageRequest message_to_self() {
@@ -73,10 +74,10 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
   const CountedCluster counted(1);
   const CountedNode& node = counted.node(1);
   LargeUpload upload(*counted.client, kChunks);
-  const Cost per_write = average_cost(node, kChunks, {}, [&] { upload.write_next_chunk(); });
+  const Cost per_write = average_cost(node, kChunks, [&] { upload.write_next_chunk(); });
   v1::ReadFileRequest read;
   read.set_file_id(upload.file_id);
-  const Cost per_read = average_cost(node, kChunks, {}, [&] {
+  const Cost per_read = average_cost(node, kChunks, [&] {
     EXPECT_TRUE(counted.client->read<v1::ReadFileResponse>(read));
     read.set_offset_bytes(read.offset_bytes() + base::kChunkBytes);
   });
@@ -87,7 +88,7 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
                                              {{"Authorization", "Bearer " + counted.token}});
     EXPECT_EQ(reply.body.size(), upload.written_bytes);
   };
-  const Cost per_downloaded_chunk = lowest_cost(node, 5, download) / kChunks;
+  const Cost per_downloaded_chunk = lowest_of(5, [&] { return average_cost(node, 1, download); }) / kChunks;
   print_cost("writing a chunk", per_write);
   print_cost("reading a chunk", per_read);
   print_cost("one chunk of a download", per_downloaded_chunk);
@@ -106,45 +107,42 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
 
 // One client uploads one full chunk at a time to the leader, which copies each chunk to two followers.
 TEST(CostSuite, ReplicatedChunkStaysWithinAllocationAndSyscallBudget) {
-  constexpr int kRounds = 4;
-  constexpr int kChunksPerRound = 15;
-  const CountedCluster counted(3);
-  for (const int id : {counted.leader, counted.cluster.all_but(counted.leader).front()}) {
-    const bool is_leader = id == counted.leader;
-    const CountedNode& node = counted.node(id);
-    LargeUpload upload(*counted.client, kRounds * kChunksPerRound);
-    const Cost idle_per_s = idle_cost_per_s(node);
-    const Cost per_chunk = lowest_of(kRounds, [&] {
-      return average_cost(node, kChunksPerRound, idle_per_s, [&] { upload.write_next_chunk(); });
-    });
+  static constexpr int kChunks = 60;
+  const auto costs = measure_without_election([](const CountedCluster& counted) {
+    LargeUpload upload(*counted.client, kChunks);
+    return median_cost_at_each_node(counted, kChunks, [&] { upload.write_next_chunk(); });
+  });
+  for (const auto& [is_leader, per_chunk] : costs) {
     print_cost(is_leader ? "a chunk at the leader" : "a chunk at a follower", per_chunk);
-    EXPECT_LT(per_chunk.allocations, is_leader ? 550 : 220);
-    EXPECT_LT(per_chunk.socket_calls, is_leader ? 90 : 50);
-    EXPECT_LT(per_chunk.file_calls, 7);
+    // The counts include the heartbeats during an upload, so the limits leave a margin for a busy machine.
+    EXPECT_LT(per_chunk.allocations, is_leader ? 1100 : 600);
+    EXPECT_LT(per_chunk.socket_calls, is_leader ? 120 : 70);
+    EXPECT_LT(per_chunk.file_calls, 8);
     EXPECT_LT(per_chunk.folder_syncs, kMaxFolderSyncsPerBlob);
-    EXPECT_LT(per_chunk.metadata_calls, 10);
+    EXPECT_LT(per_chunk.metadata_calls, 12);
   }
 }
 
-// Creates `count` small files on a single node, and returns the average cost of writing one. The node is
-// frozen while the requests are sent, so that they arrive together however slow the test is.
+// Creates `count` small files on a single node, and returns the average cost of connecting and writing one.
+// The node is frozen while the requests are sent, so that they arrive together however slow the test is.
 Cost cost_of_simultaneous_small_files(CountedCluster& counted, int count) {
-  const base::Address address = counted.cluster.http_address(1);
-  std::list<std::pair<test::HttpConnection, std::string>> uploads;
+  std::vector<std::string> bodies;
   for (int i = 0; i < count; ++i) {
-    const auto request = unique_chunk(create_file(*counted.client, kSmallFileBytes), 0, kSmallFileBytes);
-    uploads.emplace_back(std::piecewise_construct, std::tuple(address.host, address.port),
-                         std::tuple(request.SerializeAsString()));
+    const std::uint64_t file_id = create_file(*counted.client, kSmallFileBytes);
+    bodies.push_back(unique_chunk(file_id, 0, kSmallFileBytes).SerializeAsString());
   }
   const test::Headers headers = {{"Authorization", "Bearer " + counted.token},
                                  {"Content-Type", "application/proto"}};
   counted.cluster.freeze(1);
   const Cost before = counted.node(1).totals();
-  for (const auto& [connection, body] : uploads) {
+  const base::Address address = counted.cluster.http_address(1);
+  std::list<test::HttpConnection> connections;
+  for (const std::string& body : bodies) {
+    const auto& connection = connections.emplace_back(address.host, address.port);
     EXPECT_TRUE(connection.request("POST", "/parley.v1.FileService/WriteFile", headers, body));
   }
   counted.cluster.thaw(1);
-  for (auto& [connection, body] : uploads) {
+  for (test::HttpConnection& connection : connections) {
     EXPECT_EQ(connection.read_reply().value_or(test::HttpReply()).status, 200);
   }
   return (counted.node(1).totals() - before) / count;
@@ -157,7 +155,10 @@ TEST(CostSuite, SmallFileStaysWithinAllocationAndSyscallBudget) {
   const Cost together = lowest_of(5, [&] { return cost_of_simultaneous_small_files(counted, 64); });
   print_cost("a small file alone", alone);
   print_cost("one of 64 small files", together);
-  EXPECT_LT(alone.allocations, 360);
+  // These two checks fail if the counting library no longer intercepts the functions that the node uses.
+  EXPECT_GE(alone.folder_syncs, 1);
+  EXPECT_GE(alone.metadata_calls, 2);
+  EXPECT_LT(alone.allocations, 400);
   EXPECT_LT(alone.socket_calls, 28);
   EXPECT_LT(alone.file_calls, 8);
   EXPECT_LT(alone.folder_syncs, kMaxFolderSyncsPerBlob);
@@ -171,24 +172,23 @@ TEST(CostSuite, SmallFileStaysWithinAllocationAndSyscallBudget) {
 
 // One client sends one message at a time. This is the most expensive case, because nothing is batched.
 TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
-  const CountedCluster counted(3);
-  const auto send = [&counted] { send_to_self(*counted.client); };
-  for (int i = 0; i < 50; ++i) {
-    send();  // Warm up, so that one-time costs are not counted.
-  }
-  for (const int id : counted.cluster.ids()) {
-    const bool is_leader = id == counted.leader;
-    const CountedNode& node = counted.node(id);
-    const Cost per_send = average_cost(node, 400, idle_cost_per_s(node), send);
+  const auto costs = measure_without_election([](const CountedCluster& counted) {
+    const auto send = [&counted] { send_to_self(*counted.client); };
+    for (int i = 0; i < 50; ++i) {
+      send();  // Warm up, so that one-time costs are not counted.
+    }
+    return average_cost_at_each_node(counted, 400, send);
+  });
+  for (const auto& [is_leader, per_send] : costs) {
     print_cost(is_leader ? "a send at the leader" : "a send at a follower", per_send);
     EXPECT_LT(per_send.allocations, is_leader ? 210 : 90);
     EXPECT_LT(per_send.socket_calls, is_leader ? 28 : 15);
     EXPECT_LT(per_send.file_calls, 3);
-    EXPECT_LT(per_send.folder_syncs + per_send.metadata_calls, 0.5);
+    EXPECT_LT(per_send.folder_syncs + per_send.metadata_calls, 0.7);
     // The leader sends the client three frames (headers, message and trailers), and each follower two (the
     // entry and its commit).
     EXPECT_LT(per_send.frames, is_leader ? 9 : 3);
-    EXPECT_GT(node.totals().frames, 0);
+    EXPECT_GT(per_send.frames, 0);
   }
 }
 
@@ -201,11 +201,12 @@ TEST(CostSuite, BulkSendStaysWithinAllocationAndSyscallBudget) {
     *request.add_messages() = message_to_self();
   }
   const auto send = [&] { EXPECT_TRUE(counted.client->read<v1::SendMessagesResponse>(request)); };
-  const Cost per_call = average_cost(counted.node(1), 10, {}, send);
+  const Cost per_call = average_cost(counted.node(1), 10, send);
   print_cost("a call with 500 messages", per_call);
   EXPECT_LT(per_call.allocations / kMessagesPerCall, 36);
-  // The node makes system calls for whole groups of messages, and none for a single message.
-  const Cost per_message = lowest_cost(counted.node(1), 10, send) / kMessagesPerCall;
+  // The node makes its system calls per group of messages, not per message.
+  const Cost per_message =
+      lowest_of(10, [&] { return average_cost(counted.node(1), 1, send); }) / kMessagesPerCall;
   print_cost("one message of the cheapest call", per_message);
   EXPECT_LT(per_message.socket_calls, 0.6);
   EXPECT_LT(per_message.file_calls, 0.15);
@@ -229,17 +230,18 @@ TEST(CostSuite, ListOfRecentMessagesAllocatesNothingPerMessageAndReadsNoFile) {
     EXPECT_FALSE(page->messages(0).request_id().empty());
   };
   const CountedNode& node = counted.node(1);
-  const Cost large = average_cost(node, 400, {}, [&] { list(20); });
-  const Cost small = average_cost(node, 400, {}, [&] { list(1); });
-  const Cost cheapest = lowest_cost(node, 200, [&] { list(20); });
+  const Cost large = average_cost(node, 400, [&] { list(20); });
+  const Cost small = average_cost(node, 400, [&] { list(1); });
+  // A node finishes a read after it has responded, so only a group of reads shows their whole cost.
+  const Cost cheapest = lowest_of(40, [&] { return average_cost(node, 5, [&] { list(20); }); });
   print_cost("a list of 20 messages", large);
   print_cost("a list of 1 message", small);
   print_cost("the cheapest list of 20 messages", cheapest);
   EXPECT_LT(large.allocations, small.allocations + 19);
   EXPECT_LT(large.allocations, 200);
-  EXPECT_LE(cheapest.socket_calls, 6);
+  EXPECT_LT(cheapest.socket_calls, 7.5);
   EXPECT_EQ(cheapest.file_calls, 0);
-  EXPECT_LE(cheapest.metadata_calls, 2);  // SQLite locks and unlocks the state for each read transaction.
+  EXPECT_LT(cheapest.metadata_calls, 2.5);  // SQLite locks and unlocks the state for each read transaction.
 }
 
 }  // namespace

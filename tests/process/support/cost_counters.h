@@ -11,13 +11,12 @@ namespace parley::testing {
 
 struct CostCounters {
   std::atomic<std::uint64_t> allocations;
-  std::atomic<std::uint64_t> socket_calls;  // Sends, receives and epoll waits.
-  std::atomic<std::uint64_t> file_calls;    // Calls of pread(), pwrite() and fdatasync().
-  std::atomic<std::uint64_t> frames;        // HTTP/2 frames and peer frames that were sent.
-  std::atomic<std::uint64_t> write_backs;   // Calls of sync_file_range().
-  std::atomic<std::uint64_t>
-      folder_syncs;  // Calls of fsync() and syncfs(). A node syncs files with fdatasync().
-  std::atomic<std::uint64_t> metadata_calls;  // Calls that open, rename, delete or lock files.
+  std::atomic<std::uint64_t> socket_calls;    // Sends, receives and epoll waits.
+  std::atomic<std::uint64_t> file_calls;      // Calls of pread(), pwrite() and fdatasync().
+  std::atomic<std::uint64_t> frames;          // HTTP/2 frames and peer frames that were sent.
+  std::atomic<std::uint64_t> write_backs;     // Calls of sync_file_range().
+  std::atomic<std::uint64_t> folder_syncs;    // Calls of fsync() and syncfs(), which mostly sync folders.
+  std::atomic<std::uint64_t> metadata_calls;  // Calls of open(), rename(), unlink() and fcntl64().
 };
 
 inline constexpr const char* kCostCountersVariable = "PARLEY_TEST_COST_PAGE";

@@ -11,8 +11,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <variant>
@@ -35,10 +37,12 @@ struct Cost {
   double metadata_calls = 0;
 };
 
+inline constexpr std::array kCounters = {&Cost::allocations, &Cost::socket_calls, &Cost::file_calls,
+                                         &Cost::frames,      &Cost::folder_syncs, &Cost::metadata_calls};
+
 // Returns the cost whose counters are `operation(a's counter, b's counter)`.
 inline Cost combine(Cost a, const Cost& b, const auto& operation) {
-  for (const auto counter : {&Cost::allocations, &Cost::socket_calls, &Cost::file_calls, &Cost::frames,
-                             &Cost::folder_syncs, &Cost::metadata_calls}) {
+  for (const auto counter : kCounters) {
     a.*counter = operation(a.*counter, b.*counter);
   }
   return a;
@@ -48,6 +52,16 @@ inline Cost operator*(const Cost& cost, double factor) {
   return combine(cost, {}, [factor](double value, double) { return value * factor; });
 }
 inline Cost operator/(const Cost& cost, double divisor) { return cost * (1 / divisor); }
+
+// Returns the median of each counter. `samples` must not be empty.
+inline Cost median(std::vector<Cost> samples) {
+  Cost middle;
+  for (const auto counter : kCounters) {
+    std::ranges::sort(samples, {}, counter);
+    middle.*counter = samples.at(samples.size() / 2).*counter;
+  }
+  return middle;
+}
 
 inline void print_cost(const std::string& operation, const Cost& cost) {
   fmt::print(
@@ -108,6 +122,12 @@ struct CountedCluster {
   }
 
   [[nodiscard]] const CountedNode& node(int id) const { return nodes.at(static_cast<std::size_t>(id - 1)); }
+  // Returns the totals of all nodes, in the order of `nodes`.
+  [[nodiscard]] std::vector<Cost> totals() const {
+    std::vector<Cost> all;
+    std::ranges::transform(nodes, std::back_inserter(all), &CountedNode::totals);
+    return all;
+  }
 
   std::vector<CountedNode> nodes;
   Cluster cluster;
@@ -120,6 +140,25 @@ inline double seconds_since(std::chrono::steady_clock::time_point start) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
+// Calls `operation` `count` times and returns the node's average cost per call.
+Cost average_cost(const CountedNode& node, int count, const auto& operation) {
+  const Cost before = node.totals();
+  for (int i = 0; i < count; ++i) {
+    operation();
+  }
+  return (node.totals() - before) / count;
+}
+
+// Calls `measure`, which returns a Cost, `count` times, and returns the lowest value of each counter. That
+// leaves out occasional background work, such as a round of the scrubber.
+Cost lowest_of(int count, const auto& measure) {
+  Cost lowest = measure();
+  for (int i = 1; i < count; ++i) {
+    lowest = combine(lowest, measure(), std::ranges::min);
+  }
+  return lowest;
+}
+
 // Measures the cost per second of an idle node, which comes from heartbeats and ticks.
 inline Cost idle_cost_per_s(const CountedNode& node) {
   const Cost before = node.totals();
@@ -129,31 +168,69 @@ inline Cost idle_cost_per_s(const CountedNode& node) {
   return (node.totals() - before) / seconds;
 }
 
-// Calls `operation` `count` times and returns the node's average cost per call. `idle_per_s` is the node's
-// cost per second when idle, which is subtracted.
-Cost average_cost(const CountedNode& node, int count, const Cost& idle_per_s, const auto& operation) {
-  const Cost before = node.totals();
+// Calls `operation` `count` times, and returns each node's average cost per call, without the cost that the
+// node would have had if it had been idle for as long.
+std::vector<Cost> average_cost_at_each_node(const CountedCluster& counted, int count, const auto& operation) {
+  std::vector<Cost> idle_per_s;
+  std::ranges::transform(counted.nodes, std::back_inserter(idle_per_s), idle_cost_per_s);
+  const std::vector<Cost> before = counted.totals();
   const auto began = std::chrono::steady_clock::now();
   for (int i = 0; i < count; ++i) {
     operation();
   }
   const double seconds = seconds_since(began);
-  return (node.totals() - before - idle_per_s * seconds) / count;
-}
-
-// Calls `measure`, which returns a Cost, `count` times, and returns the lowest value of each counter. That
-// leaves out occasional background work, such as a round of the scrubber.
-Cost lowest_of(int count, const auto& measure) {
-  Cost lowest = measure();
-  for (int i = 1; i < count; ++i) {
-    lowest = combine(lowest, measure(), [](double a, double b) { return std::min(a, b); });
+  std::vector<Cost> costs = counted.totals();
+  for (std::size_t node = 0; node < costs.size(); ++node) {
+    costs[node] = (costs[node] - before[node] - idle_per_s[node] * seconds) / count;
   }
-  return lowest;
+  return costs;
 }
 
-// Calls `operation` `count` times, and returns the lowest value that each counter had for one call.
-Cost lowest_cost(const CountedNode& node, int count, const auto& operation) {
-  return lowest_of(count, [&] { return average_cost(node, 1, {}, operation); });
+// Calls `operation` `count` times, and returns each node's median cost per call. Unlike the average, the
+// median leaves out occasional background work. Unlike the lowest cost, it also holds for a follower that
+// sometimes lags.
+std::vector<Cost> median_cost_at_each_node(const CountedCluster& counted, int count, const auto& operation) {
+  std::vector<std::vector<Cost>> samples(counted.nodes.size());
+  std::vector<Cost> before = counted.totals();
+  for (int i = 0; i < count; ++i) {
+    operation();
+    const std::vector<Cost> after = counted.totals();
+    for (std::size_t node = 0; node < samples.size(); ++node) {
+      samples[node].push_back(after[node] - before[node]);
+    }
+    before = after;
+  }
+  std::vector<Cost> costs;
+  std::ranges::transform(samples, std::back_inserter(costs), median);
+  return costs;
+}
+
+struct NodeCost {
+  bool is_leader = false;
+  Cost cost;
+};
+
+// Calls `measure` with a new cluster of three nodes, and returns the cost that it reports for each node. A
+// busy machine can cause an election, which would mix the costs of a leader with those of a follower. The
+// measurement is then repeated.
+std::vector<NodeCost> measure_without_election(const auto& measure) {
+  constexpr int kMaxAttempts = 5;
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    CountedCluster counted(3);
+    const auto before = counted.cluster.status(counted.leader);
+    const std::vector<Cost> costs = measure(counted);
+    const auto after = counted.cluster.status(counted.leader);
+    if (before && after && before->term() == after->term() &&
+        counted.cluster.wait_for_leader() == counted.leader) {
+      std::vector<NodeCost> by_node;
+      for (const int id : counted.cluster.ids()) {
+        by_node.push_back({.is_leader = id == counted.leader, .cost = costs.at(by_node.size())});
+      }
+      return by_node;
+    }
+  }
+  ADD_FAILURE() << "an election disturbed every measurement";
+  return {};
 }
 
 }  // namespace parley::testing
