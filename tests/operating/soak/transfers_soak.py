@@ -76,7 +76,7 @@ def hash_and_sync(path: Path, chunks: list[bytes]) -> None:
 def store_small_copies_s(folder: Path) -> float:
     """Does the least that three nodes must do for the small files, with as many threads as the nodes have for writing.
 
-    It syncs each file, but syncs their folder only once, at the end. Returns the seconds that it took.
+    It syncs each file, and finally the whole disk, as the measurement of the nodes does. Returns the seconds that it took.
     """
     folder.mkdir()
     contents = [random.randbytes(SMALL_FILE_BYTES) for _ in range(SMALL_FILES)] * 3
