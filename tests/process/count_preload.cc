@@ -176,7 +176,6 @@ int syncfs(int file) noexcept {
   return real(file);
 }
 
-// NOLINTBEGIN(cert-dcl50-cpp): the C library declares these functions as variadic
 int open(const char* path, int flags, ...) {
   std::va_list arguments;
   va_start(arguments, flags);
@@ -196,13 +195,12 @@ int fcntl64(int file, int command, ...) {
   static auto* const real = next_symbol<int(int, int, ...)>("fcntl64");
   std::va_list arguments;
   va_start(arguments, command);
-  void* const argument =
-      va_arg(arguments, void*);  // The C library reads the optional argument in the same way.
+  // The C library also reads the optional argument as a pointer, whatever the command is.
+  void* const argument = va_arg(arguments, void*);
   va_end(arguments);
   ++counters().metadata_calls;
   return real(file, command, argument);
 }
-// NOLINTEND(cert-dcl50-cpp)
 int rename(const char* from, const char* to) noexcept {
   static auto* const real = next_symbol<int(const char*, const char*)>("rename");
   ++counters().metadata_calls;

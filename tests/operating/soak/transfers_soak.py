@@ -74,9 +74,10 @@ def hash_and_sync(path: Path, chunks: list[bytes]) -> None:
 
 
 def store_small_copies_s(folder: Path) -> float:
-    """Does the least that three nodes must do for the small files, with as many threads as the nodes have for writing.
+    """Hashes, writes and syncs three copies of each small file, with as many threads as the nodes have for writing.
 
-    It syncs each file, and finally the whole disk, as the measurement of the nodes does. Returns the seconds that it took.
+    This is not a lower bound, because it syncs each file, whereas a node shares one sync among many files. Returns the
+    seconds that it took, including a final sync of the disk.
     """
     folder.mkdir()
     contents = [random.randbytes(SMALL_FILE_BYTES) for _ in range(SMALL_FILES)] * 3

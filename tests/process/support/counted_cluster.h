@@ -40,7 +40,7 @@ struct Cost {
 inline constexpr std::array kCounters = {&Cost::allocations, &Cost::socket_calls, &Cost::file_calls,
                                          &Cost::frames,      &Cost::folder_syncs, &Cost::metadata_calls};
 
-// Returns the cost whose counters are `operation(a's counter, b's counter)`.
+// Applies `operation` to each counter of `a` and the matching counter of `b`, and returns the results.
 inline Cost combine(Cost a, const Cost& b, const auto& operation) {
   for (const auto counter : kCounters) {
     a.*counter = operation(a.*counter, b.*counter);
@@ -66,8 +66,7 @@ inline Cost median(std::vector<Cost> samples) {
 inline void print_cost(const std::string& operation, const Cost& cost) {
   fmt::print(
       "{}: {:.1f} allocations, {:.2f} socket calls, {:.2f} file calls, {:.2f} folder syncs, {:.2f} metadata "
-      "calls, "
-      "{:.1f} frames\n",
+      "calls, {:.1f} frames\n",
       operation, cost.allocations, cost.socket_calls, cost.file_calls, cost.folder_syncs, cost.metadata_calls,
       cost.frames);
 }
@@ -168,8 +167,8 @@ inline Cost idle_cost_per_s(const CountedNode& node) {
   return (node.totals() - before) / seconds;
 }
 
-// Calls `operation` `count` times, and returns each node's average cost per call, without the cost that the
-// node would have had if it had been idle for as long.
+// Calls `operation` `count` times, and returns each node's average cost per call. Each node's idle cost,
+// such as that of heartbeats, is measured first and subtracted.
 std::vector<Cost> average_cost_at_each_node(const CountedCluster& counted, int count, const auto& operation) {
   std::vector<Cost> idle_per_s;
   std::ranges::transform(counted.nodes, std::back_inserter(idle_per_s), idle_cost_per_s);
@@ -186,9 +185,9 @@ std::vector<Cost> average_cost_at_each_node(const CountedCluster& counted, int c
   return costs;
 }
 
-// Calls `operation` `count` times, and returns each node's median cost per call. Unlike the average, the
-// median leaves out occasional background work. Unlike the lowest cost, it also holds for a follower that
-// sometimes lags.
+// Calls `operation` `count` times, and returns each node's median cost per call. An average would include
+// occasional background work. A minimum would be too low, because a follower may do its work for one call
+// during the next call.
 std::vector<Cost> median_cost_at_each_node(const CountedCluster& counted, int count, const auto& operation) {
   std::vector<std::vector<Cost>> samples(counted.nodes.size());
   std::vector<Cost> before = counted.totals();
