@@ -1,11 +1,14 @@
 # Precompiles the headers in cmake/precompiled, and assigns one of them to each target. Include this file after all
 # targets are defined.
 #
-# CMake's target_precompile_headers is not used, because it would stop clones from sharing the compiler cache: a
-# precompiled header contains absolute paths, and ccache hashes the whole file. Here ccache never stores or reads a
-# precompiled header. It passes the options of the form -Xclang=… on without interpreting them, and Clang's preprocessor
-# replaces a precompiled header with its source. The cache key therefore covers the same text as without precompiling.
-# Clang rejects a precompiled header whose source has changed, so a stale one cannot put a wrong result into the cache.
+# CMake's target_precompile_headers is not used, because its files contain absolute paths and modification times, so
+# clones could not share the compiler cache. Here, all clones share both kinds of results:
+#
+# - A precompiled header has no modification times, and its paths are relative to the build folder. It is therefore
+#   valid in every clone, and ccache can store it (see compile_header.sh).
+# - A source file names its precompiled header in options of the form -Xclang=…, which ccache passes on without
+#   interpreting them. Clang's preprocessor replaces the precompiled header with its source, so the cache key covers the
+#   same text as without precompiling. check_header_is_current.sh ensures that the two really match.
 
 # The libraries whose macros and include folders each header needs.
 set(parley_standard_libraries fmt::fmt)
@@ -58,11 +61,15 @@ function(parley_precompile_header name header options output)
   target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options}
     ${parley_header_checks} -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
+  # Clang stores paths relative to -isysroot, which has no other effect on Linux. The folder must be an absolute path,
+  # and the form -Xclang=… keeps ccache from making it relative.
+  target_compile_options(${name}_object PRIVATE
+    --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
   if(header MATCHES "^server")
     target_compile_definitions(${name}_object PRIVATE BOOST_ASIO_NO_DEPRECATED)
   endif()
-  set_target_properties(${name}_object PROPERTIES
-    UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "bash;${PROJECT_SOURCE_DIR}/cmake/compile_header.sh;${output}")
+  set(launcher bash ${PROJECT_SOURCE_DIR}/cmake/compile_header.sh ${output} ${CMAKE_CXX_COMPILER_LAUNCHER})
+  set_target_properties(${name}_object PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${launcher}")
   # The custom target makes Ninja finish the header before it compiles the sources that use the header. A dependency on
   # the object library alone would not make Ninja wait.
   add_custom_target(${name})
@@ -86,6 +93,11 @@ function(parley_use_header target header)
 
   add_dependencies(${target} ${name})
   target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread ${parley_header_checks})
+  target_compile_options(${target} PRIVATE "SHELL:-isysroot ${PROJECT_BINARY_DIR}")
+  # After a cache miss, ccache runs the compiler through the script CCACHE_PREFIX, which it finds in CCACHE_PATH.
+  set(launcher env PARLEY_PRECOMPILED_HEADER=${output} CCACHE_PATH=${PROJECT_SOURCE_DIR}/cmake
+    CCACHE_PREFIX=check_header_is_current.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${name}_object,COMPILE_DEFINITIONS>)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   foreach(library IN LISTS parley_${header}_libraries)

@@ -12,9 +12,7 @@ build_targets() (
     echo "configuring build/$preset"
     cmake --preset "$preset" >"build/$preset/configure.log" 2>&1 || { cat "build/$preset/configure.log"; return 1; }
   fi
-  # This tunable makes glibc's allocator ask for transparent huge pages, which saves the compiler page faults and TLB
-  # misses. It matters only if the kernel's setting for those pages is `madvise`.
-  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
+  NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
 )
 
 help_build() {

@@ -6,7 +6,7 @@
 
 packages_build=(
   git=git python3=python3 cmake=cmake ninja-build=ninja ccache=ccache mold=mold pkg-config=pkg-config
-  clang-19=clang++-19 libstdc++-12-dev libc6-dev nodejs=node npm=npm
+  clang-19=clang++-19 libstdc++-12-dev libc6-dev libjemalloc2 nodejs=node npm=npm
   libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev

@@ -21,5 +21,5 @@ parley_register_test(raft_example_test COMMAND raft_example_test)
 
 if(PROJECT_NAME STREQUAL "parley" AND PARLEY_SANITIZER STREQUAL "")
   parley_register_test(raft_library_test LABELS unit slow TIMEOUT 300 COMMAND ${CMAKE_COMMAND} -DROOT=${parley_root}
-    -DFOLDER=${PROJECT_BINARY_DIR}/raft_library -DCOMPILER=${CMAKE_CXX_COMPILER} -P ${CMAKE_CURRENT_SOURCE_DIR}/library_test.cmake)
+    -DFOLDER=${PROJECT_BINARY_DIR}/raft_standalone -DCOMPILER=${CMAKE_CXX_COMPILER} -P ${CMAKE_CURRENT_SOURCE_DIR}/library_test.cmake)
 endif()
