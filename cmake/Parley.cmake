@@ -28,6 +28,12 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 endif()
 target_link_libraries(parley_options INTERFACE Threads::Threads)
 
+# The sanitizers add almost a million pointers to a program's data. A position-independent program would have to
+# relocate all of them at every start, and the tests start the CLI hundreds of times.
+if(PARLEY_SANITIZER STREQUAL "address")
+  target_link_options(parley_options INTERFACE "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>")
+endif()
+
 # Timeouts exist only to catch hangs. A test's TIMEOUT is multiplied by this factor, which allows for a slow machine that
 # runs several stages of the tests at once. The factor is larger under a sanitizer, which slows the code down further.
 if(PARLEY_SANITIZER STREQUAL "")
@@ -53,7 +59,7 @@ endforeach()
 
 # Sanitized builds optimize only the CPU-bound layers. The other layers mostly wait for sockets, so optimizing them
 # would cost more build time than it saves in the tests.
-set(parley_cpu_bound_layers base raft wal chat delivery node sim)
+set(parley_cpu_bound_layers base raft wal blobs chat delivery node sim)
 function(parley_choose_optimization name)
   cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
   if(NOT PARLEY_SANITIZER STREQUAL "" AND NOT folder IN_LIST parley_cpu_bound_layers)
@@ -94,9 +100,19 @@ function(parley_register_test name)
   cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
   set(labels ${arg_LABELS} ${folder})
   list(REMOVE_DUPLICATES labels)
+  set(environment ${parley_test_environment})
+  # In the suites, nodes hash passwords cheaply (tests/support/cheap_password_preload.cc). The suites that check
+  # released versions run the programs unchanged.
+  if("process" IN_LIST labels AND NOT folder STREQUAL "released")
+    list(APPEND environment "LD_PRELOAD=${PROJECT_BINARY_DIR}/tests/libparley_cheap_password_preload.so")
+    add_dependencies(tests_process parley_cheap_password_preload)
+    if(TARGET ${name})
+      add_dependencies(${name} parley_cheap_password_preload)
+    endif()
+  endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES
-    LABELS "${labels}" TIMEOUT ${timeout_s} ENVIRONMENT "${parley_test_environment}"
+    LABELS "${labels}" TIMEOUT ${timeout_s} ENVIRONMENT "${environment}"
     COST ${arg_TIMEOUT})  # CTest starts the tests with the longest timeouts first.
   # Process suites run in parallel, because they mostly wait. A test that measures how long a cluster is unavailable is
   # marked ALONE, and runs with no other test.
@@ -111,6 +127,11 @@ function(parley_register_test name)
       add_dependencies(tests_${label} ${name})
     endif()
   endforeach()
+endfunction()
+
+# Makes the nodes of these suites hash passwords at the cost that they have in production.
+function(parley_use_real_password_cost)
+  set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT_MODIFICATION LD_PRELOAD=unset:)
 endfunction()
 
 # Builds a GoogleTest program and registers it as a test.

@@ -12,6 +12,10 @@ import { freeze } from './freeze';
 export const kParleyd =
   process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
 
+// Makes a node hash passwords cheaply (tests/support/cheap_password_preload.cc). Without the library, the tests are
+// only slower.
+const kCheapPasswordLibrary = resolve(kParleyd, '../tests/libparley_cheap_password_preload.so');
+
 // Each address has the form host:port.
 export interface NodeSettings {
   readonly id: number; // Nodes are numbered from 1.
@@ -54,10 +58,11 @@ export class NodeProcess {
     if (!existsSync(kParleyd))
       throw new Error(`${kParleyd} does not exist; run ./dev build, or set PARLEYD to the program's path`);
     const log = openSync(this.logFile, 'a');
+    const preload = existsSync(kCheapPasswordLibrary) ? { LD_PRELOAD: kCheapPasswordLibrary } : {};
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', resolve(kParleyd), ...this.#flags()], {
       cwd: this.settings.folder,
       stdio: ['ignore', log, log],
-      env: { ...process.env, ...environment },
+      env: { ...process.env, ...preload, ...environment },
     });
     closeSync(log);
     this.#child = child;
