@@ -1,10 +1,9 @@
 # shellcheck shell=bash
 # ./dev test and ./dev sim. scripts/stages.sh explains the format of the stage lists.
 #
-# The tests mostly wait, so the stages of the web app run beside those of the server. The web app's stages run one after
-# the other in a single background job (a "track"), because each of them regenerates the web app's API code. That track
-# starts only after the fault tolerance suite, which measures how long a cluster is unavailable and so must not compete
-# for the CPU.
+# The tests often wait, so the stages of the web app run beside those of the server, one after the other in a background
+# job (a "track"). That track starts only after the fault tolerance suite, which measures how long a cluster is
+# unavailable and so must not compete for the CPU.
 
 # The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
 core_suites=(main_suite persistence_suite fault_tolerance_suite)
@@ -22,7 +21,7 @@ quick_stages=(
   'browser journey      |  2 | test_core_browser_spec            | web'
   'unit and simulation  |  5 | test_quick_unit_tests'
 )
-# Do not rename the stage "core process suites" without updating .ci/run, which starts clang-tidy in the background when
+# Do not rename the stage "core process suites" without updating .ci/run, which starts the linters in the background when
 # that stage's log appears. The stage "prebuild asan" runs in the background at the lowest priority (the track "idle"),
 # and "build asan" finishes whatever it has not built by then.
 all_stages=(
@@ -45,8 +44,9 @@ all_stages=(
   'asan process suites  |  2 | test_asan_suites'
 )
 
-# run_ctest PRESET [ARGUMENT…]
-run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$CPU_COUNT" "${@:2}"; }
+# run_ctest PRESET [ARGUMENT…]: runs one test more at a time than there are cores, because the tests wait for at least a
+# third of their time.
+run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $((CPU_COUNT + 1)) "${@:2}"; }
 
 # Like run_ctest, but skips the GoogleTest cases whose names begin with "Long". test_long_cases runs those.
 run_ctest_without_long_cases() { GTEST_FILTER='-Long*' run_ctest "$@"; }
@@ -54,12 +54,7 @@ run_ctest_without_long_cases() { GTEST_FILTER='-Long*' run_ctest "$@"; }
 # test_labels PRESET LABEL…: runs the tests that have one of the labels.
 test_labels() { run_ctest_without_long_cases "$1" -L "$(any_of "${@:2}")"; }
 
-# The unit tests wait for about a third of their time, so one job more than there are cores keeps the cores busy. With
-# --all, the background stages use that idle time instead.
-test_quick_unit_tests() {
-  run_ctest_without_long_cases release -L "$(any_of unit sim)" -LE '^slow$' -j $((CPU_COUNT + 1))
-}
-
+test_quick_unit_tests() { run_ctest_without_long_cases release -L "$(any_of unit sim)" -LE '^slow$'; }
 test_core_suites() { run_ctest_without_long_cases release -R "$(any_of "${core_suites[@]}")"; }
 test_other_suites() { run_ctest_without_long_cases release -L '^process$' -E "$(any_of "${core_suites[@]}")"; }
 test_long_cases() { GTEST_FILTER='Long*' run_ctest release -L '^long$'; }
