@@ -81,8 +81,6 @@ if(BUILD_TESTING)
   if(CMAKE_CXX_FLAGS_PARLEY MATCHES "-O2")
     add_compile_options(-g0)
   endif()
-  # Every assertion contains __FILE__. Removing the checkout's path from it lets all clones share the compiler cache.
-  add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
   parley_add_folders(tests/*/CMakeLists.txt)
   set_property(DIRECTORY PROPERTY COMPILE_OPTIONS "") # The options above must not apply to the precompiled headers.
 endif()

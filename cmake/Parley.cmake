@@ -102,7 +102,7 @@ function(parley_register_test name)
   list(REMOVE_DUPLICATES labels)
   set(environment ${parley_test_environment})
   # In the suites, nodes hash passwords cheaply (tests/support/cheap_password_preload.cc). The suites that check
-  # released versions run the programs unchanged.
+  # released versions run the programs unchanged, and other suites can opt out with parley_use_real_password_cost.
   if("process" IN_LIST labels AND NOT folder STREQUAL "released")
     list(APPEND environment "LD_PRELOAD=${PROJECT_BINARY_DIR}/tests/libparley_cheap_password_preload.so")
     add_dependencies(tests_process parley_cheap_password_preload)
@@ -129,7 +129,7 @@ function(parley_register_test name)
   endforeach()
 endfunction()
 
-# Makes the nodes of these suites hash passwords at the cost that they have in production.
+# parley_use_real_password_cost(SUITE…): runs the suites without the library that makes password hashing cheap.
 function(parley_use_real_password_cost)
   set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT_MODIFICATION LD_PRELOAD=unset:)
 endfunction()

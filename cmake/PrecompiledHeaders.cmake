@@ -2,13 +2,14 @@
 # targets are defined.
 #
 # CMake's target_precompile_headers is not used, because its files contain absolute paths and modification times, so
-# clones could not share the compiler cache. Here, all clones share both kinds of results:
+# clones could not share the compiler cache. Here, clones share the precompiled headers and the object files:
 #
 # - A precompiled header has no modification times, and its paths are relative to the build folder. It is therefore
 #   valid in every clone, and ccache can store it (see compile_header.sh).
 # - A source file names its precompiled header in options of the form -Xclang=…, which ccache passes on without
 #   interpreting them. Clang's preprocessor replaces the precompiled header with its source, so the cache key covers the
-#   same text as without precompiling. check_header_is_current.sh ensures that the two really match.
+#   same text as without precompiling. check_header_is_current.sh stops the build if that source has changed since it
+#   was precompiled.
 
 # The libraries whose macros and include folders each header needs.
 set(parley_standard_libraries fmt::fmt)
@@ -42,8 +43,6 @@ set(parley_header_rules
   "^tests/(client|cli|load|process|soak):=client_test"
   "^tests/=test")
 
-set(parley_header_checks -fpch-validate-input-files-content -Xclang=-fmodules-validate-system-headers)
-
 set(parley_system_headers_checksum ${PROJECT_BINARY_DIR}/system_headers.checksum)
 add_custom_target(parley_checksum_system_headers
   COMMAND bash ${CMAKE_CURRENT_LIST_DIR}/checksum_system_headers.sh ${parley_system_headers_checksum}
@@ -52,6 +51,13 @@ add_custom_target(parley_checksum_system_headers
   COMMENT "Checking for changed system headers"
   VERBATIM)
 
+# Sets `result` to the compiler launcher for a command that creates or uses the precompiled header `output`. On a cache
+# miss, ccache runs the compiler through check_header_is_current.sh. CCACHE_PATH names the folder of that script.
+function(parley_checking_launcher result output)
+  set(${result} env PARLEY_PRECOMPILED_HEADER=${output} CCACHE_PATH=${PROJECT_SOURCE_DIR}/cmake
+    CCACHE_PREFIX=check_header_is_current.sh ${CMAKE_CXX_COMPILER_LAUNCHER} PARENT_SCOPE)
+endfunction()
+
 # Defines the target `name`, which precompiles cmake/precompiled/`header`.h with `options` into the file `output`.
 function(parley_precompile_header name header options output)
   set(source ${PROJECT_SOURCE_DIR}/cmake/precompiled/${header}.h)
@@ -59,17 +65,17 @@ function(parley_precompile_header name header options output)
   add_library(${name}_object OBJECT EXCLUDE_FROM_ALL ${source})
   target_link_libraries(${name}_object PRIVATE parley_options ${parley_${header}_libraries})
   target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
-  target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options}
-    ${parley_header_checks} -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
-  # Clang stores paths relative to -isysroot, which has no other effect on Linux. The folder must be an absolute path,
-  # and the form -Xclang=… keeps ccache from making it relative.
+  target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options})
+  # With --relocatable-pch, Clang stores the headers' paths relative to the folder -isysroot, which has no other effect
+  # on Linux. That folder's path must be absolute, so it is passed as -Xclang=…, which ccache does not rewrite.
   target_compile_options(${name}_object PRIVATE
     --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
   if(header MATCHES "^server")
     target_compile_definitions(${name}_object PRIVATE BOOST_ASIO_NO_DEPRECATED)
   endif()
-  set(launcher bash ${PROJECT_SOURCE_DIR}/cmake/compile_header.sh ${output} ${CMAKE_CXX_COMPILER_LAUNCHER})
-  set_target_properties(${name}_object PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${launcher}")
+  parley_checking_launcher(launcher ${output})
+  set_target_properties(${name}_object PROPERTIES
+    UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/cmake/compile_header.sh;${output};${launcher};--")
   # The custom target makes Ninja finish the header before it compiles the sources that use the header. A dependency on
   # the object library alone would not make Ninja wait.
   add_custom_target(${name})
@@ -92,11 +98,10 @@ function(parley_use_header target header)
   endif()
 
   add_dependencies(${target} ${name})
-  target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread ${parley_header_checks})
+  target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread)
+  # Clang resolves the precompiled header's relative paths against this folder.
   target_compile_options(${target} PRIVATE "SHELL:-isysroot ${PROJECT_BINARY_DIR}")
-  # After a cache miss, ccache runs the compiler through the script CCACHE_PREFIX, which it finds in CCACHE_PATH.
-  set(launcher env PARLEY_PRECOMPILED_HEADER=${output} CCACHE_PATH=${PROJECT_SOURCE_DIR}/cmake
-    CCACHE_PREFIX=check_header_is_current.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+  parley_checking_launcher(launcher ${output})
   set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${name}_object,COMPILE_DEFINITIONS>)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})

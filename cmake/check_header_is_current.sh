@@ -1,15 +1,13 @@
 #!/usr/bin/env bash
 # Usage: PARLEY_PRECOMPILED_HEADER=FILE check_header_is_current.sh COMMAND…
 #
-# Runs the compiler command, unless one of the headers in the precompiled header FILE was saved after FILE was made.
-# That happens if someone edits a header during a build. The cache key would then cover the new text while the compiler
-# used the old text, and the cache would keep returning that wrong result. Clang itself notices only a changed size,
-# because FILE contains no modification times.
+# Runs a compiler command that creates or uses the precompiled header FILE. Then fails if a source of FILE no longer
+# matches FILE.checksums, which happens if someone saves a header during a build. The compiler may then have used other
+# text than the cache key covers, and the failure keeps ccache from storing that wrong result. Clang itself notices only
+# a changed size, because FILE contains no modification times.
 set -euo pipefail
-while read -r header; do
-  if [[ $header -nt $PARLEY_PRECOMPILED_HEADER ]]; then
-    echo "error: $header was changed during the build; build again" >&2
-    exit 1
-  fi
-done <"$PARLEY_PRECOMPILED_HEADER.inputs"
-exec "$@"
+"$@"
+if ! b2sum --check --quiet "$PARLEY_PRECOMPILED_HEADER.checksums" >&2; then
+  echo 'error: this header has changed since it was precompiled; build again, and touch it if the error persists' >&2
+  exit 1
+fi

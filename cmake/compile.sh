@@ -9,8 +9,8 @@ root=${BASH_SOURCE[0]%/cmake/compile.sh}
 # ccache makes the paths below CCACHE_BASEDIR relative, and leaves the working directory out of the cache key.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1
 
-# CMake writes absolute paths into the source file of a unity build. In another clone, ccache would find the result only
-# after running the preprocessor. A copy with relative paths is the same in every clone.
+# CMake writes absolute paths into the source file of a unity build, so that file differs between clones, and ccache
+# would have to run the slow preprocessor to find a match. Compile a copy with relative paths instead.
 source=${!#}
 if [[ $source == */Unity/*.cxx ]]; then
   text=$(<"$source")

@@ -1,16 +1,32 @@
 #!/usr/bin/env bash
-# Usage: compile_header.sh OUTPUT COMMAND…
+# Usage: compile_header.sh OUTPUT LAUNCHER… -- COMPILER ARGUMENT…
 #
-# Runs the command that precompiles a header, and lists the project's headers that it has read in OUTPUT.inputs.
-#
-# The output gets the time at which the command started. A header that is saved while the command runs is then newer
-# than the output, so check_header_is_current.sh rejects the output and the next build repeats the command.
+# Precompiles a header into the file OUTPUT, and writes the checksums of the headers that it includes to
+# OUTPUT.checksums.
 set -euo pipefail
 output=$1
+shift
+launcher=()
+while [[ $1 != -- ]]; do
+  launcher+=("$1")
+  shift
+done
+shift
 touch "$output.started"
-# ccache stores a precompiled header only with these two kinds of "sloppiness". They are harmless, because no header
-# uses __DATE__ or __TIME__. The option -isysroot is left out of the cache key, because it differs between clones.
-CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_IGNOREOPTIONS='-Xclang=-isysroot*' "${@:2}"
-# In the compiler's dependency file, only system headers have absolute paths.
-tr ' ' '\n' <"$output.d" | grep '^[^/].*\.h$' >"$output.inputs" || true
+
+# -M only lists the included files, in Make's syntax. Their paths are made relative to be the same in every clone.
+"$@" -M -MF "$output.includes" -Wno-unused-command-line-argument
+root=${BASH_SOURCE[0]%/cmake/compile_header.sh}
+sed -e '1s/^[^:]*://' -e 's/\\$//' "$output.includes" |
+  xargs realpath --relative-to=. --relative-base="$root" |
+  xargs -d '\n' b2sum >"$output.checksums"
+
+# ccache's own key leaves out comments and macro definitions, but a precompiled header depends on them. The checksums
+# are therefore added to the key. This makes it safe to set the "sloppiness" pch_defines, which ccache requires for a
+# precompiled header. It also requires time_macros, which is safe because no header uses __DATE__ or __TIME__.
+export CCACHE_EXTRAFILES=$output.checksums CCACHE_SLOPPINESS=pch_defines,time_macros
+export CCACHE_IGNOREOPTIONS='-Xclang=-isysroot*' # This option's folder differs between clones.
+"${launcher[@]}" "$@"
+
+# The output gets the time at which this script started, so that Ninja rebuilds it if a header was saved meanwhile.
 touch -r "$output.started" "$output"

@@ -8,7 +8,7 @@ build_targets() (
   mkdir -p "build/$preset"
   # Only one build may use a folder at a time, and .ci/run builds in the background while the tests run.
   exec 9>"build/$preset/lock" && flock 9
-  if [[ ! -f build/$preset/build.ninja ]]; then
+  if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt build/$preset/configure.log ]]; then
     echo "configuring build/$preset"
     cmake --preset "$preset" >"build/$preset/configure.log" 2>&1 || { cat "build/$preset/configure.log"; return 1; }
   fi

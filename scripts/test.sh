@@ -44,8 +44,8 @@ all_stages=(
   'asan process suites  |  2 | test_asan_suites'
 )
 
-# run_ctest PRESET [ARGUMENT…]: runs one test more at a time than there are cores, because the tests wait for at least a
-# third of their time.
+# run_ctest PRESET [ARGUMENT…]: runs CTest. The number of parallel tests is the number of cores plus one, because the
+# tests wait for about a third of their time.
 run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $((CPU_COUNT + 1)) "${@:2}"; }
 
 # Like run_ctest, but skips the GoogleTest cases whose names begin with "Long". test_long_cases runs those.

@@ -16,9 +16,11 @@ foreach(suite IN LISTS suites)
 endforeach()
 if(TARGET parley_installed)
   add_dependencies(package_suite parley_installed)
-  parley_use_real_password_cost(package_suite)
+  parley_use_real_password_cost(package_suite)  # The suite runs the package exactly as an operator would.
 endif()
-parley_use_real_password_cost(starvation_suite tutorial_suite)
+# files_suite and starvation_suite have limits on memory and CPU time that include hashing. people_suite needs slow
+# hashing to make failed logins overlap. tutorial_suite runs the commands exactly as a reader would.
+parley_use_real_password_cost(files_suite people_suite starvation_suite tutorial_suite)
 add_dependencies(hooks_suite web_packages)
 add_dependencies(push_suite web_packages)
 add_dependencies(watchers_suite watch_clients)

@@ -55,7 +55,7 @@ target_link_libraries(disk_fault_suite PRIVATE SQLiteCpp)
 # `./dev run` builds and runs the release build. From any other build, this suite would first have to wait for that build.
 if(PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build/release")
   parley_suite(dev_run_suite 300)
-  parley_use_real_password_cost(dev_run_suite)
+  parley_use_real_password_cost(dev_run_suite)  # The suite runs the command exactly as a user would.
 endif()
 parley_suite(demo_suite 600)
 # Sanitizers change the allocations and system calls that this suite counts.
@@ -65,7 +65,9 @@ if(PARLEY_SANITIZER STREQUAL "")
   add_dependencies(cost_suite parley_count_preload)
 endif()
 target_link_libraries(safety_suite PRIVATE SQLiteCpp)
-parley_use_real_password_cost(secrets_suite)
+# safety_suite needs slow hashing to make logins overlap with password changes. secrets_suite searches the files that
+# a node in production would write.
+parley_use_real_password_cost(safety_suite secrets_suite)
 
 # Tests the suites' own checks against fake servers with planted bugs.
 parley_test(planted_bugs_test SOURCES planted_bugs_test.cc DEPENDS parley_process_fixture parley_scripted_server)

@@ -25,7 +25,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// The timeout of the CLI's calls. It is generous, because hashing passwords is slow on a busy machine.
+// The timeout of the CLI's calls. It is generous, because the machine may be busy.
 constexpr const char* kTimeout_s = "60";
 // More log entries than the benchmark needs to create its accounts. After this many entries, it is sending
 // messages.

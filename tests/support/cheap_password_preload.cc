@@ -2,8 +2,9 @@
 // allows. At the production cost, hashing took most of the nodes' CPU time in the tests, because each test
 // starts new nodes and creates new accounts.
 //
-// Nothing else changes. A hash contains its own cost, so the node's unmodified code verifies cheap hashes and
-// real ones alike. The library has no effect on programs that hash no passwords.
+// A hash contains its own cost, so the node's unmodified code verifies cheap hashes and real ones alike. With
+// this library, logins finish sooner and a node's peak memory is up to 64 MiB lower. A suite that depends on
+// either must call parley_use_real_password_cost in its CMakeLists.txt.
 #include <dlfcn.h>
 #include <sodium.h>
 

@@ -37,6 +37,7 @@ def copy_source(names: list[str]) -> None:
         if not copy.is_file() or copy.read_bytes() != (ROOT / file).read_bytes():
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(ROOT / file, copy)
+        shutil.copymode(ROOT / file, copy)  # The build runs scripts from the folder cmake.
     for name in names:
         for copy in (SCRATCH / name).rglob("*"):
             if copy.is_file() and copy.relative_to(SCRATCH) not in wanted:
