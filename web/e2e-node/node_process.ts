@@ -58,7 +58,11 @@ export class NodeProcess {
     if (!existsSync(kParleyd))
       throw new Error(`${kParleyd} does not exist; run ./dev build, or set PARLEYD to the program's path`);
     const log = openSync(this.logFile, 'a');
-    const preload = existsSync(kCheapPasswordLibrary) ? { LD_PRELOAD: kCheapPasswordLibrary } : {};
+    // A restarted node rejects calls from the other nodes' pages until it has read their addresses from its state. It
+    // does so while it computes its first hash, so that hash must take as long as in production.
+    const preload = existsSync(kCheapPasswordLibrary)
+      ? { LD_PRELOAD: kCheapPasswordLibrary, PARLEY_TEST_REAL_START_UP: '1' }
+      : {};
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', resolve(kParleyd), ...this.#flags()], {
       cwd: this.settings.folder,
       stdio: ['ignore', log, log],
