@@ -83,14 +83,13 @@ int counted_open(const char* path, int flags, std::va_list arguments) {
 }  // namespace
 
 // tcmalloc defines its own operator new, which does not call malloc(), so it is counted separately.
-// NOLINTNEXTLINE(misc-new-delete-overloads,cert-dcl54-cpp)
+// NOLINTNEXTLINE(misc-new-delete-overloads): the original operator delete frees this memory
 void* operator new(std::size_t size) {
   static auto* const real = next_symbol<void*(std::size_t)>("_Znwm");
   ++counters().allocations;
   return real(size);
 }
 
-// NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): the C library's names
 extern "C" {
 
 void* malloc(std::size_t size) {
@@ -195,7 +194,8 @@ int fcntl64(int file, int command, ...) {
   static auto* const real = next_symbol<int(int, int, ...)>("fcntl64");
   std::va_list arguments;
   va_start(arguments, command);
-  // The C library also reads the optional argument as a pointer, whatever the command is.
+  // The third argument is an int, a pointer or absent, depending on `command`. Reading it as a pointer
+  // forwards it correctly in every case, and glibc's own fcntl() does the same.
   void* const argument = va_arg(arguments, void*);
   va_end(arguments);
   ++counters().metadata_calls;
@@ -212,4 +212,3 @@ int unlink(const char* path) noexcept {
   return real(path);
 }
 }
-// NOLINTEND(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier)
