@@ -2,12 +2,12 @@
 // allows. At the production cost, hashing took most of the nodes' CPU time in the tests, because each test
 // starts new nodes and creates new accounts.
 //
-// A hash contains its own cost, so the node's unmodified code verifies cheap hashes and real ones alike. With
-// this library, logins finish sooner and a node's peak memory is up to 64 MiB lower. A suite that depends on
-// either must call parley_use_real_password_cost in its CMakeLists.txt.
+// A stored hash includes its cost parameters, so verification needs no change. With this library, logins
+// finish sooner and a node's peak memory is up to 64 MiB lower. A suite that needs slow logins, or that
+// checks a node's memory, must call parley_use_real_password_cost in its CMakeLists.txt.
 //
-// A node computes one hash while it starts, before it serves any request. If PARLEY_TEST_REAL_START_UP is
-// set, that first hash keeps its cost, so that the node starts serving no sooner than it would in production.
+// A node hashes a dummy password at start-up, before it serves requests. If the environment variable
+// PARLEY_TEST_REAL_START_UP is set, that hash has the production cost, so the start-up takes its usual time.
 #include <dlfcn.h>
 #include <sodium.h>
 

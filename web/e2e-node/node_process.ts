@@ -58,8 +58,9 @@ export class NodeProcess {
     if (!existsSync(kParleyd))
       throw new Error(`${kParleyd} does not exist; run ./dev build, or set PARLEYD to the program's path`);
     const log = openSync(this.logFile, 'a');
-    // A restarted node rejects calls from the other nodes' pages until it has read their addresses from its state. It
-    // does so while it computes its first hash, so that hash must take as long as in production.
+    // Until a restarted node has loaded the other nodes' addresses, it rejects cross-origin requests from a web app that
+    // one of them served. In production, a slow password hash at start-up normally delays all requests until the
+    // addresses are loaded. PARLEY_TEST_REAL_START_UP keeps that one hash slow.
     const preload = existsSync(kCheapPasswordLibrary)
       ? { LD_PRELOAD: kCheapPasswordLibrary, PARLEY_TEST_REAL_START_UP: '1' }
       : {};
