@@ -35,20 +35,18 @@ test('a conversation opens at the first of 80 unread messages, and can jump to t
   await expect.poll(() => ann.unread()).toBeLessThan(left);
   expect(await ann.unread()).toBeGreaterThan(0);
 
-  const next = (await ann.conversation(ben.name)).find((message) => !message.read)?.body ?? '';
+  const firstUnreadBody = async () =>
+    (await ann.conversation(ben.name)).find((message) => !message.read)?.body ?? '';
+  const next = await firstUnreadBody();
   await firstUnread.click();
   await expect(line).toBeInViewport();
   await expect(chat.message(next)).toBeInViewport();
   await expect(firstUnread).toHaveCount(0);
+  await expect.poll(firstUnreadBody).not.toBe(next);
 
   // Scrolling to the end marks all the others as read.
-  await chat.log().focus();
-  await expect
-    .poll(async () => {
-      await chat.page.keyboard.press('PageDown');
-      return ann.unread();
-    })
-    .toBe(0);
+  await chat.pageDownToEnd();
+  await expect.poll(() => ann.unread()).toBe(0);
   await expect(firstUnread).toHaveCount(0);
   await expect(chat.page).toHaveTitle('Parley');
 });

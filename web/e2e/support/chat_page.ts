@@ -151,6 +151,20 @@ export class ChatPage {
     );
   }
 
+  // Scrolls the message list to its end with the Page Down key. Each scroll must end before the next key press.
+  // Otherwise a busy browser could skip a page without drawing it, and its messages would stay unread.
+  async pageDownToEnd(): Promise<void> {
+    const log = this.log();
+    await log.focus();
+    while (await log.evaluate((list) => list.scrollHeight - list.clientHeight - list.scrollTop >= 1)) {
+      const scroll = await log.evaluateHandle((list) => ({
+        ended: new Promise((resolve) => list.addEventListener('scrollend', resolve, { once: true })),
+      }));
+      await this.page.keyboard.press('PageDown');
+      await scroll.evaluate(async ({ ended }) => void (await ended));
+    }
+  }
+
   // The delivery icon of one of the user's own messages.
   statusIcon(body: string): Locator {
     return this.message(body).locator('[data-mark]');
