@@ -1,31 +1,42 @@
 // Picks loopback ports for nodes that may be stopped and later restarted on the same port.
-import { createServer } from 'node:net';
+import { createServer, type ListenOptions, type Server } from 'node:net';
 
 // Nothing else may take a port while its node is down. The range is therefore above the kernel's ephemeral
 // ports, which outgoing connections use, and above the ports of the process suites, which run at the same time.
 const kFirstPort = 61_000;
 const kPorts = 4_500;
-const given = new Set<number>();
 
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
+// Returns undefined if the address is in use.
+function tryListen(address: ListenOptions): Promise<Server | undefined> {
+  return new Promise((resolve, reject) => {
     const server = createServer();
-    server.once('error', () => {
-      resolve(false);
+    server.once('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'EADDRINUSE') resolve(undefined);
+      else reject(error);
     });
-    server.listen(port, '127.0.0.1', () => {
-      server.close(() => {
-        resolve(true);
-      });
+    server.listen(address, () => {
+      resolve(server);
     });
   });
+}
+
+// Reserves a port number for this test process, so that no test process picks it again. Returns false if it is
+// reserved already. The reservation is an abstract Unix socket, which Linux releases when the process exits.
+async function reserve(port: number): Promise<boolean> {
+  const reservation = await tryListen({ path: `\0parley-test-port-${String(port)}` });
+  reservation?.unref();
+  return reservation !== undefined;
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = await tryListen({ port, host: '127.0.0.1' });
+  if (server) await new Promise((resolve) => server.close(resolve));
+  return server !== undefined;
 }
 
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = kFirstPort + Math.floor(Math.random() * kPorts);
-    if (given.has(port) || !(await isFree(port))) continue;
-    given.add(port);
-    return port;
+    if ((await reserve(port)) && (await isFree(port))) return port;
   }
 }

@@ -134,7 +134,9 @@ export class Cluster {
       `node ${String(id)} answers /healthz`,
       async () =>
         (await fetch(`${this.directOrigin(id)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok,
-    );
+    ).catch((error: unknown) => {
+      throw new Error(`${String(error)}\nThe node's log ends with:\n${node.process.endOfLog}`);
+    });
     await node.proxy?.open();
   }
 
