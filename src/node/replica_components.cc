@@ -235,6 +235,7 @@ CoreLoopOptions ReplicaComponents::loop_options() const {
           .retention = options_.limits.log,
           .state_file = folder_.state_file,
           .durable_positions = folder_.recovered.peer_positions,
+          .announced_addresses = folder_.announced_addresses,
           .first_forward_id = random_seed() >> 1U};  // Halved, so that the ids cannot overflow.
 }
 

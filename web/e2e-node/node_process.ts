@@ -58,12 +58,7 @@ export class NodeProcess {
     if (!existsSync(kParleyd))
       throw new Error(`${kParleyd} does not exist; run ./dev build, or set PARLEYD to the program's path`);
     const log = openSync(this.logFile, 'a');
-    // Until a restarted node has loaded the other nodes' addresses, it rejects cross-origin requests from a web app that
-    // one of them served. In production, a slow password hash at start-up normally delays all requests until the
-    // addresses are loaded. PARLEY_TEST_REAL_START_UP keeps that one hash slow.
-    const preload = existsSync(kCheapPasswordLibrary)
-      ? { LD_PRELOAD: kCheapPasswordLibrary, PARLEY_TEST_REAL_START_UP: '1' }
-      : {};
+    const preload = existsSync(kCheapPasswordLibrary) ? { LD_PRELOAD: kCheapPasswordLibrary } : {};
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', resolve(kParleyd), ...this.#flags()], {
       cwd: this.settings.folder,
       stdio: ['ignore', log, log],

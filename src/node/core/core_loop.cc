@@ -81,6 +81,7 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
                        ports, now) {
   clock_.record_own_wall_time(ports_.wall_unix_ms(), now);
   comparison_.set_start_position(base::Position(progress_.applied.load(std::memory_order_acquire)));
+  peers_.on_announced(options_.announced_addresses);
   if (bootstrap_.is_bootstrapped()) {
     peers_.admit_members();
     ports_.on_bootstrapped(*bootstrap_.record());

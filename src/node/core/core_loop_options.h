@@ -1,4 +1,4 @@
-// Defines the settings of the core loop, and the values that it needs from the recovered log.
+// Defines the settings of the core loop, and the values that it needs from the recovered log and state.
 #pragma once
 
 #include <chrono>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "chat/commands/command.h"
+#include "chat/query/reader.h"
 #include "node/peer/peer_message.h"
 #include "node/requests/call_forwarding.h"
 #include "node/requests/read_barrier.h"
@@ -33,6 +34,9 @@ struct CoreLoopOptions {
   LogRetention retention;
   std::string state_file;  // The name of the state file, as recorded in the log.
   std::vector<raft::DurablePosition> durable_positions;  // Recovered from the log (rule 14).
+  // The nodes' addresses as recorded in the state at startup. The first status must already include them,
+  // because the gateway rejects cross-origin requests from any address that is not in the status.
+  std::vector<chat::NodeAddresses> announced_addresses{};
   // The id of the first write or call that this node forwards to the leader. It is random in each process
   // run, so that a reply meant for an earlier run matches no request.
   std::uint64_t first_forward_id = 1;

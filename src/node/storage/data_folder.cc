@@ -210,6 +210,18 @@ void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& p
   folder.state = std::move(*opened);
 }
 
+// Returns no addresses if the state cannot be read. The node can start without them, and the core loop
+// repeats this read periodically.
+std::vector<chat::NodeAddresses> read_announced_addresses(const chat::StateOptions& options) {
+  const auto reader = chat::Reader::open(options);
+  if (!reader || !(*reader)->begin()) {
+    return {};
+  }
+  auto addresses = (*reader)->nodes();
+  (*reader)->end();
+  return std::move(addresses).value_or(std::vector<chat::NodeAddresses>());
+}
+
 wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::string& path, const char* name) {
   if (auto made = files.create(path + "/" + name); !made) {
     return std::unexpected(made.error());
@@ -362,6 +374,9 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
   folder.last_timestamp = newest_timestamp(folder.recovered.log,
                                            folder.state ? folder.state->last_timestamp() : chat::Timestamp{});
+  if (folder.state) {
+    folder.announced_addresses = read_announced_addresses(folder.state_options);
+  }
   return folder;
 }
 

@@ -8,7 +8,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "chat/query/reader.h"
 #include "chat/state_machine.h"
 #include "node/storage/data_folder_checks.h"
 #include "raft/types.h"
@@ -28,6 +30,8 @@ struct DataFolder {
   std::string state_error;
   chat::Timestamp last_timestamp;  // The newest timestamp in the log or the state.
   base::Position applied_at_start;
+  // The nodes' addresses as recorded in the state. Empty if the state is unusable.
+  std::vector<chat::NodeAddresses> announced_addresses;
 
   [[nodiscard]] base::ClusterId cluster_id() const {
     return bootstrap ? bootstrap->cluster_id : base::ClusterId{};

@@ -72,6 +72,7 @@ SimulatedNode::ProcessRun::ProcessRun(SimulatedNode& owner, node::DataFolder fol
              .retention = context_.retention,
              .state_file = folder_.state_file,
              .durable_positions = folder_.recovered.peer_positions,
+             .announced_addresses = folder_.announced_addresses,
              .first_forward_id = owner.rng_.next() >> 1U},
             *this, admission_, progress_, std::make_shared<node::Permits>(1'000), context_.now()) {}
 

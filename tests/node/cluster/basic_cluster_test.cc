@@ -61,6 +61,25 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
+// The gateway accepts cross-origin requests only from the HTTP addresses in the status. A web app that fails
+// over to a restarted node would be rejected if that node's first status lacked them.
+TEST(Cluster, RestartedNodeReportsAllAddressesInItsFirstStatus) {
+  TestCluster cluster(3);
+  const auto http_addresses = [&cluster] {
+    std::vector<std::string> addresses;
+    for (const MemberStatus& member : cluster.node(1).status().nodes) {
+      addresses.push_back(member.http_address);
+    }
+    return addresses;
+  };
+  const std::vector<std::string> all = {"http1:8080", "http2:8080", "http3:8080"};
+  cluster.start_all();
+  ASSERT_TRUE(wait_until([&] { return http_addresses() == all; }));
+  cluster.kill(1);
+  cluster.start(1);
+  EXPECT_EQ(http_addresses(), all);
+}
+
 // During a rolling upgrade, no node may propose a command that some member does not support yet (rule 19).
 TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
   // The value of `newest_command` in the Hello of an older release, which leaves that field unset.
