@@ -100,7 +100,7 @@ function(parley_use_header target header)
   add_dependencies(${target} ${name})
   target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread)
   # Clang resolves the precompiled header's relative paths against this folder.
-  target_compile_options(${target} PRIVATE "SHELL:-isysroot ${PROJECT_BINARY_DIR}")
+  target_compile_options(${target} PRIVATE "SHELL:-isysroot \"${PROJECT_BINARY_DIR}\"")
   parley_checking_launcher(launcher ${output})
   set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${name}_object,COMPILE_DEFINITIONS>)

@@ -112,6 +112,9 @@ END
 }
 
 dev_test() {
+  # The suites pass the paths of libraries in LD_PRELOAD, which the dynamic linker splits at spaces and colons.
+  [[ $(pwd -P) != *[' :']* ]] ||
+    die "the tests cannot run in '$(pwd -P)', because that path contains a space or a colon; clone Parley elsewhere"
   case "$*" in
     '') run_stages test "${quick_stages[@]}" ;;
     --all) run_stages test "${all_stages[@]}" ;;
