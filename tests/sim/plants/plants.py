@@ -53,7 +53,7 @@ def apply_patch(patch: Path, folder: Path, *options: str) -> str:
     return "" if done.returncode == 0 else "does not apply: " + done.stderr.strip()
 
 
-def build(**environment: str) -> str:
+def build() -> str:
     """Builds the simulator from the copy of the sources in SCRATCH. Returns an error message, or "" on success."""
     folder = SCRATCH / "build/release"
     if not (folder / "build.ninja").is_file():
@@ -61,7 +61,7 @@ def build(**environment: str) -> str:
         if done.returncode != 0:
             return "cmake fails:\n" + done.stderr
     done = subprocess.run(["ninja", "-j", str(os.cpu_count()), "-C", str(folder), "parley_sim"],
-                          env={**os.environ, **environment}, capture_output=True, text=True)
+                          capture_output=True, text=True)
     return "" if done.returncode == 0 else "does not compile:\n" + done.stdout[-3000:]
 
 
@@ -80,9 +80,7 @@ def run_simulator(seeds: int) -> tuple[bool, str]:
 
 def try_plant(patch: Path, seeds: int) -> tuple[bool, str]:
     copy_source(COPIED)
-    # The patched build bypasses ccache. In a unity build the patched file is only included by another file, and ccache
-    # may return the object code of the unpatched version.
-    error = build() or apply_patch(patch, SCRATCH) or build(CCACHE_DISABLE="1")
+    error = apply_patch(patch, SCRATCH) or build()
     return (False, error) if error else run_simulator(seeds)
 
 
