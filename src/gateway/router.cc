@@ -230,7 +230,7 @@ void Router::refresh_origins() {
   }
   // Do not cache an incomplete list. The list goes into the web app's Content-Security-Policy, so a tab that
   // loads an outdated list cannot connect to the missing nodes until it is reloaded.
-  const bool has_all_addresses = std::ranges::none_of(members, &std::string::empty);
+  const bool has_all_addresses = !members.empty() && std::ranges::none_of(members, &std::string::empty);
   origins_expire_at_ = now + (has_all_addresses ? kOriginsCacheTime : std::chrono::milliseconds(0));
   origin_policy_->set_members(members);
 }

@@ -8,8 +8,11 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kAnnounceCheckInterval{1000};
-// Replaces kAnnounceCheckInterval until all voters have announced their addresses.
+// Replaces kAnnounceCheckInterval during kStartupPeriod, and until all voters have announced their addresses.
 constexpr std::chrono::milliseconds kFastAnnounceCheckInterval{250};
+// For about this long after startup, the node is likely to apply announcements that it missed while it was
+// down.
+constexpr std::chrono::seconds kStartupPeriod{2};
 // The deadline for the write that announces this node's addresses. It is short, so that an announcement that
 // found no leader is retried soon. That matters because the web app cannot fail over to a node whose
 // addresses are unknown. A duplicate announcement is harmless.
@@ -24,6 +27,7 @@ AddressAnnouncer::AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& 
       writes_(writes),
       ports_(ports),
       write_permits_(std::move(write_permits)),
+      started_at_(now),
       next_check_(now) {}
 
 void AddressAnnouncer::tick(SteadyTime now) {
@@ -33,7 +37,8 @@ void AddressAnnouncer::tick(SteadyTime now) {
   const bool are_all_announced = std::ranges::all_of(
       peers_.members().voters,
       [this](const raft::Member& member) { return peers_.addresses().find_announced(member.id) != nullptr; });
-  next_check_ = now + (are_all_announced ? kAnnounceCheckInterval : kFastAnnounceCheckInterval);
+  const bool is_settled = are_all_announced && now - started_at_ >= kStartupPeriod;
+  next_check_ = now + (is_settled ? kAnnounceCheckInterval : kFastAnnounceCheckInterval);
   ports_.read_announced_addresses();
 }
 

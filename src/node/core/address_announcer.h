@@ -32,6 +32,7 @@ class AddressAnnouncer {
   WriteRouter& writes_;
   CorePorts& ports_;
   const std::shared_ptr<Permits> write_permits_;
+  const SteadyTime started_at_;
   SteadyTime next_check_;
   SteadyTime announce_deadline_;  // No new announcement is submitted before this time.
 };

@@ -82,7 +82,7 @@ class FakePorts final : public CorePorts {
     return true;
   }
   void set_peers(std::vector<PeerAddresses> /*peers*/) override {}
-  void read_announced_addresses() override {}
+  void read_announced_addresses() override { ++address_reads; }
   void publish_status(NodeStatus published, std::int64_t /*wall_unix_ms*/, SteadyTime /*at*/) override {
     status = std::move(published);
   }
@@ -100,6 +100,7 @@ class FakePorts final : public CorePorts {
   bool apply_accepts = true;
   bool is_watch_open = false;
   int rejected_submissions = 0;
+  int address_reads = 0;
   std::uint64_t last_batch = 0;
   std::vector<raft::StorageBatch> stored;
   std::vector<ApplyItem> applied;
@@ -303,6 +304,27 @@ TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   ports_.is_watch_open = true;
   commit_one();
   EXPECT_THAT(ports_.applied, SizeIs(5));
+}
+
+// The addresses in a restarted node's state are outdated until the node has caught up with the log.
+TEST_F(CoreLoopTest, RereadsAddressesMoreOftenJustAfterStartup) {
+  std::vector<chat::NodeAddresses> all;
+  for (const ListedNode& node : list()) {
+    all.push_back({.node = node.id, .incarnation = base::Incarnation(1), .peer_address = node.peer_address});
+  }
+  std::deque<CoreEvent> events;
+  events.emplace_back(AnnouncedAddressesRead{all});
+  run_iteration(std::move(events));
+  bootstrap_cluster();
+  const auto count_reads_during = [this](std::chrono::seconds duration) {
+    ports_.address_reads = 0;
+    for (const SteadyTime end = now_ + duration; now_ < end;) {
+      run_iteration();
+    }
+    return ports_.address_reads;
+  };
+  EXPECT_EQ(count_reads_during(std::chrono::seconds(2)), 8);
+  EXPECT_EQ(count_reads_during(std::chrono::seconds(4)), 4);
 }
 
 // Node 3 was wiped. Its `--cluster` list differs from this node's, and names only one other node, which no
