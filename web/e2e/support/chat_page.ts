@@ -156,10 +156,13 @@ export class ChatPage {
   async pageDownToEnd(): Promise<void> {
     const log = this.log();
     await log.focus();
-    while (await log.evaluate((list) => list.scrollHeight - list.clientHeight - list.scrollTop >= 1)) {
+    for (;;) {
+      // Check the position and add the listener in one step, because near its end the list may scroll by itself.
       const scroll = await log.evaluateHandle((list) => ({
+        isAtEnd: list.scrollHeight - list.clientHeight - list.scrollTop < 1,
         ended: new Promise((resolve) => list.addEventListener('scrollend', resolve, { once: true })),
       }));
+      if (await scroll.evaluate(({ isAtEnd }) => isAtEnd)) return;
       await this.page.keyboard.press('PageDown');
       await scroll.evaluate(async ({ ended }) => void (await ended));
     }
