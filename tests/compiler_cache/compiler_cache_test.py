@@ -1,4 +1,4 @@
-"""Tests that clones share the compiler cache, and that the cache never returns the code of other sources.
+"""Tests that clones share the compiler cache, and that the cache never returns outdated object code.
 
 Each test builds a tiny project with Parley's real presets and the scripts in the folder cmake, using a cache of its own.
 The project's program prints two values: one from a precompiled header, and one from a source file of a unity build.
@@ -87,13 +87,16 @@ class CompilerCacheTest(unittest.TestCase):
         self.assertEqual(clone.build_and_run(), "header 2, source 2")
 
     def test_two_versions_of_a_header_do_not_share_a_cache_entry(self):
-        # The versions differ only in a comment, which ccache's own key for a precompiled header leaves out.
+        # The two versions differ only in a comment, which ccache leaves out of its key. Without the checksums from
+        # compile_header.sh, the second version would overwrite the cache entry of the first, and the second clone would
+        # get the wrong precompiled header.
         first = self.clone("first")
         first.build_and_run()
         first.edit("src/tiny/value.h", "\n", "  // A comment.\n")
         first.build_and_run()
         second = self.clone("second")
-        second.edit("src/tiny/main.cc", "source 1", "source 2")  # Only the precompiled header is in the cache.
+        # Change the source file, so that Clang must compile it against the cached precompiled header.
+        second.edit("src/tiny/main.cc", "source 1", "source 2")
         self.assertEqual(second.build_and_run(), "header 1, source 2")
 
     def test_header_saved_during_build_fails_the_build_and_is_not_cached(self):

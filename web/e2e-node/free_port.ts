@@ -20,7 +20,7 @@ function tryListen(address: ListenOptions): Promise<Server | undefined> {
   });
 }
 
-// Reserves a port number for this test process, so that no test process picks it again. Returns false if it is
+// Reserves a port number, so that neither this test process nor another one picks it again. Returns false if it is
 // reserved already. The reservation is an abstract Unix socket, which Linux releases when the process exits.
 async function reserve(port: number): Promise<boolean> {
   const reservation = await tryListen({ path: `\0parley-test-port-${String(port)}` });

@@ -34,8 +34,9 @@ struct CoreLoopOptions {
   LogRetention retention;
   std::string state_file;  // The name of the state file, as recorded in the log.
   std::vector<raft::DurablePosition> durable_positions;  // Recovered from the log (rule 14).
-  // The nodes' addresses as recorded in the state at startup. The first status must already include them,
-  // because the gateway rejects cross-origin requests from any address that is not in the status.
+  // The addresses that the nodes have announced, read from the state at startup. The first NodeStatus that
+  // the loop publishes must include them, because the gateway accepts cross-origin requests only from web
+  // apps that were served at the HTTP addresses in that status.
   std::vector<chat::NodeAddresses> announced_addresses{};
   // The id of the first write or call that this node forwards to the leader. It is random in each process
   // run, so that a reply meant for an earlier run matches no request.

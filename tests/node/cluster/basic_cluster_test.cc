@@ -61,8 +61,8 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
-// The gateway accepts cross-origin requests only from the HTTP addresses in the status. A web app that fails
-// over to a restarted node would be rejected if that node's first status lacked them.
+// The gateway accepts a cross-origin request only if its origin is the HTTP address of a node in NodeStatus.
+// A restarted node must report all addresses at once, or it would reject a web app that fails over to it.
 TEST(Cluster, RestartedNodeReportsAllAddressesInItsFirstStatus) {
   TestCluster cluster(3);
   const auto http_addresses = [&cluster] {
