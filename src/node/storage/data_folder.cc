@@ -222,6 +222,16 @@ std::vector<chat::NodeAddresses> read_announced_addresses(const chat::StateOptio
   return std::move(addresses).value_or(std::vector<chat::NodeAddresses>());
 }
 
+// Sets the fields of `folder` that come from the state. If the state is unusable, only the log is used.
+void read_startup_values(DataFolder& folder) {
+  folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
+  folder.last_timestamp = newest_timestamp(folder.recovered.log,
+                                           folder.state ? folder.state->last_timestamp() : chat::Timestamp{});
+  if (folder.state) {
+    folder.announced_addresses = read_announced_addresses(folder.state_options);
+  }
+}
+
 wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::string& path, const char* name) {
   if (auto made = files.create(path + "/" + name); !made) {
     return std::unexpected(made.error());
@@ -371,12 +381,7 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
         "whether one of them is an old copy",
         folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
   }
-  folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
-  folder.last_timestamp = newest_timestamp(folder.recovered.log,
-                                           folder.state ? folder.state->last_timestamp() : chat::Timestamp{});
-  if (folder.state) {
-    folder.announced_addresses = read_announced_addresses(folder.state_options);
-  }
+  read_startup_values(folder);
   return folder;
 }
 
