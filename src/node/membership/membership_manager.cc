@@ -92,8 +92,8 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
-// A configuration does not always list its removed members (see all_support_removed_list()). When this node
-// restarts, `former_members_` loses the unlisted ones, so the log is searched too.
+// The log is searched too, because `former_members_` lacks the removals that were committed since the last
+// tick.
 bool MembershipManager::is_former_member(const raft::Member& member) const {
   return former_members_.contains(member) || log_.core().log_has_removal_of(member);
 }
@@ -271,6 +271,25 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
   return MembershipNews::unchanged;
 }
 
+// Adds the members that newly committed entries have removed to `former_members_`. After a restart, it
+// examines the whole log. A configuration does not always list its removed members (see
+// all_support_removed_list()), so compaction may delete the only record of a removal.
+void MembershipManager::remember_removals_in_log() {
+  const raft::Core& core = log_.core();
+  for (searched_up_to_ = std::max(searched_up_to_, core.compaction().index);
+       searched_up_to_ < core.commit_index(); searched_up_to_ = searched_up_to_.next()) {
+    const raft::Configuration& before = core.configuration_at(searched_up_to_);
+    if (before == core.configuration_at(searched_up_to_.next())) {
+      continue;
+    }
+    for (const raft::Member& member : raft::all_members(before)) {
+      if (core.log_has_removal_of(member)) {
+        former_members_.insert(member);
+      }
+    }
+  }
+}
+
 void MembershipManager::track_former_members(SteadyTime now) {
   const raft::Core& core = log_.core();
   const raft::Configuration& committed = core.configuration_at(core.commit_index());
@@ -400,6 +419,7 @@ void MembershipManager::tick(SteadyTime now) {
     }
   }
   operations_ = std::move(still_pending);
+  remember_removals_in_log();
   track_former_members(now);
   process_join_requests(now);
   if (!non_members_.empty()) {

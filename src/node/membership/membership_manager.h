@@ -109,6 +109,7 @@ class MembershipManager {
   void process_join_requests(SteadyTime now);
   [[nodiscard]] bool is_former_member(const raft::Member& member) const;
   [[nodiscard]] bool is_barred(const Hello& hello, HelloSource source) const;
+  void remember_removals_in_log();
   void track_former_members(SteadyTime now);
   void query_non_members(SteadyTime now);
   [[nodiscard]] bool has_live_member(base::NodeId id) const;
@@ -141,6 +142,7 @@ class MembershipManager {
   // such a member, and that Hello must not count as a request to join. The configuration in the log lists
   // these members too, once every member's release can read that list.
   std::set<raft::Member> former_members_;
+  raft::Index searched_up_to_;  // The last entry that remember_removals_in_log() has examined.
   // The configuration that was last reported in a log message to the operator.
   raft::Configuration logged_configuration_;
 };

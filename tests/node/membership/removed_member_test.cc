@@ -95,6 +95,19 @@ TEST_F(RemovedMemberTest, RestartedLeaderFindsAnUnlistedRemovalInItsLog) {
   EXPECT_TRUE(is_added_on_request(4));
 }
 
+TEST_F(RemovedMemberTest, RestartedLeaderRemembersAnUnlistedRemovalAfterCompactingItsLog) {
+  remove(3);
+  restart_manager();
+  const raft::Index commit = log_.core().commit_index();
+  log_.on_applied(commit);
+  log_.on_compacted(
+      {.index = commit, .term = log_.core().term(), .configuration = log_.core().configuration()});
+  ASSERT_THAT(log_.core().configuration().removed, ::testing::IsEmpty());
+  ASSERT_FALSE(log_.core().log_has_removal_of(raft::testing::member(3)));
+  EXPECT_FALSE(is_added_on_request(3));
+  EXPECT_TRUE(is_added_on_request(4));
+}
+
 // Until its next tick, the manager still holds the request with which the removed node once joined.
 TEST_F(RemovedMemberTest, AddRightAfterTheRemovalDoesNotUseTheOldRequest) {
   ASSERT_TRUE(is_added_on_request(4));
