@@ -92,8 +92,8 @@ MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t prio
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
-// The log is searched too, because `former_members_` lacks the removals that were committed since the last
-// tick.
+// Returns true if `member` was removed from the cluster. `former_members_` is updated only once per tick, so
+// this function also searches the log for a more recent removal.
 bool MembershipManager::is_former_member(const raft::Member& member) const {
   return former_members_.contains(member) || log_.core().log_has_removal_of(member);
 }
@@ -271,9 +271,9 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
   return MembershipNews::unchanged;
 }
 
-// Adds the members that newly committed entries have removed to `former_members_`. After a restart, it
-// examines the whole log. A configuration does not always list its removed members (see
-// all_support_removed_list()), so compaction may delete the only record of a removal.
+// Copies committed removals from the log to `former_members_`, so that this node still knows of them after
+// the log is compacted. A log entry can be the only record of a removal (see all_support_removed_list()). The
+// first call examines the whole log, and each later call only the newly committed entries.
 void MembershipManager::remember_removals_in_log() {
   const raft::Core& core = log_.core();
   for (searched_up_to_ = std::max(searched_up_to_, core.compaction().index);
