@@ -15,11 +15,9 @@ void instantiate_move(Variant& value) {
   value = std::move(moved);
 }
 
-inline void instantiate_node(parley::node::CoreEvent& event, parley::node::PeerMessage& message,
-                             parley::chat::Command& command) {
+inline void instantiate_node(parley::node::CoreEvent& event, parley::node::PeerMessage& message) {
   instantiate_move(event);
   instantiate_move(message);
-  instantiate_move(command);
 }
 
 }  // namespace parley_precompiled

@@ -99,7 +99,7 @@ void expect_matching_message(const Descriptor& message) {
 TEST(CommandSchema, EveryCommandMatchesItsProtoMessage) {
   const Descriptor& commands = *internal::v1::Command::descriptor();
   EXPECT_EQ(commands.field_count(), static_cast<int>(kNewestCommand));
-  boost::mp11::mp_for_each<Command>([&commands]<class T>(const T&) {
+  boost::mp11::mp_for_each<CommandVariant>([&commands]<class T>(const T&) {
     SCOPED_TRACE(struct_name<T>());
     const FieldDescriptor* const field = commands.FindFieldByNumber(static_cast<int>(T::kNumber));
     ASSERT_NE(field, nullptr);

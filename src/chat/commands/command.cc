@@ -16,8 +16,8 @@ namespace {
 constexpr auto kNewestCommandByFormat = [] {
   std::array<std::uint32_t, std::to_underlying(kNewestStateFormat)> newest{};
   boost::mp11::mp_for_each<boost::mp11::mp_iota_c<kNewestCommand>>([&newest](auto index) {
-    using T = std::variant_alternative_t<index, Command>;
-    static_assert(T::kNumber == index + 1, "the Command variant must list the commands by their numbers");
+    using T = std::variant_alternative_t<index, CommandVariant>;
+    static_assert(T::kNumber == index + 1, "CommandVariant must list the commands by their numbers");
     newest.at(std::to_underlying(T::kSinceFormat) - 1U) = T::kNumber;
   });
   return newest;
@@ -43,6 +43,13 @@ const Part* find_field(const Command& command) {
 }
 
 }  // namespace
+
+Command::Command() = default;
+Command::Command(const Command& other) = default;
+Command::Command(Command&& other) noexcept = default;
+Command& Command::operator=(const Command& other) = default;
+Command& Command::operator=(Command&& other) noexcept = default;
+Command::~Command() = default;
 
 const RequestKey* request_key(const Command& command) { return find_field<RequestKey>(command); }
 const Principal* principal_of(const Command& command) { return find_field<Principal>(command); }

@@ -38,7 +38,7 @@
 namespace parley::chat {
 
 // The commands in the order of their numbers: a command's kNumber is its index here plus 1.
-using Command = std::variant<
+using CommandVariant = std::variant<
     CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead, DeleteMessages, Sweep,
     Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword, ResetPassword, EndSessions,
     SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom, UpdateRoom, JoinOrLeave, ChangeMembers,
@@ -51,10 +51,27 @@ using Command = std::variant<
     SetLoginPolicy, AddSecondFactor, RemoveSecondFactors, SetRecoveryCodes, CompleteLogin, ApproveDeviceLogin,
     SetSsoProvider, LogInWithSso, SetSsoIdentity, RenameAccount, EraseAccount, DeleteRoom, SetRetention>;
 
+// Holds any one command. Use it like a std::variant, with std::visit, std::get and std::get_if.
+//
+// It is a class instead of an alias so that command.cc can define its copy, move and destruction. For a
+// variant of this size they expand to thousands of functions, which every source file that holds a Command
+// would otherwise compile again.
+class Command : public CommandVariant {
+ public:
+  using CommandVariant::CommandVariant;
+
+  Command();
+  Command(const Command& other);
+  Command(Command&& other) noexcept;
+  Command& operator=(const Command& other);
+  Command& operator=(Command&& other) noexcept;
+  ~Command();
+};
+
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only
 // once all members support it (see node::NodeStatus).
-inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<Command>;
+inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<CommandVariant>;
 
 // Returns the state format that the command needs. Applying the command raises an older state to this format,
 // which therefore happens at the same position on every node (rule 19).
