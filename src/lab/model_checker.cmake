@@ -6,5 +6,3 @@ parley_library(parley_lab_model_checker
     model_checker/node_ids.cc model_checker/node_table.cc model_checker/safety.cc model_checker/search.cc
     model_checker/trace.cc model_checker/visited_states.cc
   DEPENDS parley_raft fmt::fmt Boost::headers)
-# As one unit, the library parses Boost's headers only once, and the search can inline its table lookups.
-set_target_properties(parley_lab_model_checker PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

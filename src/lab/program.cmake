@@ -12,6 +12,3 @@ parley_program(parley-lab
     commands/page_command.cc commands/replay_command.cc commands/search_command.cc commands/serve_command.cc
   DEPENDS parley_args parley_version parley_lab_model_checker parley_lab_net parley_lab_page parley_lab_protocols
     parley_lab_simulation)
-
-# As one unit, each target parses the headers of Asio and of the JSON library only once.
-set_target_properties(parley_lab_net parley-lab PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

@@ -20,8 +20,9 @@ void insert(std::vector<Member>& members, const Member& member) {
   members.insert(std::ranges::lower_bound(members, member), member);
 }
 
-bool contains(const std::vector<Member>& members, const Member& member) {
-  return std::ranges::find(members, member) != members.end();
+// Unlike is_voter(), this does not count the outgoing voters of a joint configuration.
+bool is_incoming_voter(const Configuration& configuration, const Member& member) {
+  return std::ranges::find(configuration.voters, member) != configuration.voters.end();
 }
 
 // Returns the member with this id, whatever its incarnation.
@@ -92,7 +93,7 @@ PolicyResult change_to(const Status& status, Configuration next) {
 
 std::optional<PolicyError> reason_cannot_lead(const Status& status, const Candidacies& candidacies,
                                               const Member& member) {
-  if (!contains(status.configuration.voters, member)) return PolicyError::not_a_voter;
+  if (!is_incoming_voter(status.configuration, member)) return PolicyError::not_a_voter;
   const PeerStatus* peer = find_peer(status, member);
   if (peer == nullptr || !peer->recently_active) return PolicyError::silent;
   if (!peer->is_caught_up) return PolicyError::behind;
@@ -183,7 +184,7 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
     } else if (!health.healthy_since) {
       health.healthy_since = now_;
     }
-    if (contains(status.configuration.voters, peer.member)) health.is_new = false;
+    if (is_incoming_voter(status.configuration, peer.member)) health.is_new = false;
   }
 }
 
@@ -247,7 +248,7 @@ std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) 
 std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std::size_t voter_count) const {
   std::vector<std::pair<std::uint64_t, Member>> inactive;
   for (const auto& [member, health] : peer_health_) {
-    if (contains(status.configuration.voters, member) &&
+    if (is_incoming_voter(status.configuration, member) &&
         now_ - health.last_active_tick >= limits_.gone_ticks) {
       inactive.emplace_back(health.last_active_tick, member);
     }
@@ -366,7 +367,7 @@ PolicyResult MembershipPolicy::replace(const Core& core, NodeId id) const {
   if (const PeerStatus* peer = find_peer(status, *known); peer == nullptr || peer->recently_active) {
     return refuse(PolicyError::still_alive);
   }
-  if (!contains(status.configuration.voters, *known)) return std::nullopt;
+  if (!is_incoming_voter(status.configuration, *known)) return std::nullopt;
   Configuration next = without_member(status.configuration, *known);
   insert(next.learners, *known);
   return change_to(status, std::move(next));

@@ -18,7 +18,7 @@ v1::Role role_of(bool is_leader, bool is_candidate) {
   return is_candidate ? v1::ROLE_CANDIDATE : v1::ROLE_FOLLOWER;
 }
 
-void convert(const node::MemberStatus& peer, v1::Node& out) {
+void convert_member(const node::MemberStatus& peer, v1::Node& out) {
   out.set_id(peer.id.value());
   out.set_role(role_of(peer.is_leader, peer.is_candidate));
   out.set_suffrage(peer.is_voter ? v1::SUFFRAGE_VOTER : v1::SUFFRAGE_LEARNER);
@@ -76,7 +76,7 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
     out_reaction.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
   }
   for (const chat::File& file : details.files) {
-    service::convert(file, *out.add_files());
+    convert(file, *out.add_files());
   }
   for (const chat::AccountId account : details.mentioned) {
     account.is_none() ? out.set_mentions_all(true) : out.add_mentioned_ids(account.value());
@@ -106,7 +106,7 @@ bool is_personal_message(const chat::Event& event, const chat::Message& message,
 
 void fill_event_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
                         v1::Message& out) {
-  service::convert(message, viewer, out);
+  convert(message, viewer, out);
   if (hides_quote(event, message, viewer)) {
     out.mutable_details()->clear_reply_to();
     fill_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
@@ -366,7 +366,7 @@ void convert(const node::NodeStatus& status, v1::GetStatusResponse& out) {
   out.set_commit_index(status.commit_index);
   out.set_applied_index(status.applied_index);
   for (const auto& peer : status.nodes) {
-    convert(peer, *out.add_nodes());
+    convert_member(peer, *out.add_nodes());
   }
   out.set_writable(status.writable);
   out.set_acknowledged_writes(status.acknowledged_writes);

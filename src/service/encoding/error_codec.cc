@@ -11,7 +11,7 @@ namespace {
 
 v1::ErrorInfo to_proto(const base::Error& error) {
   v1::ErrorInfo info;
-  service::convert(error, info);
+  convert(error, info);
   return info;
 }
 

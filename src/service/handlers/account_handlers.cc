@@ -21,7 +21,7 @@ void respond_account_created(const CreateAccountCall& call, const std::string& t
                              const chat::CommandResult& session, const chat::Account& account,
                              base::Position created_at) {
   auto& response = call->response();
-  service::convert(account, *response.mutable_account());
+  convert(account, *response.mutable_account());
   response.set_token(token);
   set_time(*response.mutable_expires_at(), session.session_expires_at_unix_ms);
   response.set_position(created_at.value());

@@ -93,7 +93,7 @@ void respond_with_results(const BatchSend& batch) {
     if (const auto& error = errors[message_index]) {
       out.mutable_failure()->set_code(static_cast<std::uint32_t>(error->code));
       out.mutable_failure()->set_message(error->message);
-      service::convert(*error, *out.mutable_failure()->mutable_info());
+      convert(*error, *out.mutable_failure()->mutable_info());
     } else {
       out.set_position(batch.results[message_index]->position.value());
       set_time(*out.mutable_sent_at(), batch.results[message_index]->message.sent_at_unix_ms);
