@@ -34,11 +34,11 @@ set(parley_header_rules
   ":parley_cli_cluster_test$=server_test"
   "^src/chat:|:chat_bench$=chat"
   "^src/(service|gateway):|:(parleyd|watch_clients)$=server"
-  "^src/(node|sim|parleyd):=node"
+  "^src/(node|operations|sim|parleyd):=node"
   "^(src/(client|cli|load)|bench.*):=client"
   "^src/lab:=lab"
   "^src/=standard"
-  "^tests/(chat|node|sim|blobs):=node_test"
+  "^tests/(chat|node|operations|sim|blobs):=node_test"
   "^tests/(service|gateway|fuzz):=server_test"
   "^tests/(client|cli|load|process|soak):=client_test"
   "^tests/=test")
