@@ -140,12 +140,20 @@ endfunction()
 # needs this option. Browser tests run at the same time, and Chromium aborts its pending requests with
 # ERR_NETWORK_CHANGED whenever an IP address appears or disappears in Chromium's namespace. Only this option links the
 # library parley_namespace_network, so a test that uses the library without the option fails to build.
+#
+# Tests are compiled without optimization. OPTIMIZED makes an exception for a program that spends so much CPU time in
+# its own code that optimizing saves more time than it costs, especially under a sanitizer.
 function(parley_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;OWN_NETWORK" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;OPTIMIZED;OWN_NETWORK" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE parley_options ${arg_DEPENDS} GTest::gmock GTest::gtest GTest::gtest_main)
   target_include_directories(${name} PRIVATE ${parley_root})  # For includes of the form "tests/<folder>/<helper>.h".
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  if(arg_OPTIMIZED)
+    get_property(options TARGET ${name} PROPERTY COMPILE_OPTIONS)
+    list(REMOVE_ITEM options -O0)
+    set_property(TARGET ${name} PROPERTY COMPILE_OPTIONS ${options})
+  endif()
   # A process suite runs the programs, so building the suite builds them too.
   if("process" IN_LIST arg_LABELS)
     add_dependencies(${name} parleyd parley)

@@ -8,11 +8,11 @@ parley_test(raft_unit_test
 parley_test(raft_script_test SOURCES golden_scripts_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
 target_compile_definitions(raft_script_test PRIVATE PARLEY_RAFT_TESTDATA="${CMAKE_CURRENT_SOURCE_DIR}/testdata")
 
-parley_test(raft_membership_policy_test
+parley_test(raft_membership_policy_test OPTIMIZED
   SOURCES committed_positions_test.cc membership_policy_test.cc policy_cluster.cc scripted_cluster.cc
   DEPENDS parley_raft fmt::fmt)
 
-parley_test(raft_random_runs_test SOURCES random_runs_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
+parley_test(raft_random_runs_test OPTIMIZED SOURCES random_runs_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
 
 # Builds and runs the example program that src/raft/README.md describes.
 add_executable(raft_example_test ${parley_root}/src/raft/example/counter.cc)
