@@ -75,7 +75,7 @@ if(BUILD_TESTING)
   find_package(rapidcheck REQUIRED)
   find_package(benchmark REQUIRED)
   parley_add_folders(bench/CMakeLists.txt)
-  # Tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
+  # By default, tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
   add_compile_options(-O0)
   # Without a sanitizer, nothing prints a test's stack, so its line tables would only slow down compiling and linking.
   if(CMAKE_CXX_FLAGS_PARLEY MATCHES "-O2")

@@ -1,4 +1,4 @@
-// The precompiled header for the node's code, and for code that runs whole nodes.
+// The precompiled header for the node's code, and for code that runs or calls whole nodes.
 #pragma once
 
 #include "logging.h"

@@ -1,4 +1,4 @@
-// The precompiled header for the tests of the state machine and of the node.
+// The precompiled header for the tests of the state machine, of the node, and of the code that uses a node directly.
 #pragma once
 
 #include "node.h"

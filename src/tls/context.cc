@@ -100,8 +100,7 @@ bool is_for_host(const std::optional<HostCertificates::Entry>& entry, std::strin
 class CertificateSelector {
  public:
   static int on_client_hello(SSL* ssl, int* /*alert*/, void* /*user_data*/) {
-    // Stream's constructor has stored a pointer to its `host_certificates_` in the connection's ex_data slot
-    // 0.
+    // Stream's constructor has stored a pointer to its `host_certificates_` in slot 0 of OpenSSL's ex_data.
     const auto& certificates =
         *static_cast<std::shared_ptr<const HostCertificates>*>(SSL_get_ex_data(ssl, 0));
     if (!certificates) {

@@ -78,8 +78,8 @@ class Keyring {
   // Returns true during a CA rotation. A machine that joined then would not have the new CA.
   [[nodiscard]] bool refuses_joins(std::int64_t now_unix_s) const;
 
-  // Uses up the join token whose secret is in `request`, and returns the response to send to the joining
-  // machine. tls/join_token.h describes the request and the response.
+  // Redeems the join token whose secret is in `request`, and returns the response to send to the joining
+  // machine. tls/join_token.h describes the request and the response, and when a token can be used again.
   [[nodiscard]] Result<std::string> redeem_join_token(std::string_view request,
                                                       std::int64_t now_unix_s) const;
 

@@ -42,7 +42,7 @@ std::string sha256_in_hex(std::string_view bytes) {
 
 bool is_worth_retrying(const outbound::Result& result, int attempt) {
   constexpr int kMaxAttempts = 5;
-  // A request is retried less often after a timeout, because each attempt that times out takes minutes.
+  // A request gets fewer attempts after a timeout, because each attempt that times out takes minutes.
   constexpr int kMaxAttemptsAfterTimeout = 2;
   if (!result) {
     const outbound::FailureKind kind = result.error().kind;

@@ -53,9 +53,9 @@ using CommandVariant = std::variant<
 
 // Holds any one command. Use it like a std::variant, with std::visit, std::get and std::get_if.
 //
-// It is a class instead of an alias so that command.cc can define its copy, move and destruction. For a
-// variant of this size they expand to thousands of functions, which every source file that holds a Command
-// would otherwise compile again.
+// Command is a class instead of an alias so that its special member functions can be defined once, in
+// command.cc. For a variant of this size, they instantiate thousands of functions, which every source file
+// that holds a Command would otherwise compile again.
 class Command : public CommandVariant {
  public:
   using CommandVariant::CommandVariant;

@@ -53,7 +53,7 @@ class AccountTable {
   // Returns up to `limit` accounts that are not deleted, in name order. Each name is >= `from` and > `after`.
   [[nodiscard]] std::vector<AccountRow> list_by_name(const std::string& from, const std::string& after,
                                                      std::size_t limit);
-  // Returns the id of the next account after `after`, which may be a deleted account.
+  // Returns the lowest account id above `after`, or nullopt if there is none. Deleted accounts are included.
   [[nodiscard]] std::optional<AccountId> next_id(AccountId after);
 
  private:

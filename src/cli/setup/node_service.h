@@ -14,13 +14,13 @@ class NodeService {
  public:
   explicit NodeService(const Machine& machine) : machine_(machine) {}
 
-  // Returns once the node accepts calls on its admin socket. The error includes the end of the node's log.
+  // Starts the node, and returns once it accepts calls on its admin socket. If the start fails, the error
+  // includes the last lines of the node's log output.
   [[nodiscard]] base::Result<void> start(const std::stop_token& stop) const;
   // Stops the node, and returns once it has exited. This also works for a node that the operator started by
   // hand on the same data folder.
   [[nodiscard]] base::Result<void> stop() const;
-  // Starts the node, and returns once it accepts calls on its admin socket. If the start fails, the error
-  // includes the last lines of the node's log output.
+  // Makes the node start at boot. Does nothing without systemd.
   [[nodiscard]] base::Result<void> enable() const;
   // Returns the id of the node's process, or 0 if it is unknown.
   [[nodiscard]] pid_t process_id() const;

@@ -22,8 +22,9 @@ class ApplyBatcher {
   void add_reads(std::vector<ReadyReads> reads);
   // Drops the waiting entries, and returns the writes that were waiting for their results.
   [[nodiscard]] ReturnedWrites discard_entries();
-  // Passes the batch to the apply thread. Does nothing if the batch is empty, if the node is switching to a
-  // snapshot, or if this node is a follower on which no request needs the entries yet.
+  // Passes the batch to the apply thread. Does nothing if the batch is empty, or if the node is switching to
+  // a snapshot. A follower also defers entries that no request or watch needs yet, until kMaxApplyDelay has
+  // passed since the last batch or kMaxDeferredEntries have accumulated.
   void maybe_submit(const LogStatus& status, SteadyTime now);
   // Fails the reads and the local writes in the batch.
   void stop();

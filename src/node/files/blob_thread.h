@@ -1,6 +1,6 @@
 // BlobThread runs the blobs::BlobService on its own thread, so that no other thread waits for disk access to
-// blobs. Two pools of threads write blobs and read them. The threads are idle while the chat has no files.
-// Thread-safe.
+// blobs. One thread pool writes blobs, and another reads them. All these threads are idle while the chat has
+// no files. Thread-safe.
 #pragma once
 
 #include <atomic>

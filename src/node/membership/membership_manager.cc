@@ -428,8 +428,6 @@ void MembershipManager::tick(SteadyTime now) {
   log_configuration_change();
 }
 
-// ---- Admin operations ----
-
 void MembershipManager::on_became_leader() {
   for (auto& [id, candidacy] : candidacies_) {
     if (id != log_.core().config().self.id) {
@@ -437,6 +435,8 @@ void MembershipManager::on_became_leader() {
     }
   }
 }
+
+// ---- Admin operations ----
 
 void MembershipManager::on_rejected_by(base::NodeId peer) {
   for (ActiveOperation& active : operations_) {

@@ -57,8 +57,9 @@ class DownloadWindow {
  private:
   struct Slot {
     bool is_in_flight = true;
-    // Used to measure the round trip. It is unset once the request has timed out, because the piece could
-    // then be the response to either the first request or a repeated one.
+    // Used to measure the round trip. It is unset for the first piece, which was requested before this object
+    // existed. It is also unset once the request has timed out, because the piece could then be the response
+    // to either the first request or a repeated one.
     std::optional<SteadyTime> requested_at;
     base::Payload data;  // Empty until the piece arrives.
   };

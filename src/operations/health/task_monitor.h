@@ -37,7 +37,8 @@ class TaskMonitor final : public Task {
   TaskMonitor(ClusterAccess& cluster, TaskSources sources)
       : cluster_(cluster), sources_(std::move(sources)) {}
 
-  // Reads the tasks' state, and blocks. A part that cannot be read keeps its previous value.
+  // Reads the status of the other tasks, and returns the new sample. The call may block on the database. If a
+  // read fails, the corresponding field of the sample keeps its previous value.
   TaskSample sample();
   // Returns the metrics from the newest sample. Unlike sample(), it never blocks.
   [[nodiscard]] service::OperationsMetrics metrics() const;

@@ -151,9 +151,9 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
   return *next ? Decision(HandOver{.to = **next}) : StepDown{};
 }
 
-// Notices a change of leader, and counts it as a loss of leadership for the previous leader. Each loss
-// doubles the time that a node must wait before its priority makes it leader again. Every node keeps these
-// counts, because any node may become the leader that needs them.
+// Notices each new term that has a leader, and counts a loss of leadership for the previous leader, even if
+// that node was re-elected. Each loss doubles the time that a node must wait before its priority makes it
+// leader again. Every node keeps these counts, because any node may become the leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
   if (!leader || (tenure_ && tenure_->term == core.term())) return;

@@ -16,7 +16,7 @@ class GrpcApi final : public ApiUnderTest {
   base::Result<void> call(const std::string& /*method*/, const std::string& token, const Message& request,
                           Message& response) override {
     client_->set_token(token);
-    // Only the responses of writes have a `position` field.
+    // A unary call is a write if its response has a `position` field.
     if (response.GetDescriptor()->FindFieldByName("position") == nullptr) {
       const auto error = client_->read_into(response, request, {});
       return error ? std::unexpected(*error) : base::Result<void>();
