@@ -1,7 +1,7 @@
 // Encodes the state of a Raft core as a key, by which the model checker recognizes equal states.
 //
-// The structured bindings in this file name every field of the core's structs. A new field therefore stops
-// the build until someone has decided whether it belongs in the key.
+// The structured bindings in this file name every field of CoreState, of the roles and of Progress. A new
+// field in these structs therefore stops the build until someone has decided whether it belongs in the key.
 #include "lab/model_checker/core_inspection.h"
 
 #include <algorithm>

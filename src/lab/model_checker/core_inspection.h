@@ -23,8 +23,11 @@ namespace parley::lab::model_checker {
 // one. The key leaves out ticks, timers and the random generator, because no timer expires in the model. It
 // numbers storage batches from the oldest unsynced one, so that their absolute numbers make no difference.
 struct NodeKey {
-  std::string lasting;  // The term, the log, the commit index and the disk, which all outlast a new term.
-  std::string in_term;  // The role and the votes, which a new term resets.
+  // The term, and the parts that a new term does not reset: the log in memory and on disk, the commit index
+  // and the unsynced batches.
+  std::string lasting;
+  // The parts that a new term resets: the role with its data, and the node's vote in memory and on disk.
+  std::string in_term;
   // The outgoing messages that are held back until a batch is synced. A new term discards them.
   std::string held;
 };

@@ -46,7 +46,7 @@ class LogTable {
   IdTable<LogId, StoredLog> logs_;
 };
 
-// Formats a log as raft::describe() does, with each entry as index/term, such as "[1/1 2/2 3/2]".
+// Formats a log with each entry as index/term, such as "[1/1 2/2 3/2]".
 [[nodiscard]] std::string describe_log(std::span<const raft::Entry> entries);
 
 }  // namespace parley::lab::model_checker

@@ -25,7 +25,8 @@ struct Reductions {
 
 struct Options {
   Reductions reductions;
-  // The search gives up when it has stored this many states. The default needs less than 4 GB of memory.
+  // The search gives up when it has stored more states than this. A state of a single node counts as several
+  // states of the cluster, because it is larger. The default needs less than 4 GB of memory.
   std::uint64_t max_states = 15'000'000;
 };
 

@@ -66,7 +66,7 @@ class ModelNode {
 
  private:
   [[nodiscard]] bool is_possible(const Event& event) const;
-  // Returns false if the core refuses the event.
+  // Returns false if the core refuses the event, or if another event covers it (see receive_after_lease()).
   [[nodiscard]] bool apply(const Event& event);
   void expire_lease();
   void time_out();

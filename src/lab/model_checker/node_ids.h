@@ -31,7 +31,7 @@ using PerNode = std::array<Value, kNodeCount>;
 [[nodiscard]] std::vector<raft::Member> members_of(NodeSet nodes);
 [[nodiscard]] NodeSet set_of(const std::vector<raft::Member>& members);
 
-// The voters of a configuration.
+// The voters of a configuration. `outgoing` is empty unless the configuration is joint.
 struct Voters {
   NodeSet incoming = 0;
   NodeSet outgoing = 0;

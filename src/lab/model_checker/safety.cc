@@ -15,8 +15,8 @@ namespace {
 
 std::string node_name(NodeIndex node) { return raft::describe(member_of(node)); }
 
-// Returns true if `nodes` are a quorum of `voters`. The checker has its own implementation, because with that
-// of raft/quorum.h it would share any bug there and so miss it.
+// Returns true if `nodes` are a quorum of `voters`. The checker does not use raft/quorum.h, because it would
+// then miss any bug in that code.
 bool is_quorum(NodeSet nodes, const Voters& voters) {
   const auto is_majority_of = [nodes](unsigned half) {
     return half == 0 || 2 * std::popcount(half & nodes) > std::popcount(half);
