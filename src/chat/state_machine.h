@@ -134,8 +134,8 @@ class StateMachine {
 
   // Whether there is anything to clean up. The leader proposes Sweep commands while this is true.
   [[nodiscard]] bool has_sweep_work() const;
-  // Whether users are waiting for a Sweep, because a deferred change or an urgent task is pending. Joining a
-  // default room is an example of an urgent task.
+  // Whether Sweeps must be frequent even under load. That is the case while a deferred change, an urgent task
+  // such as joining a default room, or a task that erases content is pending.
   [[nodiscard]] bool has_urgent_sweep_work() const;
   // Returns whether the set of blobs that the state refers to may have changed since the previous call.
   // Always returns false if the chat has never had a file.

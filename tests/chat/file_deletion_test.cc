@@ -101,6 +101,22 @@ TEST_F(FileDeletion, UpgradeDeletesUnsentFilesOfAlreadyDeletedOrDisabledAccounts
               ::testing::ElementsAre(::testing::Field(&FileUsage::name, "cy")));
 }
 
+// The search index removes a file's name only when the event arrives, and each Sweep records one event.
+TEST_F(FileDeletion, SweepsAreUrgentUntilEveryDeletionIsAnnounced) {
+  harness_.apply(RaiseFormat{});
+  for (const char* name : {"a", "b", "c"}) {
+    send(ann_, {upload(ann_, name)});
+  }
+  harness_.sweep_all();
+  ASSERT_EQ(delete_as(admin_, {"ann"}, FileId(), true), Verdict::done);
+  for (int announcement = 0; announcement < 3; ++announcement) {
+    EXPECT_TRUE(harness_.machine().has_urgent_sweep_work()) << "before announcement " << announcement;
+    harness_.apply(Sweep{});
+  }
+  harness_.sweep_all();
+  EXPECT_FALSE(harness_.machine().has_urgent_sweep_work());
+}
+
 TEST_F(FileDeletion, AnUploadWithoutProgressExpiresSoon) {
   const FileId of_format_3 = reserve(ann_, "old", 1);
   harness_.apply(RaiseFormat{});

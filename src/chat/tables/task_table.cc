@@ -9,12 +9,22 @@ std::optional<Task> TaskTable::first() {
     return std::nullopt;
   }
   if (!first_) {
-    const auto urgent =
-        sql_.first<Task>("SELECT * FROM task WHERE kind BETWEEN ? AND ? ORDER BY kind, subject",
-                         kFirstUrgentTask, kLastUrgentTask);
+    const auto urgent = first_between(kFirstUrgentTask, kLastUrgentTask);
     first_.emplace(urgent ? urgent : sql_.first<Task>("SELECT * FROM task ORDER BY kind, subject"));
   }
   return *first_;
+}
+
+std::optional<Task> TaskTable::first_between(TaskKind low, TaskKind high) {
+  return sql_.first<Task>("SELECT * FROM task WHERE kind BETWEEN ? AND ? ORDER BY kind, subject", low, high);
+}
+
+bool TaskTable::is_erasing() {
+  if (!first()) {
+    return false;  // The usual case, which the cache answers without a query.
+  }
+  return first_between(TaskKind::delete_all_files, TaskKind::announce_deleted_file) ||
+         first_between(TaskKind::dismiss_members, TaskKind::expire_messages);
 }
 
 bool TaskTable::has_erasure_of(AccountId account) {

@@ -75,11 +75,9 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
-  // Whether the next task belongs to an erasure, a room's deletion or a retention pass.
-  [[nodiscard]] bool is_erasing() {
-    const auto task = first();
-    return task && task->kind >= TaskKind::dismiss_members && task->kind <= TaskKind::expire_messages;
-  }
+  // Whether any queued task belongs to an erasure, a retention pass, or the deletion of a room or of sent
+  // files. That task need not be the next one.
+  [[nodiscard]] bool is_erasing();
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.
@@ -88,6 +86,9 @@ class TaskTable {
   bool erase(const Task& task);
 
  private:
+  // Returns the first task whose kind is in the inclusive range.
+  [[nodiscard]] std::optional<Task> first_between(TaskKind low, TaskKind high);
+
   Statements sql_;
   std::optional<std::optional<Task>> first_;
 };

@@ -60,6 +60,17 @@ class Erasure : public testing::TeamFixture {
   }
 };
 
+TEST_F(Erasure, SweepsAreUrgentWhileAnErasureWaitsBehindAnotherTask) {
+  harness_.sweep_all();
+  ASSERT_EQ(as<SetStanding>(ann_, AccountRef{"bob"}, Standing::disabled), Verdict::done);
+  ASSERT_TRUE(harness_.machine().has_sweep_work());
+  EXPECT_FALSE(harness_.machine().has_urgent_sweep_work()) << "the clean-up after disabling bob can wait";
+  ASSERT_EQ(as<DeleteRoom>(ann_, room_), Verdict::done);
+  EXPECT_TRUE(harness_.machine().has_urgent_sweep_work());
+  harness_.sweep_all();
+  EXPECT_FALSE(harness_.machine().has_urgent_sweep_work());
+}
+
 TEST_F(Erasure, RenameKeepsTheAccountFreesTheNameAndRenamesGroups) {
   const RoomId group = run_as<OpenGroup>(ann_, Accounts{bob_.id, cat_.id}).room;
   expect_done<JoinOrLeave>(bob_, group, false);
