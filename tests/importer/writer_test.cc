@@ -214,6 +214,14 @@ TEST_F(Writer, ThirdPartyInADirectConversationKeepsItsAuthorship) {
   EXPECT_EQ(messages("ann + bob (other authors)").at(0).sender_name, "giphy-bot");
 }
 
+TEST_F(Writer, BotGetsNoDisplayName) {
+  set_posts("general", {slack_post(1, R"(, "user": null, "bot_id": "B1", "username": "Ann Lee")")});
+  ASSERT_EQ(run(), "");
+  const chat::Profile bot = harness.read().profiles({messages("general").at(0).sender}).value().at(0);
+  EXPECT_TRUE(bot.is_bot);
+  EXPECT_EQ(bot.display_name, "");
+}
+
 TEST_F(Writer, DeletedAccountIsNotCreatedAgainAndReceivesNothing) {
   ASSERT_EQ(run(), "");
   ASSERT_EQ(harness.delete_account(bob).verdict, chat::Verdict::done);

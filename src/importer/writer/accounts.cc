@@ -129,7 +129,10 @@ Result<chat::AccountId> Accounts::write_person(const Person& person, Counts& cou
     ++counts.linked_people;
     return link->second;
   }
-  command.display_name = chat::check_display_name(person.display_name).value_or(chat::NormalizedName());
+  // A bot has no display name, so that its messages cannot pass for a person's.
+  if (!person.is_bot) {
+    command.display_name = chat::check_display_name(person.display_name).value_or(chat::NormalizedName());
+  }
   command.about = person.about;
   command.is_bot = person.is_bot;
   command.is_disabled = person.is_disabled;
