@@ -223,6 +223,10 @@ class Setup(ProgramTest):
             self.assertEqual(host.register("eve").get("code"), "permission_denied")
             host.kill()
 
+    def test_an_unencrypted_server_must_turn_on_tls_before_it_invites(self):
+        self.first.config.write_text(self.first.config.read_text() + 'advertise-http = "http://chat.example.org"\n')
+        self.assertIn("Turn on TLS", self.parley("cluster", "invite", code=1))
+
     def test_machines_join_with_one_pasted_line_each(self):
         self.assertIn("not set up", self.parley("cluster", "invite", code=1))
         link = self.set_up(self.first, *self.first.domain, "--encrypt-backups", "--backup-every", "6h")["adminLink"]

@@ -26,6 +26,15 @@ base::Result<SettingValues> read_inviter_settings(const std::string& file) {
   if (!settings) {
     return refusal("SETTINGS", fmt::format("{}, {}", file, settings.error()));
   }
+  // `parley setup` does not turn on TLS for a server that already has a web address, so the advice below
+  // would not help here.
+  if (settings->contains("advertise-http") && !settings->contains("tls")) {
+    return refusal(
+        "NOT_SET_UP",
+        fmt::format("inviting a machine needs TLS, but {} has no `tls`; first follow \"Turn on TLS in a "
+                    "running cluster\" in the manual's page \"Manage certificates\"",
+                    file));
+  }
   for (const char* key : {"data", "tls", "advertise-http"}) {
     if (!settings->contains(key)) {
       return refusal("NOT_SET_UP",
