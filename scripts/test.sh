@@ -127,7 +127,7 @@ help_sim() {
 Usage: ./dev sim [--seeds N | --seeds A..B | --seed N --trace] [--nodes N]
 
 Runs clusters of the production code in virtual time, with faults that each seed determines. At the first failure, the
-simulator stops and prints how to replay it, the fewest faults that cause it, and the last events before it.
+simulator stops and prints how to replay it, how many of the seed's faults it needs, and the last events before it.
 For all options, see build/release/parley_sim --help.
 END
 }

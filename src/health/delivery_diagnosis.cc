@@ -100,14 +100,14 @@ std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t 
          "this cluster cannot decrypt its keys for push and webhooks, so it sends no pushes and calls no "
          "hooks",
          "put the original cluster's TLS folder or backup key back, and restart the nodes; if both are lost, "
-         "run parley cluster confirm-restore to create new keys, and then rotate the secrets of the outgoing "
-         "hooks"}};
+         "run parley cluster confirm-restore to create new keys; after that, the secrets of outgoing hooks, "
+         "authenticator apps and single sign-on must be set up again"}};
   }
   if (state.is_rehearsal) {
     return {
         {shared_delivery_subject(state), Health::warning,
-         "this cluster was restored from a backup and counts as a rehearsal, so it sends no pushes and calls "
-         "no hooks",
+         "this cluster was restored or recovered and counts as a rehearsal, so it sends no pushes, calls no "
+         "hooks and refuses single sign-on",
          "if it replaces the original cluster, run parley cluster confirm-restore",
          "parley cluster confirm-restore"}};
   }

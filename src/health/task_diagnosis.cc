@@ -203,8 +203,8 @@ std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_un
       tasks.public_certificate || (tasks.backups && !tasks.backups->location.empty());
   if (tasks.is_restore_unconfirmed && has_paused_task) {
     findings.push_back({kRestore, Health::warning,
-                        "this cluster was restored from a backup and counts as a rehearsal, so it makes no "
-                        "backups and orders no certificates",
+                        "this cluster was restored or recovered and counts as a rehearsal, so it makes no "
+                        "backups, orders no certificates and refuses single sign-on",
                         "if it replaces the original cluster, run parley cluster confirm-restore",
                         "parley cluster confirm-restore"});
   } else {

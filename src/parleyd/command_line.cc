@@ -61,7 +61,7 @@ constexpr Flag kFlags[] = {
      "Trust the X-Forwarded-For header from these reverse proxies (default: none)"},
 
     {kTlsGroup, "--tls", "DIR",
-     "Use TLS on every port, with the cluster's CA in DIR (see parley cluster init-tls)"},
+     "Turn on TLS for clients and nodes, with the cluster's CA in DIR (see parley cluster init-tls)"},
     {kTlsGroup, "--certificate", "FILE",
      "Present this PEM certificate chain to clients and browsers; reloaded when it changes"},
     {kTlsGroup, "--certificate-key", "FILE", "The private key for --certificate"},

@@ -191,7 +191,9 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
                                    " bootstraps a new one; use only one of them");
   }
   if (!settings.contains("id")) {
-    return setting_error(join, "requires --id; choose an id that no other node of the cluster uses");
+    return setting_error(
+        join,
+        "requires --id; a node that has data keeps its id, and a new node needs one that no other node uses");
   }
   return {};
 }

@@ -193,7 +193,8 @@ void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& task
             "Time between two scheduled backups, or 0 if none are scheduled.",
             static_cast<double>(backups.interval_s));
   out.gauge("parley_backup_last_success_timestamp_seconds",
-            "Unix time at which the cluster's last verified backup began, or 0 if there is none.",
+            "Unix time at which the cluster's last verified backup began, or 0 if there is none or this "
+            "node has no backup-to setting.",
             static_cast<double>(backups.last_good_unix_s));
   out.gauge("parley_backup_last_attempt_failed", "1 if the cluster's last attempt to make a backup failed.",
             backups.has_last_attempt_failed ? 1 : 0);
@@ -210,7 +211,7 @@ void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& task
             "1 if the cluster's last attempt to obtain a certificate failed.",
             certificate.has_last_attempt_failed ? 1 : 0);
   out.gauge("parley_restore_unconfirmed",
-            "1 if this cluster was restored from a backup, and the operator has not confirmed that yet.",
+            "1 if this cluster was restored or recovered, and the operator has not confirmed that yet.",
             tasks.is_restore_unconfirmed ? 1 : 0);
   out.gauge("parley_ca_rotation_in_progress", "1 while the cluster's CA is being rotated.",
             tasks.is_ca_rotating ? 1 : 0);

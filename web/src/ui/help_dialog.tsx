@@ -37,7 +37,7 @@ const formats: readonly (readonly [typed: string, gives: string])[] = [
   ['#room', 'Link to a room'],
   ['@name', 'Mention a room member'],
   ['@here', 'Mention the members who are online'],
-  ['@all', 'Mention everyone (room owners only)'],
+  ['@all', 'Mention everyone (in a room, only its owners and admins)'],
 ];
 const statuses: readonly DeliveryStatus[] = ['queued', 'committed', 'read', 'failed'];
 

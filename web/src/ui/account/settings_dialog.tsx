@@ -208,7 +208,7 @@ function DeleteAccount() {
     <section class="section">
       <h3>Delete account</h3>
       <p>
-        This deletes every message you received, for both you and the sender. Recipients keep the messages you
+        This deletes every direct message you received, for both you and the sender. Recipients keep the messages you
         sent. You can't undo this.
       </p>
       {!isConfirming ? (
