@@ -435,7 +435,7 @@ StateResult<AppliedCommand> StateMachine::apply(Position position, const Timesta
     AppliedCommand applied{.result = executor.run(*decoded), .events = executor.take_events()};
     if (std::holds_alternative<CompareStates>(*decoded)) {
       state_->store.flush_pending_rows();
-      state_->hasher.request_recount(state_->store.state_row);
+      state_->hasher.request_rehash(state_->store.state_row);
     }
     return applied;
   });
@@ -570,12 +570,12 @@ std::optional<StateHash> StateMachine::hash() const {
 }
 
 StateResult<RehashStatus> StateMachine::rehash_some(int max_rows) {
-  return state_->run_or_roll_back([&] { return state_->hasher.recount(max_rows); });
+  return state_->run_or_roll_back([&] { return state_->hasher.rehash(max_rows); });
 }
 
-bool StateMachine::needs_rehash() const { return state_->hasher.wants_recount(); }
+bool StateMachine::needs_rehash() const { return state_->hasher.wants_rehash(); }
 std::vector<RecomputedHash> StateMachine::take_recomputed_hashes() {
-  return state_->hasher.take_recount_results();
+  return state_->hasher.take_rehash_results();
 }
 
 StateResult<void> StateMachine::mark_diverged() {
@@ -604,7 +604,7 @@ bool StateMachine::has_sweep_work() const {
 bool StateMachine::has_urgent_sweep_work() const {
   return state_
       ->query_or_defer_error([&] {
-        // Erasure must finish within hours even under constant load.
+        // Deleted content must leave the state and the search index in time, even under constant load.
         return state_->store.tasks.has_urgent() || state_->store.tasks.is_erasing() ||
                !state_->store.deferred_changes.is_empty();
       })

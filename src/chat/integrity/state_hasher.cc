@@ -8,9 +8,9 @@
 namespace parley::chat {
 namespace {
 
-// The limit on pending requests for a recount of the state hash. More requests can arrive while a long
-// recount is running, and beyond this limit the oldest one is dropped.
-constexpr std::size_t kMaxRecountRequests = 8;
+// The limit on pending requests for a rehash. More requests can arrive while a long
+// rehash is running, and beyond this limit the oldest one is dropped.
+constexpr std::size_t kMaxRehashRequests = 8;
 
 std::string_view bytes_of(sqlite3_value* value) {
   const void* const bytes = sqlite3_value_blob(value);
@@ -101,36 +101,36 @@ std::optional<StateHash> StateHasher::state_hash(const StateRow& row) const {
   return StateHash{.version = kStateHashVersion, .value = sum_ + hash_of(row)};
 }
 
-RehashStatus StateHasher::recount(int max_rows) {
+RehashStatus StateHasher::rehash(int max_rows) {
   if (!scan_) {
     scan_.emplace(db_);
   }
   if (!scan_->step(max_rows)) {
     return RehashStatus::in_progress;
   }
-  const std::uint64_t recounted_sum = scan_->sum();
+  const std::uint64_t rehashed_sum = scan_->sum();
   scan_.reset();
   // Each request asks for the hash that reading all rows would have given at an earlier position, but the
   // scan yields that sum only for the current position. Applying an entry changes the incrementally updated
   // sum and the true sum by the same amount, so the difference between the two is the same at every position.
   // Adding that difference to the incremental hash from the requested position therefore gives the result.
-  const std::uint64_t difference = recounted_sum - sum_;
+  const std::uint64_t difference = rehashed_sum - sum_;
   const bool was_known = std::exchange(is_known_, true);
-  for (const RecountRequest& request : std::exchange(requests_, {})) {
-    const StateHash recounted_hash{.version = kStateHashVersion, .value = request.value + difference};
+  for (const RehashRequest& request : std::exchange(requests_, {})) {
+    const StateHash rehashed_hash{.version = kStateHashVersion, .value = request.value + difference};
     results_.push_back(
         {.position = request.position,
-         .incremental = was_known ? StateHash{recounted_hash.version, request.value} : recounted_hash,
-         .recomputed = recounted_hash});
+         .incremental = was_known ? StateHash{rehashed_hash.version, request.value} : rehashed_hash,
+         .recomputed = rehashed_hash});
   }
   if (!was_known) {
-    sum_ = recounted_sum;
+    sum_ = rehashed_sum;
   }
-  return recounted_sum == sum_ ? RehashStatus::agrees : RehashStatus::differs;
+  return rehashed_sum == sum_ ? RehashStatus::agrees : RehashStatus::differs;
 }
 
-void StateHasher::request_recount(const StateRow& row) {
-  if (requests_.size() == kMaxRecountRequests) {
+void StateHasher::request_rehash(const StateRow& row) {
+  if (requests_.size() == kMaxRehashRequests) {
     requests_.erase(requests_.begin());
   }
   requests_.push_back({.position = row.applied, .value = sum_ + hash_of(row)});
@@ -167,7 +167,7 @@ void StateHasher::apply_delta(ReplicatedTable table, bool is_new, std::optional<
   }
   if (!is_readable) {
     // The changed row could not be read, so the state hash is now unknown. The SQL statement that is changing
-    // the row will most likely fail too. If it succeeds, a new recount restores the hash.
+    // the row will most likely fail too. If it succeeds, a new rehash restores the hash.
     is_known_ = false;
     scan_.reset();
     requests_.clear();

@@ -2,7 +2,7 @@
 // the replicated tables. SQLite's preupdate hook reports the old and new values of every row that changes, so
 // the sum stays current without any help from the code that changes the tables.
 //
-// A recount computes the sum again from the stored rows, in bounded steps. It detects rows that something
+// A rehash computes the sum again from the stored rows, in bounded steps. It detects rows that something
 // other than the log has changed. Private to src/chat. Used only on the apply thread.
 #pragma once
 
@@ -31,24 +31,24 @@ class StateHasher {
   ~StateHasher();
 
   // Starts over from the hash that was stored with the last commit. Call it after opening the state and after
-  // a rollback. If a release without this hash version made that commit, the hash is unknown until a recount
+  // a rollback. If a release without this hash version made that commit, the hash is unknown until a rehash
   // completes.
   void reset(const StateRow& row, const StoredHash& stored);
   // Returns the state hash, or nullopt if it is unknown. The running sum leaves out the single row of the
   // `state` table, so the caller passes that row as `row`, and its hash is added here.
   [[nodiscard]] std::optional<StateHash> state_hash(const StateRow& row) const;
-  // Continues the recount, which recomputes the state hash from all rows, for at most `max_rows` rows. If the
-  // state hash was unknown, the result of a completed recount becomes the state hash.
-  [[nodiscard]] RehashStatus recount(int max_rows);
-  // Requests a recount of the state as of `row.applied`. Once the next recount completes,
-  // take_recount_results() returns the running and the recounted hash at that position.
-  void request_recount(const StateRow& row);
-  [[nodiscard]] bool wants_recount() const { return !is_known_ || !requests_.empty(); }
-  [[nodiscard]] std::vector<RecomputedHash> take_recount_results() { return std::exchange(results_, {}); }
+  // Continues the rehash, which recomputes the state hash from all rows, for at most `max_rows` rows. If the
+  // state hash was unknown, the result of a completed rehash becomes the state hash.
+  [[nodiscard]] RehashStatus rehash(int max_rows);
+  // Requests a rehash of the state as of `row.applied`. Once the next rehash completes,
+  // take_rehash_results() returns the running and the rehashed hash at that position.
+  void request_rehash(const StateRow& row);
+  [[nodiscard]] bool wants_rehash() const { return !is_known_ || !requests_.empty(); }
+  [[nodiscard]] std::vector<RecomputedHash> take_rehash_results() { return std::exchange(results_, {}); }
 
  private:
   void on_change(int operation, const char* table);
-  // Adds `delta` to the running sum, and also to the recount if that has already passed the row. `is_new`
+  // Adds `delta` to the running sum, and also to the rehash if that has already passed the row. `is_new`
   // tells whether `delta` belongs to the row's new or old values. `delta` is nullopt if the row could not be
   // read.
   void apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta);
@@ -59,13 +59,13 @@ class StateHasher {
   bool is_known_ = false;
   std::uint64_t sum_ = 0;  // The running sum over all rows except that of the `state` table.
   std::optional<RowHashScan> scan_;
-  struct RecountRequest {
+  struct RehashRequest {
     Position position;
-    // The incrementally updated hash at `position`. Any error in `sum_` is also in this value, so recount()
-    // obtains the true hash at `position` by adding the difference between the recounted sum and `sum_`.
+    // The incrementally updated hash at `position`. Any error in `sum_` is also in this value, so rehash()
+    // obtains the true hash at `position` by adding the difference between the rehashed sum and `sum_`.
     std::uint64_t value = 0;
   };
-  std::vector<RecountRequest> requests_;
+  std::vector<RehashRequest> requests_;
   std::vector<RecomputedHash> results_;
 };
 
