@@ -213,9 +213,8 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
-# Tests backups against SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program is taken
-# from the PATH or installed from conda-forge.
-# Sets PARLEY_WEED to the program of SeaweedFS, which it installs if necessary.
+# Sets PARLEY_WEED to the program of SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program
+# is taken from the PATH or installed from conda-forge.
 require_seaweedfs() {
   local weed
   weed=$(command -v weed) || weed=$REPO_ROOT/build/seaweedfs/bin/weed

@@ -27,7 +27,7 @@ inline constexpr std::uint32_t kMaxLinkDays = 30;
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
 // The most rows that one command may change (rule 9). A command with a set of message ids may instead change
-// up to kMaxIdsPerRequest rows.
+// up to kMaxIdsPerRequest rows. A command that creates activity items is limited by their number instead.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
 // How long a message can be edited, counted from its sent_at.

@@ -57,9 +57,9 @@ class ChunkCalls {
     return error.code == base::Code::deadline_exceeded || error.code == base::Code::unavailable;
   }
 
-  // If the connection suddenly becomes slow, all chunks in flight can run out of time together, although each
-  // would succeed alone. A repeated call can time out too, because it queues behind the data that the earlier
-  // calls have left in the socket's buffer.
+  // Waits for the other calls, and then repeats the oldest call alone. If the connection has become slow, all
+  // chunks in flight can time out together, although each would succeed alone. The call is repeated up to
+  // kMaxChunkRepeats times, because it first queues behind what the other calls left in the socket's buffer.
   base::Result<Response> repeat_oldest_alone() {
     for (const Call& other : calls_ | std::views::drop(1)) {
       other.response.wait();

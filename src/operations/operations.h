@@ -40,7 +40,7 @@ struct OperationsSettings {
   std::optional<BackupSettings> backups;        // Empty if this node makes no backups.
   std::optional<FileStoreSettings> file_store;  // Empty if the settings name no file store.
   // The setting `backup-key-file`, or empty. It is set even if this node makes no backups, because the key
-  // also recovers the keys for push and webhooks after a restore.
+  // also recovers the keys for push, webhooks and logins after a restore.
   std::string backup_key_file;
   std::optional<web_push::Contact> push_contact;  // Empty if no setting gives a usable address.
   // Calls gateway::PeerTransport::renew_connections(). A CA rotation uses it to replace the peer connections

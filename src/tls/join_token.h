@@ -1,4 +1,4 @@
-// A join token lets a new machine obtain the CA from a running node, once (docs/security.md). The first half
+// A join token lets one new machine obtain the CA from a running node (docs/security.md). The first half
 // of a token is a prefix of the CA's fingerprint, with which the machine authenticates the node. The second
 // half is a secret, with which the node authenticates the machine. The node stores only a hash of the secret,
 // as the name of a file in its TLS folder. That file holds the token's payload: optional data for the new

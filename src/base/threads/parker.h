@@ -1,8 +1,8 @@
 // Parker lets one thread sleep until another thread wakes it or a deadline passes. If wake() is called first,
 // the next wait returns at once; several such calls count as one.
 //
-// Sleeping takes one system call, and so does waking a thread that is asleep. A glibc condition variable
-// needs three, because its mutex counts as contended after every wait.
+// A sleep and its wake-up take two system calls together. With a glibc condition variable they take three,
+// because its mutex counts as contended after every wait.
 //
 // Only one thread may wait. Any thread may call wake().
 #pragma once

@@ -120,7 +120,7 @@ void CommandExecutor::sweep_sessions(std::size_t& budget) {
 }
 
 // Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
-// direct conversation with it, remove it from its rooms, and erase its direct messages.
+// direct conversation with it, remove it from its rooms, and erase the direct messages that nobody can see.
 void CommandExecutor::sweep_deleted_accounts(std::size_t& budget) {
   // All events of this Sweep have its log position, and the state can store only one event for each position.
   // The loop therefore stops before a step that could record a second event.
@@ -161,8 +161,8 @@ void CommandExecutor::sweep_deleted_accounts(std::size_t& budget) {
   }
 }
 
-// Erases the deleted account's direct messages, conversation by conversation. Returns whether all
-// conversations are finished.
+// Erases those of the deleted account's direct messages that nobody can see any more, conversation by
+// conversation. Returns whether all conversations are finished.
 bool CommandExecutor::clear_conversations(AccountDeletion& deletion, std::size_t& budget) {
   while (budget > 0) {
     const auto members = store_.conversations.of_account(

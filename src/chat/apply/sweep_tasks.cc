@@ -6,7 +6,7 @@
 namespace parley::chat {
 namespace {
 
-// The constants below are the numbers of rows that the steps of tasks are charged against the row budget.
+// Each constant below is the number of rows that one step of a task deducts from the row budget.
 
 // Checking a room's owners touches the membership, the first candidate for owner, the promotion and the
 // event.

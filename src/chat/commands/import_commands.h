@@ -280,7 +280,7 @@ struct ImportChunk {
   bool operator==(const ImportChunk&) const = default;
 };
 
-// Gives an account or a room a picture, unless it has one already.
+// Gives an account or a room a picture, unless it has one or an import gave it one before.
 struct ImportPicture {
   static constexpr std::uint32_t kNumber = 68;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;

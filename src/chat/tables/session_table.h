@@ -1,7 +1,7 @@
 // SessionTable stores the sessions. Each row is keyed by the position that opened or last renewed the
-// session. All sessions have the same lifetime from that point, and cluster time never decreases, so the
-// order of positions is also the order of expiry. Private to chat, and used only on the thread that owns the
-// Store.
+// session. An unused session expires a fixed time after that point, and cluster time never decreases, so the
+// order of positions is also the order of expiry. A deadline or the login policy can end a session earlier.
+// Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstring>

@@ -27,7 +27,8 @@ struct DemoOptions {
 };
 
 // Returns `done` if all checks pass, and `refused` if a check fails or a node exited unexpectedly. Returns
-// `unavailable` if the messages could not be verified, and `usage` if the demo cannot run on this machine.
+// `unavailable` if the nodes could not be started or the messages could not be verified. Returns `usage` if
+// an option is invalid or the demo cannot run on this machine.
 [[nodiscard]] cli::ExitCode run_demo(const DemoOptions& options);
 
 }  // namespace parley::demo

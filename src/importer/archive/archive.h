@@ -16,7 +16,7 @@
 
 namespace parley::importer {
 
-// The list of files is kept in memory.
+// The most files that an export may contain. The limit exists because the list of files is kept in memory.
 inline constexpr std::size_t kMaxArchiveFiles = 2'000'000;
 
 inline constexpr std::size_t kReadBufferBytes = 65'536;

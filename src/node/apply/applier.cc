@@ -486,7 +486,7 @@ void Applier::continue_purge() {
     is_done = state_->purge_wal();
   }
   if (!is_done) {
-    // Wait for the next round, so that an unreadable page does not make the state fail again and again.
+    // Abandon this purge round. Retrying an unreadable page would close and reopen the state again and again.
     next_purge_step_.reset();
     fail_state(is_done.error());
   } else if (*is_done) {

@@ -1,11 +1,11 @@
 // DiskWriter runs the disk thread, which does all writing to the log. It stores all queued batches with one
-// write and one fdatasync (group commit). After 10 ms without work it seals the log: it appends an empty
+// write and one sync (group commit). After 10 ms without work it seals the log: it appends an empty
 // batch, so that recovery cannot mistake the last real batch for a torn tail. It also deletes compacted
 // segments, one at a time.
 //
-// If the disk is full, the thread retries until there is free space. Any other failed write or sync ends the
-// process (rule 2). Retrying would be unsafe: the kernel may have marked the lost pages as clean, and a
-// second sync would then succeed without writing them.
+// A write that fails for lack of disk space, memory or file descriptors is retried. Any other failed write or
+// sync ends the process (rule 2). Retrying those would be unsafe: the kernel may have marked the lost pages
+// as clean, and a second sync would then succeed without writing them.
 //
 // The core loop calls the methods that queue work.
 #pragma once

@@ -1,6 +1,6 @@
-// RestoreGuard tells tasks whether their cluster is a rehearsal. A rehearsal must not send outgoing requests,
-// and must neither write nor delete backups, because the original cluster may still be running with the same
-// domain and the same backup location.
+// RestoreGuard tells tasks whether their cluster is a rehearsal. A rehearsal must neither write nor delete
+// backups, and its only outgoing requests are reads from the file store. The reason is that the original
+// cluster may still be running with the same domain and the same backup location.
 //
 // `parleyd --restore` and `parleyd --recover-alone` both make a new cluster from an existing state. They mark
 // it as a rehearsal by writing the record chat::kRehearsalRecord into that state before the first start,

@@ -1,5 +1,5 @@
-// Finds the @mentions in a message. A node resolves them before it proposes a command, so the replicated
-// state never depends on the version of a Markdown parser.
+// Finds the @mentions in a message. A node resolves them before it proposes a command, so all replicas store
+// the same mentions even if their Markdown parsers differ.
 #pragma once
 
 #include <string>

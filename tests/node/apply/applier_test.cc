@@ -300,9 +300,9 @@ TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   EXPECT_EQ(stale_read_min_position(), 11U) << "a stale read requires the applied position";
 }
 
-// The state has reached entry 100, and the age of stale reads refers to that position. The state is then
-// lost, and rebuilt only up to entry 60. A stale read of it would wrongly report the age of entry 100, so the
-// read must still require position 100.
+// A stale read reports how long ago the state was known to be current. Here the state reaches entry 100, is
+// lost, and is rebuilt only up to entry 60. A read of the rebuilt state would claim to be as fresh as the
+// lost state, so stale reads must still require position 100.
 TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 100);

@@ -1,5 +1,6 @@
 // Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
-// address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
+// address. The token is valid at every node. It is stored in localStorage, and never appears in a URL
+// in readable form.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
