@@ -24,7 +24,8 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
     return;
   }
   for (PeerMessage& message : messages) {
-    // Presence and blob messages are handled here. The core loop receives them too, but ignores them.
+    // Presence and blob messages go on to the core loop too, which only counts them as contact with the
+    // sender.
     if (auto* const presence = std::get_if<Presence>(&message)) {
       parts_.presence.update(from.member.id, std::move(*presence), std::chrono::steady_clock::now());
     } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {

@@ -30,9 +30,9 @@ struct ReplicaLimits {
   std::size_t max_reads = 16'384;
   // The most peer messages that may be queued for the core thread. Further messages are dropped.
   std::size_t max_peer_messages = 16'384;
-  // The most forwarded calls in progress, and their total size. A node forwards calls to the leader while its
-  // own state is unusable. Each limit applies twice: to the calls that this node has forwarded, and, on the
-  // leader, to the calls that all other nodes together have forwarded to it.
+  // The most forwarded calls in progress, and their total size. A node forwards admin operations to the
+  // leader, and other calls while its own state is unusable. Each limit applies twice: to the calls that this
+  // node has forwarded, and, on the leader, to the calls that all other nodes together have forwarded to it.
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;

@@ -1,5 +1,6 @@
-// ApiCall is a unary API call in the form in which the client sent it. A node whose state is unusable
-// forwards such calls to the leader (rule 16). This file also defines their size limits.
+// ApiCall is a unary API call in the form in which the client sent it. A node forwards such a call to the
+// leader if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines
+// their size limits.
 #pragma once
 
 #include <cstddef>

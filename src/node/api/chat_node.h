@@ -1,8 +1,9 @@
 // ChatNode is the interface through which the service layer uses a node: writes, reads, watches, searches,
 // admin operations and status. This file also defines the values and callbacks of that interface.
 //
-// Thread-safe. Every method returns at once and delivers its result through a callback. Callbacks run on the
-// node's own threads, so they must not block. The node must outlive the service and the gateway.
+// Thread-safe. Every method returns at once, and a request delivers its result through a callback. Callbacks
+// run on the node's own threads, so they must not block. If a request is refused at once, its callback runs
+// on the caller's thread before the method returns. The node must outlive the service and the gateway.
 #pragma once
 
 #include <chrono>
@@ -45,7 +46,8 @@ enum class ReadMode : std::uint8_t { linearizable, stale };
 // Otherwise receives an error, whose outcome is either refused (this attempt had no effect) or unknown.
 using WriteCallback = std::move_only_function<void(base::Result<chat::CommandResult>)>;
 
-// Runs on a reader thread, inside a read transaction. The Reader is valid only during the call.
+// If the read succeeds, runs on a reader thread, inside a read transaction. The Reader is valid only during
+// the call. An error may be delivered on any thread.
 using ReadCallback = std::move_only_function<void(base::Result<chat::Reader*>, const AsOf&)>;
 
 // Receives the events of one watch, in order of position. Calls for one watch never overlap. The first call
@@ -172,7 +174,7 @@ struct NodeStatus {
   AsOf as_of;
   bool is_removed = false;  // This node was removed from its cluster, and the process should exit.
   // This node's log was rolled back (rule 14), and the process should exit. When restarted with the same
-  // options, the node empties its data folder and rejoins as a new incarnation.
+  // options, the node deletes its log and state, and rejoins as a new incarnation.
   bool must_wipe_and_rejoin = false;
   std::string trouble;  // Tells the operator what this node cannot do now, and why. Empty if all is well.
   std::string alarm;    // Describes a problem that needs attention although the node works. May be empty.
@@ -186,13 +188,14 @@ struct NodeStatus {
   bool is_sending_snapshot = false;     // This node is making a snapshot, or a peer has lately requested one.
 };
 
-// A call that this node forwards to the leader because its own state is unusable.
+// A call that this node forwards to the leader because its own state is unusable or the call is an admin
+// operation.
 struct CallToLeader {
   ApiCall call;
   Deadline deadline;
   bool is_write = false;
-  // True for reads and for writes with a request id. Other calls are never resent once the leader may have
-  // executed them.
+  // True for reads and for writes with a request id, but false for admin operations. Calls that are not
+  // idempotent are never resent once the leader may have executed them.
   bool is_idempotent = true;
   bool may_have_happened = false;  // True if an earlier attempt of this write may have reached a log.
 };
@@ -215,7 +218,8 @@ class ApiHandler {
          error.node_problem == base::NodeProblem::state_unreadable;
 }
 
-// Stores and fetches the bytes of files through blobs::BlobService. The caller must check permissions.
+// Stores and fetches the bytes of files, which are on the nodes' disks (see blobs::BlobService) or in the
+// file store. The caller must check permissions.
 class BlobAccess {
  public:
   virtual ~BlobAccess() = default;
@@ -261,8 +265,8 @@ class ChatNode {
   // Runs the operation if this node is the leader. A follower refuses it with `not_leader` and does not
   // forward it. The caller must check permissions.
   virtual void run_admin_operation(AdminOperation operation, Deadline deadline, AdminCallback done) = 0;
-  // Streams a backup of this node's state while the node keeps serving. Only one backup runs at a time. The
-  // caller must check permissions.
+  // Streams a backup of this node's state while the node keeps serving. Only one streamed backup runs at a
+  // time. The caller must check permissions.
   virtual void back_up(std::shared_ptr<BackupSink> sink) = 0;
 
   [[nodiscard]] virtual NodeStatus status() const = 0;

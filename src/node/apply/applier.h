@@ -60,7 +60,7 @@ struct ApplyProgress {
   std::atomic<std::int64_t> wall_unix_ms{0};
   std::atomic<chat::StateFormat> format{chat::StateFormat::first};
   std::atomic<bool> has_sweep_work{false};
-  std::atomic<bool> has_urgent_sweep_work{false};       // Users are waiting for work that a Sweep must do.
+  std::atomic<bool> has_urgent_sweep_work{false};       // Sweeps must be frequent even under load.
   std::atomic<std::int64_t> next_expiry_ms{INT64_MAX};  // In cluster time. INT64_MAX if nothing will expire.
   // The size of the free pages in the state file. Deleting rows does not shrink the file, but SQLite reuses
   // these pages.
@@ -155,7 +155,8 @@ class Applier {
   // Returns the latest time at which run_pending_work() must be called.
   [[nodiscard]] SteadyTime next_wakeup(SteadyTime now) const;
   // Serves the reads that have become possible, and commits and checkpoints if that is due. It also reopens a
-  // failed state, and replays one batch of log entries into it per call.
+  // failed state, and replays one batch of log entries into it per call. Finally, it takes the next step of a
+  // copy, a rehash or a purge round.
   void run_pending_work(SteadyTime now);
   // Commits, checkpoints if that is due, and closes the state. Reads that are still waiting fail.
   void stop();

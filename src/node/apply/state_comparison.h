@@ -1,8 +1,8 @@
 // StateComparison checks that all nodes have the same state (docs/protocol.md, rule 13).
 //
-// The leader proposes a CompareStates entry once a day, and whenever an operator asks for verification. Each
-// node hashes its rows as of that entry and sends the hash to the other members. Each node then decides for
-// itself whether its own state has diverged.
+// The leader proposes a CompareStates entry once a day, whenever an operator asks for verification, and five
+// minutes after a comparison has found a difference. Each node hashes its rows as of that entry and sends the
+// hash to the other members. Each node then decides for itself whether its own state has diverged.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
@@ -33,7 +33,7 @@ class StateComparison {
                   SteadyTime now);
 
   // Records the hashes of this node's own state for one comparison between the nodes. The Applier computes
-  // them when it applies a chat::CompareStates command.
+  // them in small steps after it has applied a chat::CompareStates command.
   void on_own_hash(const chat::RecomputedHash& state, SteadyTime now);
   // Records that this node's state came from a snapshot or an earlier process run, as of `position`. This
   // node will have no hashes for comparisons up to that position.

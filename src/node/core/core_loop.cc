@@ -414,10 +414,10 @@ void CoreLoop::tick_snapshots_and_comparison() {
   }
 }
 
-// Releases before peer protocol 1 can neither read a compacted log nor receive a snapshot. Until the last
-// node is upgraded, an operator may still downgrade any node to such a release. So the first compaction waits
-// until all members support the protocol. A member that has sent no Hello is assumed to be upgraded after
-// kAssumeUpgradedAfter.
+// Returns whether the log may be compacted. Releases before peer protocol 1 can neither read a compacted log
+// nor receive a snapshot. Until the last node is upgraded, an operator may still downgrade any node to such a
+// release. So the first compaction waits until all members support the protocol. A member that has sent no
+// Hello is assumed to be upgraded after kAssumeUpgradedAfter.
 bool CoreLoop::may_compact() const {
   // A compaction point at entry 1 does not count as a compaction. A log that still has all its entries uses
   // such a point only to record the name of a new state file, such as a received snapshot.

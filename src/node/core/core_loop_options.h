@@ -38,8 +38,8 @@ struct CoreLoopOptions {
   // the loop publishes must include them, because the gateway accepts cross-origin requests only from web
   // apps that were served at the HTTP addresses in that status.
   std::vector<chat::NodeAddresses> announced_addresses{};
-  // The id of the first write or call that this node forwards to the leader. It is random in each process
-  // run, so that a reply meant for an earlier run matches no request.
+  // The id of the first write or call that this node forwards to the leader, and of its first snapshot. It is
+  // random in each process run, so that a reply meant for an earlier run matches no request.
   std::uint64_t first_forward_id = 1;
 };
 

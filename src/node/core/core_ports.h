@@ -36,7 +36,7 @@ class CorePorts : public SnapshotPorts {
   // Called once, when this node learns that it was permanently removed from the cluster.
   virtual void on_removed() = 0;
   // Called once, when this node's log has lost acknowledged entries and the cluster can do without the node.
-  // The node must then restart with an empty data folder (rule 14).
+  // The node must then restart, and delete its log and state (rule 14).
   virtual void request_wipe_and_rejoin() = 0;
   // Stores in this node's log how far each member's log was on disk (rule 14). Returns false if the caller
   // must retry later.

@@ -3,7 +3,7 @@
 // still allows one a second, because deleted and expired data would otherwise never be removed under constant
 // load. The cost to clients is one command of at most 500 rows per second.
 //
-// While users are waiting for the work, for example for new accounts to join the default rooms, it allows up
+// While the work is urgent, such as adding new accounts to the default rooms or erasing content, it allows up
 // to 20 commands a second.
 //
 // Passive. Used only on the core thread.

@@ -35,7 +35,8 @@ class BlobRouter final : public BlobAccess {
     return local_.placement().surplus_blobs();
   }
 
-  // A backup pauses deletion, because its copy of the state may refer to chunks of deleted files.
+  // Pauses or resumes the deletion of blobs. A backup pauses it, because its copy of the state may refer to
+  // chunks of deleted files.
   void pause_deletion(bool is_paused) {
     local_.placement().set_backup_open(is_paused);
     local_.pause_deletion(is_paused);

@@ -87,7 +87,7 @@ struct ForwardWrite {
   // Matches the reply to the request, and is unique within the sender's process run. Resending after a
   // timeout keeps the id. Every other retry of the write gets a new id.
   std::uint64_t forward_id = 0;
-  // How long the leader has for the write, counted from when it receives this message.
+  // The time that is left for the write. The leader ignores it, because the follower enforces the deadline.
   std::uint32_t deadline_ms = 0;
   base::Payload command;
   bool operator==(const ForwardWrite&) const = default;
@@ -104,8 +104,8 @@ struct ForwardReply {
   bool operator==(const ForwardReply&) const = default;
 };
 
-// An API call that a node with an unusable state forwards to the leader (rule 16). The receiver never
-// forwards it again.
+// An API call that a node forwards to the leader, because the node's state is unusable (rule 16) or the call
+// is an admin operation. The receiver never forwards it again.
 struct ForwardCall {
   std::uint64_t forward_id = 0;  // Works like ForwardWrite::forward_id, but has its own counter.
   // How long the leader has for the call, counted from when it receives this message.

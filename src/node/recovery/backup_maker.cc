@@ -20,8 +20,8 @@ std::unexpected<base::Error> backup_error(const std::string& reason) {
 
 constexpr const char* kNodeStoppingReason = "the node is stopping";
 constexpr std::chrono::milliseconds kSinkPollInterval{1};
-// The numbers in the file names of the state copies for the two kinds of backup. Snapshot files are numbered
-// from 1 upwards, so they never collide with these very large numbers.
+// The numbers in the file names of the state copies for the two kinds of backup. The numbers of snapshot
+// files count up from a random value below 2^63, so they never collide with these.
 constexpr std::uint64_t kStreamedCopyNumber = kBackupCopyId;
 constexpr std::uint64_t kScheduledCopyNumber = kBackupCopyId - 1;
 

@@ -62,7 +62,8 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   if (is_leader_) {
     // This node is the leader, so it cannot forward the call.
     // - If `may_serve_` is true, the node stays the leader. Its state either has just recovered or can be
-    //   written but not read. The call fails, and the client should retry.
+    //   written but not read, or the call is an admin operation that arrived before this node became the
+    //   leader. The call fails, and the caller should retry.
     // - Otherwise the node is handing over, and the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,

@@ -1,7 +1,7 @@
-// CallRouter forwards API calls to the leader while this node's state is unusable (docs/protocol.md, rule
-// 16). On the leader, it decides whether to serve the calls that other nodes forward. A call waits while
-// there is no leader. A call that was not delivered or not served is retried at the current leader until its
-// deadline.
+// CallRouter forwards API calls to the leader: admin operations, and other calls while this node's state is
+// unusable (docs/protocol.md, rule 16). On the leader, it decides whether to serve the calls that other nodes
+// forward. A call waits while there is no leader. A call that was not delivered or not served is retried at
+// the current leader until its deadline.
 //
 // Outcomes follow the same rule as in WriteRouter. A write whose reply was lost may have taken effect, so a
 // later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried

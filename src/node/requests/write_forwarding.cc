@@ -30,8 +30,8 @@ void refuse_attempt(PendingWrite& write, base::Error error) {
   write.done(std::unexpected(std::move(error)));
 }
 
-// Returns true for commands that delete data. Once Sweeps have removed that data, later writes can reuse its
-// space in the state.
+// Returns true for commands that delete data or set a retention period. Once Sweeps have removed the data,
+// later writes can reuse its space in the state.
 bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {

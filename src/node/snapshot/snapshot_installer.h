@@ -49,9 +49,8 @@ class SnapshotInstaller {
   // Deletes an abandoned download, and repeats the deletions that did not fit into the job queue.
   void delete_leftover_files(SteadyTime now);
   // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
-  // snapshot was ahead of this node's committed entries, so that the log now begins
-  // after the snapshot. In that case the snapshot includes all committed entries that are still waiting to be
-  // applied.
+  // snapshot was ahead of this node's committed entries, so that the log now begins after the snapshot. In
+  // that case the snapshot includes all committed entries that are still waiting to be applied.
   [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
 
   // Returns the name of the current state file, as the log records it.

@@ -60,7 +60,8 @@ std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const s
   return {};
 }
 
-// Deletes the files that an earlier process run left behind when it ended during a snapshot transfer.
+// Deletes the files that an earlier process run left behind when it ended during a snapshot transfer or a
+// backup.
 wal::DiskResult<void> remove_leftover_files(wal::FileSystem& files, const std::string& path,
                                             const std::string& live_state) {
   const auto names = files.list(path);
@@ -191,8 +192,9 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
   return chat::StateMachine::open(folder.state_options);
 }
 
-// An unusable state does not prevent the start, because the node can still store entries, vote and forward
-// calls (rule 16). A state of another cluster is moved aside, and a new state is rebuilt from the log.
+// Opens the state, and sets either `folder.state` or `folder.state_error`. An unusable state does not prevent
+// the start, because the node can still store entries, vote and forward calls (rule 16). A state of another
+// cluster is moved aside, and a new state is rebuilt from the log.
 void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& path,
                 const std::string& state_file) {
   auto opened = open_state_of_this_log(files, path, state_file, folder);

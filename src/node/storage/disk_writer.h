@@ -1,6 +1,6 @@
 // DiskWriter runs the disk thread, which does all writing to the log. It stores all queued batches with one
-// write and one sync (group commit). After 10 ms without work it seals the log: it appends an empty
-// batch, so that recovery cannot mistake the last real batch for a torn tail. It also deletes compacted
+// write and one sync (group commit). After 10 ms without work it seals the log: it appends an empty batch, so
+// that recovery cannot mistake damage to the last real batch for a torn tail. It also deletes compacted
 // segments, one at a time.
 //
 // A write that fails for lack of disk space, memory or file descriptors is retried. Any other failed write or

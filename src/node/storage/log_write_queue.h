@@ -1,9 +1,9 @@
-// LogWriteQueue executes writes to the log in the order in which they were queued. Consecutive batches
-// share one write and one sync (group commit). The other jobs compact the log, and record the members'
-// durable log positions.
+// LogWriteQueue executes writes to the log in the order in which they were queued. Consecutive batches share
+// one write and one sync (group commit). The other jobs compact the log, start a new segment, and record the
+// members' durable log positions.
 //
-// If a job fails for lack of disk space, it blocks the queue until a retry succeeds. Only compaction may
-// overtake blocked jobs, because it frees space.
+// If a job fails for lack of disk space, memory or file descriptors, it blocks the queue until a retry
+// succeeds. Only compaction may overtake blocked jobs, because it frees space.
 //
 // Passive. Used only on the disk thread, or directly by a simulated node.
 #pragma once

@@ -2,7 +2,7 @@
 // and writes and verifies the snapshot that it receives. It is passive, and used only on the snapshot thread
 // or directly by a simulated node.
 //
-// This header also defines the names of the files in the data folder.
+// This header also defines the names of the state files, the search index and the marker files.
 #pragma once
 
 #include <memory>
@@ -43,8 +43,9 @@ inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 [[nodiscard]] bool is_state_file(const std::string& file);
 // Like is_state_file(), but also true for a state's companion files, such as SQLite's WAL.
 [[nodiscard]] bool is_state_or_companion_file(const std::string& file);
-// Returns true if `file` is an outgoing snapshot, a partly received snapshot, or a state other than
-// `live_state`. A process that ends during a snapshot transfer leaves such files behind.
+// Returns true if `file` is a copy of the state for a snapshot or a backup, a partly received snapshot, or a
+// state other than `live_state`. A process that ends during a snapshot transfer or a backup leaves such files
+// behind.
 [[nodiscard]] bool is_leftover_file(const std::string& file, const std::string& live_state);
 // Returns the name that follows `live_state` in the sequence "state.db", "state-2.db", "state-3.db" and so
 // on.

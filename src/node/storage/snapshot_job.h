@@ -59,7 +59,7 @@ struct SnapshotReceiveFailed {
 // The copy id that marks a copy of the state as being for a backup. A copy for a snapshot takes precedence,
 // and cancels a copy for a backup.
 inline constexpr std::uint64_t kBackupCopyId = UINT64_MAX;
-// The apply thread's response to SnapshotPorts::copy_state().
+// The apply thread's response to a request to copy the state, for a snapshot or a backup.
 struct StateCopied {
   std::uint64_t id = 0;
   base::Position position;  // The copy's applied position. None if the copy failed.

@@ -67,7 +67,7 @@ class WatchHub {
     virtual ~Ports() = default;
     // Runs `done` with a read snapshot that includes every position passed to publish() so far.
     virtual void read_applied(ReadCallback done) = 0;
-    // Returns the age of this node's state. The hub ignores the position in the result.
+    // Returns the age of this node's state and its cluster id. The hub ignores the position in the result.
     [[nodiscard]] virtual AsOf as_of() const = 0;
     [[nodiscard]] virtual bool is_writable() const = 0;
     // Called once per heartbeat interval with the accounts that have a watch on this node, sorted by id.
