@@ -9,7 +9,7 @@
 //   position, creation time, state size, hash version and state hash
 // - count: 52 2a 4d 18, u32 16, u64 number of blobs, u64 total size of the blobs
 // - state: the compressed SQLite file
-// - one frame per blob: 53 2a 4d 18, u32 size (0 if no node could supply the blob), the blob's bytes
+// - one frame per blob: 53 2a 4d 18, u32 size (0 if the blob could not be obtained), the blob's bytes
 // - trailer: 51 2a 4d 18, u32 32, the BLAKE2b-256 hash of all bytes before the trailer
 #pragma once
 

@@ -27,7 +27,8 @@ class Source {
                                                                            std::uint64_t size_bytes) = 0;
   // Calls `visit` once for each blob, until `visit` returns false. Does not read the blobs' bytes.
   [[nodiscard]] virtual Status visit_blobs(const std::function<bool(const base::ReferencedBlob&)>& visit) = 0;
-  // Returns the blob's bytes, or an empty string if no reachable node has an intact copy.
+  // Returns the blob's bytes, or an empty string if neither a reachable node nor the file store supplies an
+  // intact copy.
   [[nodiscard]] virtual std::expected<std::string, std::string> read_blob(const base::BlobHash& hash,
                                                                           const std::stop_token& stop) = 0;
 };

@@ -57,7 +57,8 @@ class Dispatcher {
   // Returns nullopt if only a scan or an outcome can cause more work.
   [[nodiscard]] std::optional<std::int64_t> next_due_steady_ms() const;
   [[nodiscard]] bool has_receivers() const { return !receivers_.empty(); }
-  // Visits every receiver and every notice, so call it a few times a second at most.
+  // Returns the figures for the metrics and the doctor. It visits every receiver and every notice, so call it
+  // a few times a second at most.
   [[nodiscard]] Stats stats(Now now) const;
 
  private:

@@ -55,7 +55,8 @@ class ReceiverQueue {
   [[nodiscard]] std::optional<std::int64_t> next_attempt_ms() const;
   // Returns the notices to send. They stay in the queue until end_attempt().
   [[nodiscard]] std::vector<chat::Notice> begin_attempt(std::int64_t now_ms);
-  // Returns whether any notice was finished or set aside, so that the delivery position may have advanced.
+  // Records the outcome of the attempt in flight. Returns whether any notice was finished or set aside, so
+  // that the delivery position may have advanced.
   [[nodiscard]] bool end_attempt(const AttemptEnd& end, std::int64_t now_ms);
 
   // Finds the notice that will expire first, and returns the time of its newest send or edit. The notice
@@ -72,7 +73,7 @@ class ReceiverQueue {
   [[nodiscard]] std::uint32_t failures() const { return failures_; }
   [[nodiscard]] Responsiveness responsiveness() const;
   [[nodiscard]] bool is_failing() const { return (failures_ > 0 && size() > 0) || set_aside_count() > 0; }
-  // Includes the calls that are set aside.
+  // Returns the number of notices in the queue, including the calls that are set aside.
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
   [[nodiscard]] std::size_t set_aside_count() const;
   [[nodiscard]] std::optional<std::int64_t> oldest_unix_ms() const;

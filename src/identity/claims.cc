@@ -46,7 +46,7 @@ const Json& find_claim(const Json& object, std::string_view path) {
   return find_claim(member(object, path.substr(0, dot)), path.substr(dot + 1));
 }
 
-// Some providers send this boolean as a string.
+// Returns true if the claim `email_verified` is false. Some providers send this boolean as a string.
 bool is_email_unverified(const Json& claims) {
   return scalar_equals(member(claims, "email_verified"), "false");
 }

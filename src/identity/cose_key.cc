@@ -41,7 +41,7 @@ tls::Key build_public_key(const char* type, const KeyBuilder& builder) {
   return tls::Key(key);
 }
 
-// OpenSSL rejects a point that is not on the curve.
+// Returns the public key with these coordinates, or null. OpenSSL rejects a point that is not on the curve.
 tls::Key import_p256_key(const std::string& x, const std::string& y) {
   constexpr std::size_t kCoordinateBytes = 32;
   if (x.size() != kCoordinateBytes || y.size() != kCoordinateBytes) {
@@ -68,7 +68,8 @@ BigNumber read_odd_number(std::string_view bytes, int min_bits, int max_bits) {
   return number;
 }
 
-// The upper limits bound the time that a verification takes.
+// Returns the public RSA key, or null if a number is invalid. The upper limits on the numbers' sizes bound
+// the time that a verification takes.
 tls::Key import_rsa_key(std::string_view modulus, std::string_view exponent) {
   const BigNumber n = read_odd_number(modulus, /*min_bits=*/2048, /*max_bits=*/8192);
   const BigNumber e = read_odd_number(exponent, /*min_bits=*/2, /*max_bits=*/64);

@@ -27,7 +27,8 @@ std::string requested_scopes(const OidcSettings& settings) {
   return fmt::to_string(fmt::join(scopes, " "));
 }
 
-// A failure here fails the login, because a missing claim could otherwise remove a person's admin rights.
+// Fetches the person's claims from the provider's user info endpoint, if it has one. A failure fails the
+// login, because a missing claim could otherwise remove a person's admin rights.
 Result<Json> fetch_user_info(const ProviderHttp& http, const Provider& provider, const Tokens& tokens,
                              std::string_view subject) {
   if (provider.userinfo_endpoint.empty()) {

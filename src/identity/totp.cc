@@ -34,7 +34,8 @@ bool is_code_of_step(std::string_view secret, std::string_view code, std::uint64
          CRYPTO_memcmp(expected.data(), code.data(), code.size()) == 0;
 }
 
-// Apps split the label at its first colon, even if the colon is percent-encoded.
+// Encodes the issuer or the account name for the label of an otpauth:// URI. Colons become spaces, because
+// apps split the label at its first colon, even if the colon is percent-encoded.
 std::string encode_label_part(std::string_view text) {
   std::string part(text);
   std::ranges::replace(part, ':', ' ');

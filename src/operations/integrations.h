@@ -1,5 +1,6 @@
 // Integrations owns the components of a node that handle Web Push and outgoing webhooks
-// (integrations/README.md), and uses them to implement the service layer's IntegrationsApi.
+// (integrations/README.md), and uses them to implement the service layer's IntegrationsApi. Its KeyStore also
+// provides the login key.
 //
 // Thread-safe, except that only the thread that created it may call start(), request_stop() and stop().
 #pragma once

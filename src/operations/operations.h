@@ -1,5 +1,6 @@
 // Operations owns a node's background tasks. It uses them to implement the methods of OperationsService, and
-// to send pushes and webhook calls.
+// to send pushes and webhook calls. It also owns the node's access to the file store and to the single
+// sign-on provider.
 //
 // Create it after the replica and before the Service, and destroy it after the Service, once the replica has
 // stopped. Only the thread that created it may call start() and stop().

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::chrono::seconds kRefreshAfterSuccess{60};
 constexpr std::chrono::seconds kRefreshAfterFailure{2};
-// Cached addresses that are older than this may well be wrong, so a request does not use them and waits for a
-// new DNS lookup.
+// If a host's last lookup finished longer ago than this, its cached addresses may well be wrong, so a request
+// does not use them and waits for a new DNS lookup.
 constexpr std::chrono::seconds kMaxAddressAge{600};
 
 }  // namespace

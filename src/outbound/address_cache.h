@@ -36,8 +36,8 @@ class AddressCache {
   // Returns the host's addresses, which are empty if DNS does not know the name. Returns nullopt if the
   // caller must wait for a lookup, and call again after `on_lookup_finished`.
   //
-  // Addresses that are older than a minute are still returned, while a lookup refreshes them. If that lookup
-  // fails, the old addresses stay in use, so that deliveries continue during an outage of DNS.
+  // Addresses that are between one and ten minutes old are still returned, while a lookup refreshes them. If
+  // that lookup fails, the old addresses stay in use, so that deliveries continue during an outage of DNS.
   [[nodiscard]] std::optional<Addresses> find(const std::string& host);
 
  private:

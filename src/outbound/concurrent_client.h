@@ -1,6 +1,7 @@
 // ConcurrentClient sends many requests at once, on one thread of its own. Pushes and webhook calls use it,
-// because receivers that never respond would use up any pool of blocking threads. It accepts only URLs from
-// the API, so the address rules apply to every request. Thread-safe.
+// because receivers that never respond would use up any pool of blocking threads. Requests to the single
+// sign-on provider use it too. The client accepts only URLs from the API, so the address rules apply to every
+// request. Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Converts keys, signatures and tokens to and from base64url (RFC 4648, section 5), their text form in
-// ACME and Web Push. Any thread may call these functions.
+// Converts keys, signatures and tokens to and from base64url (RFC 4648, section 5), their text form in ACME,
+// Web Push, OpenID Connect and passkeys. Any thread may call these functions.
 #pragma once
 
 #include <optional>

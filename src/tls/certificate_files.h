@@ -15,7 +15,7 @@ namespace parley::tls {
 
 inline constexpr mode_t kPrivateFileMode = 0600;
 inline constexpr mode_t kPublicFileMode = 0644;
-// The names of the files that represent unused join tokens begin with this text.
+// The names of the files that represent join tokens begin with this text.
 inline constexpr std::string_view kJoinTokenFilePrefix = "code-";
 
 [[nodiscard]] inline std::string ca_certificate_file(const std::string& folder) {

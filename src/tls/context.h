@@ -1,6 +1,7 @@
 // Context holds the TLS settings for one end of a connection: protocol versions, ciphers, the certificate to
-// present and the CAs to trust. Parley's choices of versions and ciphers are all made here. Copies of a
-// Context share one OpenSSL context. Thread-safe.
+// present and the CAs to trust. All TLS that Parley runs itself gets its versions and ciphers from here.
+// Connections through libcurl or the gRPC library do not use this class. Copies of a Context share one
+// OpenSSL context. Thread-safe.
 #pragma once
 
 #include <memory>

@@ -3,7 +3,8 @@
 // operator supplies certificate files for clients, the keyring reloads them when they change. Background
 // tasks install the certificates for ACME, and replace the CA.
 //
-// Thread-safe. The non-const methods may block on disk I/O, so the network thread must not call them.
+// Thread-safe. The non-const methods may block on disk I/O, so the network thread must not call them. Of the
+// const methods, only redeem_join_token() accesses the disk.
 #pragma once
 
 #include <atomic>
@@ -60,7 +61,8 @@ class Keyring {
   // kAcmeProtocol. This lasts until the next call of this method or of clear_challenge_certificate().
   [[nodiscard]] Result<void> set_challenge_certificate(const std::string& host, const Credential& credential);
   void clear_challenge_certificate();
-  // Sets what port 80 responds to an HTTP-01 challenge with this token. An empty token ends the challenge.
+  // Sets the response that the redirect port sends for the HTTP-01 challenge with this token. An empty token
+  // ends the challenge.
   void set_http_challenge(std::string token, std::string response);
   [[nodiscard]] std::optional<std::string> http_challenge_response(std::string_view token) const;
 

@@ -1,5 +1,5 @@
-// Helpers for the rest of src/tls: smart pointers for OpenSSL objects, PEM conversion, and hashes. Any thread
-// may call these functions.
+// Helpers for the code that uses OpenSSL: smart pointers for OpenSSL objects, PEM conversion, and hashes. Any
+// thread may call these functions.
 #pragma once
 
 #include <openssl/ssl.h>

@@ -13,8 +13,8 @@ enum class PushOutcome : std::uint8_t {
   accepted,
   // The subscription has ended. Delete it.
   subscription_gone,
-  // The request or the sender's settings are at fault, so a retry would fail too. Keep the subscription, and
-  // report the problem to the operator.
+  // The request or the sender's settings are at fault, so a retry fails too until the cause is corrected.
+  // Keep the subscription, and report the problem to the operator.
   rejected,
   // Send the push once more with SizeLimit::reduced. If it already had that limit, treat it as rejected.
   too_large,

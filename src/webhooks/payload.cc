@@ -81,7 +81,7 @@ std::expected<Json, Refusal> parse_object(std::string_view text) {
   }
 }
 
-// A "%" without two hexadecimal digits after it stays as it is.
+// Decodes a value of a URL-encoded form. A "%" without two hexadecimal digits after it stays as it is.
 std::string decode_form_value(std::string_view value) {
   std::string decoded;
   for (std::size_t at = 0; at < value.size(); ++at) {

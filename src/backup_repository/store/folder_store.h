@@ -18,7 +18,7 @@
 namespace parley::backup_repository {
 
 // A crash during put() leaves a file whose name is the object's name, this text and six random characters.
-// list() reports such files, so that pruning can delete them.
+// list() reports such files, so that garbage collection can delete them.
 inline constexpr std::string_view kUnfinishedFileMark = ".part-";
 
 // Returns the size and the free space of the disk that holds `folder`, or nullopt if they are unknown.

@@ -1,5 +1,6 @@
-// ObjectStore is the storage beneath a backup repository: a set of named byte strings, called objects. A name
-// is a relative path with slashes, such as "data/ab/cdef". The methods block, and are thread-safe.
+// ObjectStore is the storage beneath a backup repository or the file store: a set of named byte strings,
+// called objects. A name is a relative path with slashes, such as "data/ab/cdef". The methods block, and are
+// thread-safe.
 //
 // The repository relies on two guarantees: an object appears completely or not at all, and a read or a
 // listing reflects every write that finished before it began.

@@ -1,4 +1,4 @@
-// Small text helpers for the parsers of this layer.
+// Small text helpers for parsing settings, object names and S3 responses.
 #pragma once
 
 #include <algorithm>

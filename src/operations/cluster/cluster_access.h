@@ -1,6 +1,6 @@
 // ClusterAccess is what a background task needs from its cluster: replicated records, and requests to other
-// nodes. Tasks depend only on this interface, so tests can run several nodes' tasks against an in-memory
-// cluster.
+// nodes. Tasks reach the cluster only through interfaces such as this one, so tests can run several nodes'
+// tasks against an in-memory cluster.
 //
 // A cluster record is a small named value in the replicated state. A task keeps its progress in records, so
 // that any node can continue the work after a failover. Every write is a compare-and-set, so two nodes that
@@ -45,7 +45,8 @@ class ClusterAccess {
   virtual ~ClusterAccess() = default;
 
   [[nodiscard]] virtual node::NodeStatus status() const = 0;
-  // Returns the time of day. Tasks read no other clock for their schedules, so that tests can control it.
+  // Returns the time of day. Tasks use it for their schedules instead of the system's clock, so that tests
+  // can control the time.
   [[nodiscard]] virtual std::int64_t now_unix_s() const = 0;
 
   // A record that does not exist is returned with an empty value and no version.

@@ -83,8 +83,8 @@ void NodeClusterAccess::stop() {
 
 node::NodeStatus NodeClusterAccess::status() const { return node_.status(); }
 
-// The cluster's estimate of the time is the median of the voters' clocks. So one node with a wrong clock does
-// not renew certificates or prune backups at the wrong time.
+// The cluster's estimate of the time is the median of the voters' clocks, once that is known. So one node
+// with a wrong clock does not renew certificates or prune backups at the wrong time.
 std::int64_t NodeClusterAccess::now_unix_s() const { return node_.server_time_unix_ms() / 1000; }
 
 base::Result<void> NodeClusterAccess::visit_state(node::ReadMode mode,

@@ -1,5 +1,6 @@
-// A Task is recurring background work, such as renewing a certificate. Every node runs the same tasks, each
-// on a thread of its own, and a task decides for itself whether this node is the one that should act.
+// A Task is recurring background work, such as renewing a certificate. Every node whose settings enable a
+// task runs it, on a thread of its own, and the task decides for itself whether this node is the one that
+// should act.
 #pragma once
 
 #include <chrono>

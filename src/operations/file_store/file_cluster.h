@@ -25,7 +25,7 @@ class FileCluster {
   [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
   // The result must also differ between two copies of a running process, so it cannot come from a seed.
   [[nodiscard]] virtual std::uint64_t random_number() = 0;
-  // Whether the cluster may change the file store. False after a restore, until the operator confirms it.
+  // Whether the cluster may change the file store. False in a rehearsal (see RestoreGuard).
   [[nodiscard]] virtual bool may_act() = 0;
 
   [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;

@@ -268,7 +268,8 @@ FileMover::Step FileMover::continue_copying_back(const View& view) {
   return has_copied_all(view.record) ? finish_copying_back(view) : copy_next_chunks(view);
 }
 
-// Ends the phase `copying_back`, but only once every member has every chunk on its disk.
+// Ends the phase `copying_back`, or the copying from inherited folders in the phase `on_nodes`, but only once
+// every member has every chunk on its disk.
 FileMover::Step FileMover::finish_copying_back(View view) {
   const auto reports = cluster_.survey_nodes();
   const auto store = reports ? open_(view.record) : std::unexpected(reports.error());

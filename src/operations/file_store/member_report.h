@@ -15,7 +15,8 @@
 namespace parley::operations {
 
 // The topic of the direct request for a MemberReport. The request is empty, or holds text that the leader has
-// just written to the store's marker object. In that case the member first tests that it can read that text.
+// just written to the store's marker object. In that case the member first tests that it can read that text,
+// and that it can list and write objects.
 inline constexpr std::string_view kFileStoreTopic = "file-store";
 
 // The reasons, apart from a running backup, for which the leader deletes no objects in the store.

@@ -36,9 +36,9 @@ class ChatAccess {
 
   // These two methods fill in the command's request key. `done` runs on any thread, and must not block.
   virtual void post_reply(const chat::PostHookMessage& command, node::WriteCallback done) = 0;
-  // Proposes the command that deletes a subscription or disables a hook whose URL is gone, and does not
-  // report the result. If the write is lost, the next 404 or 410 from that URL leads to another call of this
-  // method.
+  // Proposes the command that deletes a subscription or disables a hook, and does not report the result. Call
+  // it if the receiver's URL is gone, or if a subscription is bound to a replaced VAPID key. If the write is
+  // lost, the next attempt fails in the same way and leads to another call of this method.
   virtual void end_receiver(const chat::EndReceiver& command) = 0;
 };
 

@@ -1,6 +1,6 @@
-// IntegrationKeys are the cluster's two secrets for outgoing requests. The *VAPID key* identifies the cluster
-// to push services. The *root key* is the source of every outgoing hook's signing secret, so the state stores
-// only a salt for each hook. The root key is also the source of the login key. Thread-safe.
+// IntegrationKeys are the cluster's two secrets for pushes, hooks and logins. The *VAPID key* identifies the
+// cluster to push services. The *root key* is the source of every outgoing hook's signing secret, so the
+// state stores only a salt for each hook. The root key is also the source of the login key. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -35,7 +35,8 @@ class IntegrationKeys {
   [[nodiscard]] web_push::VapidSigner& push_signer() const { return push_signer_; }
   // Derives a hook's signing secret from the root key and `salt`, which is the hook's `secret` column.
   [[nodiscard]] webhooks::SigningSecret signing_secret(const chat::LinkHash& salt) const;
-  // Derives the 32-byte key that encrypts TOTP secrets and the single sign-on provider's client secret.
+  // Derives the 32-byte login key. It encrypts TOTP secrets, the single sign-on provider's client secret, and
+  // the progress of a login that a client keeps.
   [[nodiscard]] std::string login_key() const;
 
  private:

@@ -1,6 +1,7 @@
 // PublicCertificateTask obtains and renews the cluster's public certificate through ACME. On every node, it
-// installs the certificate and the answer to the current challenge. On the leader, it also performs the step
-// that is due, and saves the result. See README.md in this folder.
+// installs the certificate and the answer to the current challenge. On one node, normally the leader (see
+// is_responsible() in node_survey.h), it also performs the step that is due, and saves the result. See
+// README.md in this folder.
 //
 // One thread calls run_once(). status() is thread-safe.
 #pragma once

@@ -43,7 +43,8 @@ void remember_event(std::vector<std::int64_t>& times_unix_s, std::int64_t now_un
 }
 
 // Returns the earliest time at which one more event is allowed, given at most kRateLimit events in any
-// `period_s`. `times_unix_s` holds the most recent events, oldest first. Returns 0 if no wait is needed.
+// `period_s`. `times_unix_s` holds the most recent events, oldest first. If no wait is needed, the result is
+// 0 or a time that has passed.
 std::int64_t rate_limit_end(const std::vector<std::int64_t>& times_unix_s, std::int64_t period_s,
                             std::int64_t now_unix_s) {
   return times_unix_s.size() < kRateLimit || is_from_the_future(times_unix_s.front(), now_unix_s)

@@ -1,5 +1,6 @@
-// Decides what is due when: the time of a renewal, the waits after failures, and the rate limits. These
-// functions depend only on their arguments, so every node reaches the same decision.
+// Decides what is due when: the time of a renewal, the waits after failures, and the rate limits. Apart from
+// the random choice in apply_renewal_window(), whose result is stored, these functions depend only on their
+// arguments, so every node reaches the same decision.
 #pragma once
 
 #include <cstdint>
@@ -34,8 +35,8 @@ enum class Step : std::uint8_t {
 [[nodiscard]] std::int64_t renewal_time(const State& state, const Situation& situation);
 // Returns the earliest time for the next order, or for the next request of the order in progress.
 [[nodiscard]] std::int64_t next_attempt_time(const State& state, const Situation& situation);
-// Let's Encrypt issues at most five certificates a week for a domain. If the cluster has reached this limit,
-// returns the time at which it may order again. Otherwise returns 0.
+// Let's Encrypt issues at most five certificates a week for a domain. Returns the earliest time at which this
+// limit allows another order. If no wait is needed, the result is 0 or a time that has passed.
 [[nodiscard]] std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s);
 
 // These functions update the backoff and the rate history. `error` is a message for the operator.

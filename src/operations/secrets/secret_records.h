@@ -20,7 +20,8 @@ class Keyring;
 
 namespace parley::operations {
 
-// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix.
+// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix. (On a node
+// that may not seal secrets, KeyStore writes its own secret's record unsealed.)
 inline constexpr std::string_view kSecretRecordPrefix = "secret/";
 inline constexpr std::size_t kMaxSecretBytes = 63UL * 1024;
 
@@ -29,7 +30,7 @@ struct Secret {
     absent,
     present,
     // The record exists, but this node's cluster key cannot decrypt it. That happens after a backup was
-    // restored with another CA. The task that uses the secret should overwrite it with a new value.
+    // restored with another CA. The task that uses the secret decides whether to recover it or to replace it.
     unreadable,
   };
   std::string name;

@@ -8,7 +8,7 @@
 
 namespace parley::webhooks {
 
-// The spans must be valid UTF-8, without line breaks.
+// Returns the Markdown for `spans`, which must be valid UTF-8, without line breaks.
 [[nodiscard]] std::string render_line(std::span<const Span> spans);
 
 }  // namespace parley::webhooks

@@ -67,8 +67,9 @@ std::vector<Span> first_spans(std::span<const Span> spans, std::size_t max_bytes
   return kept;
 }
 
-// The size of the markup is known only after rendering, so this tries again with less text until the line
-// fits. Each attempt is smaller by a fixed fraction, which keeps the total time linear.
+// Renders the beginning of `spans` as a line of at most `max_bytes`, or returns an empty string. The size of
+// the markup is known only after rendering, so this function tries again with less text until the line fits.
+// Each attempt is smaller by a fixed fraction, which keeps the total time linear.
 std::string shortened_line(const std::string& prefix, std::span<const Span> spans, std::size_t max_bytes) {
   for (std::size_t text_bytes = max_bytes; text_bytes > 0; text_bytes = text_bytes * 9 / 10) {
     if (std::string line = prefix + render_line(first_spans(spans, text_bytes)); line.size() <= max_bytes) {

@@ -11,8 +11,8 @@
 
 namespace parley::webhooks {
 
-// `name` has no outer colons, and may have a skin tone, as in "clap::skin-tone-2". The tone is ignored if the
-// emoji has no such variant.
+// Returns the emoji with this name, or nullopt. `name` has no outer colons, and may have a skin tone, as in
+// "clap::skin-tone-2". The tone is ignored if the emoji has no such variant.
 [[nodiscard]] std::optional<std::string_view> find_emoji(std::string_view name);
 
 // Replaces the known shortcodes in plain text, except in URLs. A shortcode cannot directly follow an ASCII
