@@ -2,7 +2,8 @@
 // another server with the same request id, until it succeeds, fails for good or times out.
 //
 // A write ends as Done, Refused or Unknown (client/write_outcome.h). A read returns a response or an Error.
-// LogIn has no request id, so a retry may open a second session, which is harmless.
+// Some writes have no request id, so a retry may take effect again. For LogIn, that opens a second session,
+// which is harmless. For the other methods, see CallOptions::retries_unknown_outcome.
 //
 // Thread-safe. Every call blocks its caller. A Client must outlive the Watch objects that use it.
 #pragma once

@@ -53,8 +53,9 @@ class Client::Impl {
   // or has no time left.
   [[nodiscard]] bool wait_for_retry(const FailoverState& failover, const CallOptions& call,
                                     const base::Error& error) const;
-  // Returns an error that lists the servers that were tried, if every server has refused connections or
-  // belonged to another cluster for FailoverState::Limits::unreachable_timeout. Otherwise returns nullopt.
+  // Returns an error that lists the servers that were tried, if every server has refused connections or been
+  // foreign (see client/foreign_servers.h) for FailoverState::Limits::unreachable_timeout. Otherwise returns
+  // nullopt.
   [[nodiscard]] std::optional<base::Error> unreachable_error(const FailoverState& failover) const;
 
   const ClientOptions options_;

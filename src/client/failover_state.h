@@ -22,7 +22,8 @@ class FailoverState {
   struct Limits {
     Time deadline;
     // The cluster counts as unreachable once, for this long, every server has either refused connections or
-    // turned out to belong to another cluster. If unset, the cluster never counts as unreachable.
+    // turned out to be foreign (see client/foreign_servers.h). If unset, the cluster never counts as
+    // unreachable.
     std::optional<std::chrono::milliseconds> unreachable_timeout;
   };
 
@@ -39,8 +40,8 @@ class FailoverState {
   [[nodiscard]] Time connect_deadline() const { return limits_.deadline - min_attempt_time_; }
 
   // Records that the latest attempt failed, and returns the failure that the call should act on. That is
-  // `failure` itself, unless all servers have now proved to belong to another cluster (see
-  // client/foreign_servers.h). In that case it is ForeignServers::final_error(), which ends the call.
+  // `failure` itself, unless all servers have now proved to be foreign (see client/foreign_servers.h). In
+  // that case it is ForeignServers::final_error(), which ends the call.
   [[nodiscard]] AttemptError record_failure(AttemptError failure, bool connection_refused, Time now);
   // No further attempt starts unless more than `min_time` remains until the deadline.
   void set_min_attempt_time(std::chrono::milliseconds min_time) { min_attempt_time_ = min_time; }
@@ -71,14 +72,14 @@ class FailoverState {
   int attempt_count_ = 0;
   int node_error_count_ = 0;  // The number of errors returned by nodes of the caller's cluster.
   ForeignServers foreign_servers_;
-  // The latest error, not counting those from servers that belong to another cluster.
+  // The latest error, not counting those from foreign servers.
   std::optional<base::Error> latest_error_;
   // The latest UNAVAILABLE error that came in a node's response, as opposed to one that reports a failed
   // connection.
   std::optional<base::Error> unavailable_error_;
-  // The servers at which no node of the caller's cluster seems to run: they refused the connection, or belong
-  // to another cluster. Any other kind of failure clears the set. `all_absent_at_` is the time at which the
-  // set came to include every server.
+  // The servers at which no node of the caller's cluster seems to run: they refused the connection, or are
+  // foreign. Any other kind of failure clears the set. `all_absent_at_` is the time at which the set came to
+  // include every server.
   std::set<std::size_t> absent_;
   std::optional<Time> all_absent_at_;
 };

@@ -28,7 +28,7 @@ constexpr milliseconds kMetricsTimeout{5'000};
 constexpr milliseconds kMinRecordedGap{5};
 constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
 // How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also
-// replaces the usual timeouts for reading the metrics and for pending events.
+// replaces the usual timeout for reading the metrics.
 constexpr milliseconds kFinalWait{1'000};
 // How long operations in progress may continue after Ctrl-C. This is enough for one attempt at another node.
 constexpr milliseconds kDrainTimeout{3'000};

@@ -55,7 +55,7 @@ class OutageDetector {
   std::optional<LeaderChange> change_;  // A change that has not been reported yet.
 };
 
-// Returns a line such as "21:40:03  no answer for 31 ms, node 2 led, now node 1".
+// Returns a line such as "21:40:03  no response for 31 ms, the leader changed from node 2 to node 1".
 [[nodiscard]] std::string describe(const Outage& outage);
 [[nodiscard]] std::string to_json(const Outage& outage);
 

@@ -36,7 +36,8 @@ struct BackupStreamOptions {
 
 [[nodiscard]] base::Error bad_backup(const std::string& message);
 
-// `output` names what the command has written: "backup" or "export".
+// Warns that the node could not confirm that its data is current. `output` names what the command has
+// written: "backup" or "export".
 void warn_of_stale_data(const CliContext& context, std::string_view output);
 
 }  // namespace parley::cli

@@ -1,5 +1,5 @@
 // The `sessions` command, and `admin` with its subcommands for registration, links, the chat's name, default
-// rooms, accounts, the audit log and file limits.
+// rooms, accounts, the audit log, file limits and the accounts' files.
 #include <fmt/format.h>
 
 #include <algorithm>

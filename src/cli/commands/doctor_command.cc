@@ -71,8 +71,8 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
   return observation;
 }
 
-// Returns whether any account is an admin. A chat can be left without an admin if the last one deletes their
-// own account. Returns nullopt if there are no accounts other than bots, or if the call fails.
+// Returns whether any account is an admin. A chat can lack an admin, for example after an import into an
+// empty chat. Returns nullopt if there are no accounts other than bots, or if the call fails.
 std::optional<bool> has_admin(client::AdminClient& node, std::chrono::milliseconds timeout) {
   std::optional<bool> found;
   v1::ListPeopleRequest request;
@@ -99,7 +99,8 @@ Finding to_finding(const v1::Finding& finding) {
 }
 
 // Returns the local node's findings about its background tasks, such as ordering certificates and making
-// backups, and about the copies that any node has set aside. A node of an older release has no such findings.
+// backups, about the delivery of pushes and webhook calls, about the file store, and about the copies that
+// any node has set aside. A node of an older release has no such findings.
 std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
   const auto response =
       node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), {.timeout = context.timeout(), .stop = {}});
@@ -171,7 +172,8 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   return code;
 }
 
-// The first finding says where the files are.
+// Returns the node's findings about the file store. There is at least one, and the first says where the files
+// are.
 base::Result<std::vector<Finding>> fetch_file_store_findings(client::AdminClient& node,
                                                              const client::AdminCallOptions& call) {
   const auto response = node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);

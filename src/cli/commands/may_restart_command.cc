@@ -67,9 +67,9 @@ health::NodeObservation probe_member(const v1::Node& node, const v1::GetStatusRe
   return observation;
 }
 
-// A node of an older release does not implement the CheckRestart call, so the command probes the members
-// itself. It need not check for a running scheduled backup or CA rotation, because such a node takes part in
-// neither.
+// Decides whether a node of an older release may restart. Such a node lacks the CheckRestart call, so the
+// command probes the members itself. It need not check for a running scheduled backup or CA rotation, because
+// such a node takes part in neither.
 base::Result<RestartAnswer> check_older_node(client::AdminClient& admin,
                                              const client::AdminCallOptions& call) {
   const auto status = admin.status(call);
@@ -143,8 +143,9 @@ ExitCode print_restart_answer(const CliContext& context, const RestartAnswer& an
   return obstacles.empty() ? ExitCode::done : ExitCode::refused;
 }
 
-// With five or more voters, a node may restart while another voter is down. The operator should know that,
-// because the other voter may be the one that was restarted last.
+// Prints a warning for each other voter that does not respond. With five or more voters, a node may restart
+// while another voter is down. The operator should know that, because the other voter may be the one that was
+// restarted last.
 void warn_about_silent_voters(const CliContext& context, const std::string& data,
                               const std::stop_token& stop) {
   auto admin = client::AdminClient::connect(data);

@@ -32,7 +32,7 @@ void add_import_command(Command& program);
 void add_open_command(Command& program);
 void add_bench_command(Command& program);
 void add_demo_command(Command& program);
-// Each of these functions adds a subcommand to `parley admin`. `data` is the variable that receives the value
+// Each of these functions adds subcommands to `parley admin`. `data` is the variable that receives the value
 // of `admin --data`, and must stay alive as long as `admin`.
 void add_claim_links_command(Command& admin, const std::string& data);
 void add_erasure_commands(Command& admin, const std::string& data);

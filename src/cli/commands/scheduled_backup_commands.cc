@@ -48,7 +48,8 @@ std::string data_folder_for(const BackupsArgs& args, const SettingValues& settin
                                                                           : args.data);
 }
 
-// Returns nullopt if no node runs in the folder, or if that node has no scheduled backups.
+// Returns the status of the scheduled backups, as the node in `data_folder` reports it. Returns nullopt if no
+// node responds there, or if that node has no scheduled backups.
 std::optional<v1::BackupStatus> find_backup_schedule(const std::string& data_folder) {
   constexpr std::chrono::seconds kTimeout{2};
   auto admin = client::AdminClient::connect(data_folder);

@@ -14,7 +14,8 @@ namespace {
 constexpr std::string_view kBotNameSuffix = "-bot";
 constexpr std::string_view kCheckBotsAdvice = "run parley admin bot list to see what has been done";
 
-// With --json, standard error may contain only JSON objects.
+// Reports a finished step on standard error. Prints nothing with --json, because standard error may then
+// contain only JSON objects.
 void report_bot_step(const RpcHelper& rpc, const std::string& text) {
   if (!rpc.context().json()) {
     print_stderr(base::escape_line(text));

@@ -25,7 +25,7 @@ namespace parley::cli {
 // standard error, so that the user knows what has changed if a later step fails.
 [[nodiscard]] std::expected<v1::Bot, ExitCode> create_bot_account(RpcHelper& rpc,
                                                                   const v1::CreateBotRequest& request);
-// Does nothing if `bot` lists the room already.
+// Adds the bot to the room, unless `bot` lists the room already.
 [[nodiscard]] std::expected<void, ExitCode> ensure_bot_in_room(RpcHelper& rpc, const v1::Bot& bot,
                                                                const v1::Room& room);
 

@@ -154,7 +154,7 @@ std::optional<std::string> prompt_without_echo(int terminal, const std::string& 
   return std::nullopt;
 }
 
-// `what` names the secret in error messages.
+// Reads one line with a secret from `source`. `what` names the secret in error messages.
 base::Result<std::string> read_secret_line(PasswordSource source, const std::string& prompt,
                                            const std::string& what) {
   if (source == PasswordSource::standard_input) {

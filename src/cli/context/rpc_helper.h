@@ -73,8 +73,8 @@ class RpcHelper {
   ExitCode write(const auto& request, const std::string& success_text) {
     return write<Response>(request, [&success_text](const Response&) { print_line(success_text); });
   }
-  // Like write(), but does not retry after an attempt that may have taken effect. This is for the methods
-  // that return a new secret. They have no request id, so a retry could create a second hook or token whose
+  // Like write(), but does not retry after an attempt that may have taken effect. This is for methods that
+  // return a new secret and have no request id, where a retry could create a second hook or token whose
   // secret nobody knows. `advice` tells the user what to do if the outcome is unknown.
   template <class Response>
   ExitCode write_once(const auto& request, std::string_view advice,
@@ -144,7 +144,7 @@ class RpcHelper {
   std::optional<client::AdminClient> admin_;
 };
 
-// Returns a function for Command::run that calls `command(rpc, *args)`. If `args` has a non-empty `data`
+// Returns a handler for set_handler() that calls `command(rpc, *args)`. If `args` has a non-empty `data`
 // field, the calls go to the admin socket in that folder.
 auto with_rpc_helper(auto args, auto command) {
   return [args, command](CliContext& context) {

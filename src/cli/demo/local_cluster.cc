@@ -19,7 +19,8 @@
 namespace parley::demo {
 namespace {
 
-// Ignores connections in TIME_WAIT, so that a demo that is restarted at once gets the same ports again.
+// Returns true if the loopback port is free. Ignores connections in TIME_WAIT, so that a demo that is
+// restarted at once gets the same ports again.
 bool is_port_free(int port) {
   return launcher::is_port_free(static_cast<std::uint16_t>(port), {.ignores_time_wait = true});
 }
@@ -108,7 +109,8 @@ std::expected<std::unique_ptr<LocalCluster>, std::string> LocalCluster::open(Loc
   return cluster;
 }
 
-// The web app gets the next free port from 8080 on, so that its URL usually stays the same between runs.
+// Adds a node to the list. Its web app gets the next free port from 8080 on, so that its URL usually stays
+// the same between runs.
 void LocalCluster::allocate_node() {
   NodeAddresses addresses = network_->addresses(size() + 1);
   if (addresses.http.port == 0) {

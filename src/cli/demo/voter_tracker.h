@@ -25,7 +25,7 @@ class VoterTracker {
   void on_started_empty(int node);
 
   struct Change {
-    std::string text;  // For example "node 4 has caught up: it votes".
+    std::string text;  // For example "node 4 is now a voter".
     std::string
         mark;  // A short label that the demo shows above its chart, at the time of the change. May be empty.
   };

@@ -22,8 +22,8 @@ struct ImportOptions {
   std::string admin_command;  // The start of the `parley admin` commands that the summary suggests.
 };
 
-// `node` may be null in a dry run. An error has the outcome `unknown` if a part of the export may have been
-// imported, and `refused` if nothing was written.
+// Imports the export and returns the summary. `node` may be null in a dry run. An error has the outcome
+// `unknown` if a part of the export may have been imported, and `refused` if nothing was written.
 [[nodiscard]] base::Result<ImportSummary> run_import(const ImportOptions& options, NodeDestination* node,
                                                      Progress& progress);
 

@@ -12,8 +12,8 @@ namespace parley::cli {
 template <class T>
 using StepResult = std::expected<T, ExitCode>;
 
-// Asks for a code. If the account must have a second factor and has none, sets up an authenticator app
-// instead.
+// Completes a login by asking for a code from the account's authenticator app, or for a recovery code. If the
+// account must have a second factor and has none, sets up an authenticator app instead.
 [[nodiscard]] StepResult<v1::NewSession> complete_pending_login(CliContext& context,
                                                                 const v1::PendingLogin& pending);
 // Shows a code, and waits until the user has entered it in the web app.

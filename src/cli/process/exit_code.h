@@ -10,7 +10,7 @@ namespace parley::cli {
 
 enum class ExitCode : std::uint8_t {
   done = 0,
-  refused = 1,  // The command was refused and had no effect.
+  refused = 1,  // The command was refused and had no effect, or a check found a problem.
   // The command line is wrong, or the environment is unsuitable (for example, there is no terminal). If a
   // write succeeded nevertheless, the error message says so.
   usage = 2,

@@ -21,7 +21,8 @@ namespace parley::cli::setup {
 void inspect_network(const Request& request, Machine& machine);
 
 // Fails if the node could not listen on one of its ports. The exception is the port that only redirects to
-// https: if that is taken and no flag names it, the plan is changed to do without it.
+// https: if that is taken, and neither a flag nor the settings file names it, the plan is changed to do
+// without it.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
 // Presents the join line's token to the inviting node, and returns the cluster's CA. The same machine may

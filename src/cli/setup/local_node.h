@@ -56,7 +56,7 @@ class LocalNode {
   [[nodiscard]] base::Result<void> confirm_restore() const;
   // Returns true if a CA rotation has begun, and some member has not completed it yet.
   [[nodiscard]] base::Result<bool> is_rotating_ca() const;
-  // True if the cluster was restored from a backup, and the restore has not been confirmed.
+  // True if the cluster was restored or recovered, and the operator has not confirmed that yet.
   [[nodiscard]] base::Result<bool> is_rehearsal() const;
   [[nodiscard]] base::Result<PublicCertificateState> public_certificate() const;
 

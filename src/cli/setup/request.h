@@ -105,8 +105,8 @@ struct Machine {
   std::string ca_fingerprint;  // Empty if the machine has no CA.
   bool ca_covers_domain = false;
 
-  // The machine's IP addresses without loopback and link-local ones. Those of the interface with the default
-  // route come first. For a join, the address on the route to the inviter comes first.
+  // The machine's IP addresses without loopback and link-local ones, in the order of find_own_addresses().
+  // For a join, the address on the route to the inviter comes first.
   std::vector<std::string> addresses;
   std::vector<std::string> domain_addresses;  // What the chat's domain resolves to.
   bool restores_from_folder = false;
