@@ -29,7 +29,8 @@ Result<std::string> read_start(const Archive::Entry& entry) {
   return count ? Result<std::string>(start.substr(0, *count)) : std::unexpected(count.error());
 }
 
-// Mattermost names its file import.jsonl, but older versions let the operator choose any name.
+// Whether the file's name or first bytes mark it as a Mattermost export. Mattermost names its file
+// import.jsonl, but older versions let the operator choose any name.
 bool is_mattermost_file(std::string_view path, const Archive::Entry& entry) {
   if (file_name_of(path) == "import.jsonl") {
     return true;

@@ -1,5 +1,5 @@
-// The entry points of this layer: they open an export, recognize its format, and read it into a History. The
-// calls block, and use no network.
+// These functions open an export, recognize its format, and read it into a History. The calls block, and use
+// no network.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,8 @@ enum class Format : std::uint8_t { slack, mattermost, parley };
 // archive has no export.
 [[nodiscard]] std::string default_source_name(const Archive& archive);
 
-// The export may be in any folder of the archive, but the archive must hold only one export.
+// Reads the archive's export into `history`, and returns its format. The export may be in any folder of the
+// archive, but the archive must hold only one export.
 [[nodiscard]] Result<Format> read_export(const Archive& archive, History& history);
 
 }  // namespace parley::importer

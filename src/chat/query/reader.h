@@ -215,21 +215,23 @@ class Reader {
   [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
       const std::vector<base::BlobHash>& hashes, std::size_t limit);
 
-  // The following queries check no access rights. The service decides whether the caller may see the results.
+  // The queries from here to failed_login_budget() check no access rights. The service decides whether the
+  // caller may see the results.
   [[nodiscard]] base::Result<Registration> registration();
   [[nodiscard]] base::Result<ChatInfo> chat_info();
   [[nodiscard]] base::Result<std::optional<ClusterRecord>> record(const std::string& name);
   // Returns the cluster records whose names begin with `prefix`, in order of name.
   [[nodiscard]] base::Result<std::vector<ClusterRecord>> records(const std::string& prefix);
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
-  // Returns the invitation and password reset links. In the list of rooms that an invited account joins,
-  // omits the rooms that are hidden from `viewer`. A none `viewer` is the operator.
+  // Returns the invitation and password reset links that have not expired. In the list of rooms that an
+  // invited account joins, omits the rooms that are hidden from `viewer`. A none `viewer` is the operator.
   [[nodiscard]] base::Result<std::vector<Link>> links(AccountId viewer);
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
-  // Predicts whether the registration setting and the command's link would allow `command`, so that no
-  // password is hashed for a command that would be refused. `command` must be CreateAccount or ResetPassword.
+  // Predicts whether the registration setting, the login policy and the command's link would allow `command`,
+  // so that no password is hashed for a command that would be refused. `command` must be CreateAccount or
+  // ResetPassword.
   [[nodiscard]] base::Result<Verdict> precheck_access(const Command& command);
   [[nodiscard]] base::Result<LoginLimitStatus> failed_login_budget(LoginNameKey name, AccountId account,
                                                                    const Origin& from);

@@ -1,6 +1,6 @@
 // WholeChatReader returns all accounts, conversations and messages of a state, for the export of the whole
 // chat. Unlike Reader, it checks no access rights. It returns no credentials, and no deleted messages or
-// files. A file that a background task is still going to delete is returned.
+// files. It does return a file that is waiting to be deleted by a task.
 //
 // The reader holds one read snapshot for its whole lifetime, so give it a copy of the state and not the file
 // of a running node. It supports every state format. Only one thread may use a reader at a time.

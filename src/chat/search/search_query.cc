@@ -13,8 +13,8 @@
 namespace parley::chat {
 namespace {
 
-// A shorter prefix would match too many words. Also, pair_term() in search_terms.cc needs the first 3 bytes
-// of a word.
+// The shortest prefix that a search such as "pla*" accepts. A shorter prefix would match too many words.
+// Also, pair_term() in search_terms.cc needs the first 3 bytes of a word.
 constexpr std::size_t kMinPrefixBytes = 3;
 
 // The characters that count as quotation marks. Phones insert the typographic marks in place of the ASCII

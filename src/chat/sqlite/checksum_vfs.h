@@ -24,7 +24,7 @@ namespace parley::chat {
 
 class ChecksumVfs {
  public:
-  // `vfs` is the name of the VFS to wrap. An empty name selects SQLite's default VFS.
+  // `vfs_name` is the name of the VFS to wrap. An empty name selects SQLite's default VFS.
   explicit ChecksumVfs(const std::string& vfs_name);
   ChecksumVfs(const ChecksumVfs&) = delete;
   ChecksumVfs& operator=(const ChecksumVfs&) = delete;

@@ -1,7 +1,7 @@
 // Thin helpers around SQLiteCpp for opening connections and running statements. Private to src/chat.
 //
-// Inside src/chat, errors are exceptions. The public classes catch them and return a StateError. A connection
-// and its statements may be used by only one thread at a time.
+// Inside src/chat, errors are exceptions. The public classes catch them and return a StateError or a
+// base::Error. A connection and its statements may be used by only one thread at a time.
 #pragma once
 
 #include <SQLiteCpp/Column.h>

@@ -1,8 +1,8 @@
 // Statements runs SQL literals, caches their prepared statements, and converts result rows to C++ values.
 //
-// It serves tables that a later state format added. While the state has an older format, the tables do not
-// exist: queries return no rows and changes do nothing. Private to src/chat. Used only on the thread that
-// uses the connection.
+// Each object serves the tables that one state format added. While the state has an older format, those
+// tables do not exist: queries return no rows and changes do nothing. Private to src/chat. Used only on the
+// thread that uses the connection.
 #pragma once
 
 #include <boost/pfr/core.hpp>

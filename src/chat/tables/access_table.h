@@ -1,4 +1,5 @@
-// AccessTable holds the chat's settings, each account's status, links, and the sessions' devices.
+// AccessTable holds the registration setting, the chat's name, each account's status, links, and the
+// sessions' devices.
 //
 // The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once

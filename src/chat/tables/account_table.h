@@ -1,6 +1,7 @@
 // AccountTable stores the accounts, and the progress of the clean-up after each deleted account. A deleted
 // account keeps its row, so that other users' conversations can still show its name, but a new account may
-// take that name. Private to chat, and used only on the thread that owns the Store.
+// take that name. Erasure replaces the name with "erased-ID". Private to chat, and used only on the thread
+// that owns the Store.
 #pragma once
 
 #include <optional>

@@ -39,8 +39,8 @@ std::uint64_t subject_column_of(const AuditEntry& entry) {
 }
 
 // The column `link` holds the id of a link or, in an entry about a bot, the id of the bot's token, hook or
-// room. Reading a row copies that column into both `entry.link` and `entry.object`. This function clears
-// whichever of the two does not apply.
+// room. For `set_retention`, it holds the period in days. Reading a row copies that column into both
+// `entry.link` and `entry.object`. This function clears whichever of the two does not apply.
 void interpret_link_column(AuditEntry& entry) {
   const bool is_about_bot = entry.action >= AuditAction::created_bot;
   if (is_about_bot) {

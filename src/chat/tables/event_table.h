@@ -51,7 +51,8 @@ struct EventRecord {
     std::vector<AccountId> accounts;
   };
   struct ProfilePayload {};
-  // The accounts whose activity a Sweep has changed while it applied deferred changes. From format 6 on.
+  // The accounts whose activity a Sweep has changed while it applied deferred changes, or after thread
+  // replies were erased. From format 6 on.
   struct LateActivityPayload {
     RoomId room;  // None if the changes were in several rooms.
     std::vector<AccountId> accounts;
@@ -62,7 +63,9 @@ struct EventRecord {
   };
 
   Position position;
-  AccountId author;  // The account that caused the event, or the account that was deleted.
+  // The account that caused the event, or none for the operator and for maintenance. For the deletion of an
+  // account or a change to a profile, it is the affected account.
+  AccountId author;
   base::RequestId request_id;
   std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,
                MemberStateChanged, ProfilePayload, PersonalChange, LateActivityPayload, ImportPayload>

@@ -1,4 +1,5 @@
-// MessageDetailTable holds the optional parts of messages: replies, pins, edit history and reactions.
+// MessageDetailTable holds the optional parts of messages: quotes, mentions, pins, captions, edit history and
+// reactions, and whether a message is retracted.
 //
 // The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -47,7 +48,8 @@ class MessageDetailTable {
   // Returns nullopt if the message has no details. It then has no edit history or reactions either.
   [[nodiscard]] std::optional<MessageDetailRow> find(MessageId message);
   void put(const MessageDetailRow& row);
-  // Erases the details with the edit history and the reactions. Returns the number of rows deleted.
+  // Erases the details with the edit history, the caption and the reactions. Returns the number of rows
+  // deleted.
   std::size_t erase(MessageId message);
   // Marks the details of an erased message as orphaned, so that a later Sweep erases them. They are not
   // erased at once, because a message can have hundreds of reactions (rule 9). Returns the number of rows

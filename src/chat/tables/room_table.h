@@ -31,7 +31,8 @@ class RoomTable {
   [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
   [[nodiscard]] RoomId find_by_key(const std::string& key);
-  // Whether the room is private and its last member has left, which has freed the room's name.
+  // Whether the room has given up its name, because it is private and its last member has left, or because it
+  // was deleted.
   [[nodiscard]] bool is_abandoned(RoomId room);
   // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain,
   // so a name conflict with a room cannot reveal that the group exists. Several groups may have the same key.

@@ -18,7 +18,9 @@ struct StateRow {
   Position applied;
   Timestamp timestamp;
   base::ClusterId cluster_id;
-  std::string seed;  // The random bytes from which the TokenKey, the key for session tokens, is derived.
+  // The random bytes from which the TokenKey is derived. That key protects session tokens, page tokens and
+  // download tickets.
+  std::string seed;
   base::RequestId highest_forgotten_id;  // The highest request id whose stored result was deleted.
   std::int64_t result_count = 0;         // The number of rows in table `result`.
   std::int64_t event_count = 0;          // The number of rows in table `event`.

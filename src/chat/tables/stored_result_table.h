@@ -20,14 +20,16 @@
 namespace parley::chat {
 
 // The scope within which a request id is unique. This is normally the caller's account. It is the account
-// name for CreateAccount, the link for ResetPassword, the hook for PostHookMessage, and 0 for the operator.
+// name for CreateAccount, the link for ResetPassword, the hook for PostHookMessage, and 0 for the operator
+// and for other commands without a principal, such as CompleteLogin and LogInWithSso.
 struct ResultOwner {
   std::int64_t key = 0;  // An account id, a hook id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
 };
 [[nodiscard]] ResultOwner result_owner_of(const Command& command);
 
-// The first half of the hash of the session that a command opens or runs in. All zero if there is no session.
+// The first half of the hash of the session that CreateAccount or LogIn opens, or else of the principal's
+// session. All zero for any other command without a principal.
 using SessionPrefix = std::array<std::uint8_t, 16>;
 [[nodiscard]] SessionPrefix session_prefix_of(const Command& command);
 

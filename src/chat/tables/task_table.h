@@ -41,7 +41,7 @@ enum class TaskKind : std::uint8_t {
   // The following kinds exist from state format 9 on (chat/apply/erasure).
   dismiss_members = 14,   // Removes the members of a deleted room.
   review_followers = 15,  // Marks a thread as read for the followers whose unread replies were all erased.
-  // The subject of the next five kinds is a renamed or erased account.
+  // The subject of the next five kinds is an erased account. `rename_groups` also runs for a renamed account.
   announce_profile = 16,
   rename_groups = 17,
   erase_audit_origins = 18,

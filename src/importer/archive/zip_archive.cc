@@ -11,8 +11,8 @@
 namespace parley::importer {
 namespace {
 
-// A file that is larger than this and is also compressed by more than this factor is refused. A small zip
-// file could otherwise keep the importer busy for hours.
+// A file is refused if it is larger than kAlwaysUnpackedBytes and is also compressed by more than
+// kMaxCompressionFactor. A small zip file could otherwise keep the importer busy for hours.
 constexpr std::uint64_t kAlwaysUnpackedBytes = 100'000'000;
 constexpr std::uint64_t kMaxCompressionFactor = 200;
 

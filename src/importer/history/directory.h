@@ -41,7 +41,8 @@ class Directory {
 
   // Returns the person with this key. If the export does not list that person, adds a disabled account.
   PersonId find_or_add_person(const std::string& key);
-  // Returns the direct or group conversation of exactly these people, or no id if the list is empty.
+  // Returns the direct or group conversation of exactly these people, or no id if the list is empty. If a
+  // group would have too many people or a bot, returns a private room instead.
   ConversationId find_or_add_conversation_of(const std::vector<std::string>& person_keys);
   void add_member(ConversationId room, PersonId member, bool is_owner);
   void make_private(ConversationId room);

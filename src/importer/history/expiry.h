@@ -18,8 +18,9 @@ struct RetentionPeriods {
   std::map<std::string, std::chrono::days> by_room_name;
 };
 
-// Returns an estimate. A channel's history goes either into the room with the channel's name, or into an
-// archive that follows the chat's period. The writer chooses later, so this uses the shorter period.
+// Returns an estimate of the number of messages that have already expired. A channel's history goes either
+// into the room with the channel's name, or into an archive that follows the chat's period. The writer
+// chooses later, so this uses the shorter period.
 [[nodiscard]] Result<std::uint64_t> count_expired_messages(History& history, const RetentionPeriods& periods,
                                                            std::chrono::system_clock::time_point now);
 

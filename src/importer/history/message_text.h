@@ -1,4 +1,4 @@
-// Helpers with which the readers of all formats convert a message's text. Thread-safe.
+// Helpers with which the readers of Slack and Mattermost exports convert a message's text. Thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -22,6 +22,7 @@ std::string_view take_character(std::string_view& text) {
   return character;
 }
 
+// Converts `wanted` to a valid name of at most `max_chars` characters, or returns `fallback` if that fails.
 // Every valid account name is also a valid room name, so the rules for rooms serve for both.
 chat::NormalizedName to_valid_name(std::string_view wanted, std::size_t max_chars,
                                    const std::string& fallback) {

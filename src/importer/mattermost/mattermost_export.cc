@@ -70,8 +70,9 @@ class MattermostExportReader {
     return {};
   }
 
-  // A public channel is public only within its team, and Parley has no teams. So a team's rooms stay public
-  // only if every person with an enabled account is in the team or may join it.
+  // Makes the rooms of closed teams private. A public channel is public only within its team, and Parley has
+  // no teams. So a team's rooms stay public only if every person with an enabled account is in the team or
+  // may join it.
   void hide_rooms_of_closed_teams() {
     Directory& directory = history_.directory();
     for (const auto& [name, team] : teams_) {
@@ -110,8 +111,9 @@ class MattermostExportReader {
     return {};
   }
 
-  // An export has no user ids, and a user name can change or pass to another person. The email address is
-  // more stable. If an edited export repeats an address, only the first user is identified by it.
+  // Returns the user's email address for Person::identity. An export has no user ids, and a user name can
+  // change or pass to another person. The email address is more stable. If an edited export repeats an
+  // address, only the first user is identified by it.
   std::string identity_of(const Json& user) {
     std::string email = chat::fold_name(text_member(user, "email"));
     return emails_.insert(email).second ? email : "";

@@ -71,7 +71,8 @@ std::string mattermost_text_of(const Json& post, const PostContext& context, His
   return std::move(writer).finish().text;
 }
 
-// Mattermost uses Slack's names for emoji, but writes "clap::skin-tone-2" as "clap_light_skin_tone".
+// Returns the emoji with this name. Mattermost uses Slack's names for emoji, but writes "clap::skin-tone-2"
+// as "clap_light_skin_tone".
 std::optional<std::string_view> find_mattermost_emoji(std::string_view name) {
   // The longer suffixes come first, because they end with the shorter ones.
   static constexpr auto kTones =
@@ -134,7 +135,8 @@ struct AddedPost {
   std::int64_t sent_at_unix_us = 0;
 };
 
-// For a reply, `thread` is the first post of its thread. For any other post, `thread` is empty.
+// Adds one post to the history, unless it is an automatic notice. For a reply, `thread` is the first post of
+// its thread. For any other post, `thread` is empty.
 Result<AddedPost> add_post(const Json& post, const AddedPost& thread, const PostContext& context,
                            History& history) {
   const std::int64_t sent_at_unix_us = time_member_us(post, "create_at");

@@ -1,8 +1,8 @@
 // The contents of an export, in a form that does not depend on the chat that made the export.
 //
 // A *key* identifies a person, a conversation or a message in the source chat. A later export of the same
-// chat yields the same keys. An *id* is a position in the Directory, and is valid only for the export being
-// read.
+// chat yields the same keys. An *id* is an index into one of the Directory's lists, counted from 1, and is
+// valid only for the export being read.
 #pragma once
 
 #include <cstdint>

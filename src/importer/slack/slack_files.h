@@ -19,7 +19,8 @@ struct SlackFolders {
   std::string channel;  // The folder of the message's conversation, including `root`.
 };
 
-// Slack appends "?t=xoxe-…" to the links in an export. That token opens the workspace's private files.
+// Removes the access tokens from the links in `text`. Slack appends "?t=xoxe-…" to the links in an export.
+// That token opens the workspace's private files.
 [[nodiscard]] std::string without_access_tokens(std::string_view text);
 
 // Whether `path`, which is relative to the export's top folder, is in one of the folders for attached files.

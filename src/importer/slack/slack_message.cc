@@ -13,8 +13,8 @@
 namespace parley::importer {
 namespace {
 
-// A "tombstone" stands in for a deleted message, and a "huddle_thread" for a call. Both are kept so that
-// their replies remain a thread.
+// The subtypes of the messages that are imported. A "tombstone" stands in for a deleted message, and a
+// "huddle_thread" for a call. Both are kept so that their replies remain a thread.
 constexpr auto kKeptSubtypes = std::to_array<std::string_view>(
     {"", "bot_message", "file_comment", "file_mention", "file_share", "huddle_thread", "me_message",
      "reply_broadcast", "slackbot_response", "thread_broadcast", "tombstone"});
@@ -58,7 +58,8 @@ PersonId slack_author_of(const Json& record, Directory& directory) {
       Role::unlisted);
 }
 
-// In old exports, a bot's name appears only in the notice "added an integration to this channel: <URL|NAME>".
+// Adds the bot that `notice` announces. In old exports, a bot's name appears only in the notice "added an
+// integration to this channel: <URL|NAME>".
 void add_announced_bot(const Json& notice, Directory& directory) {
   const std::string key = text_member(notice, "bot_id");
   const std::string text = text_member(notice, "text");
@@ -69,8 +70,9 @@ void add_announced_bot(const Json& notice, Directory& directory) {
   }
 }
 
-// Slack shows the name of a linked private channel only to its members. So such a link gets the room's name
-// only in a message of that same room, which is `current`.
+// Returns a resolver that converts Slack's user and channel ids to names. Slack shows the name of a linked
+// private channel only to its members. So such a link gets the room's name only in a message of that same
+// room, which is `current`.
 webhooks::IdResolver slack_id_resolver(const Directory& directory, ConversationId current) {
   const auto account_name = [&directory](std::string_view key) {
     const PersonId person = directory.find_person(key);

@@ -36,7 +36,8 @@ class Accounts {
   // has.
   [[nodiscard]] std::vector<std::string> ambiguous_names() const;
 
-  // Creates or links the accounts of all people. Afterwards, the remaining functions may be called.
+  // Creates or links the accounts of all people. id_of(), ids_of(), is_deleted(), is_erased() and
+  // mentioned_in() may be called only afterwards.
   [[nodiscard]] Status write(const Directory& directory, Counts& counts, Report& report);
   [[nodiscard]] chat::AccountId id_of(PersonId person) const { return ids_.at(person.value() - 1); }
   // Returns the people's accounts in id order, each of them once.

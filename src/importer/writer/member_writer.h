@@ -17,8 +17,8 @@ class MemberWriter {
  public:
   MemberWriter(const WriterContext& context, const Placement& placement, ConversationId conversation);
 
-  // Call this for each message, in order. In a room that hides its past, it finds the last message that each
-  // member must not see.
+  // Call this for each message, in order. In a room that hides its past, these calls find the last message
+  // that each member must not see.
   void observe(const Message& message);
   [[nodiscard]] Status write(const Placement::Part& part);
 

@@ -34,9 +34,9 @@ std::size_t weight_of(const Message& message) {
   return weight;
 }
 
-// Covers what can change after a message was sent. The text is left out, because its conversion depends on
-// names that can change too. The result is 0 for an unchanged message, which SQLite stores without using
-// space.
+// Returns a checksum of what can change after a message was sent. The text is left out, because its
+// conversion depends on names that can change too. The result is 0 for an unchanged message, which SQLite
+// stores without using space.
 std::uint32_t fingerprint_of(const Message& message) {
   std::string changes = message.edited_at_unix_us == 0 ? "" : std::to_string(message.edited_at_unix_us);
   changes += message.is_pinned ? " pinned" : "";

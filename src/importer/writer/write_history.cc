@@ -10,7 +10,8 @@
 namespace parley::importer {
 namespace {
 
-// `room` is none for the profile picture of `owner`.
+// Sets the picture of `room`, unless an earlier import has done so. If `room` is none, sets the profile
+// picture of `owner`.
 Status write_picture(const WriterContext& context, const File& picture, chat::AccountId owner,
                      chat::RoomId room) {
   const auto known = context.destination.look_up_one(

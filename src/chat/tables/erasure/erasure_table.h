@@ -1,6 +1,6 @@
 // ErasureTable records which accounts are erased and which rooms are deleted, and how far the erasure of
-// messages has come. It also holds the SQL with which the erasure finds and deletes rows of other tables, as
-// far as no cache of those tables is affected.
+// messages has come. It also holds the SQL with which the erasure finds and deletes rows of other tables,
+// where that affects none of those tables' caches.
 //
 // The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -51,7 +51,8 @@ class ErasureTable {
   [[nodiscard]] Position version();
   void set_version(Position position);
 
-  // The progress of erasing an account's messages in rooms or, if `account` is none, of the retention pass.
+  // These functions read and write the progress of erasing an account's messages in rooms or, if `account` is
+  // none, of the retention pass.
   [[nodiscard]] ErasureCursor cursor(AccountId account);
   void put_cursor(AccountId account, const ErasureCursor& cursor);
   void erase_cursor(AccountId account);
