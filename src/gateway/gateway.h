@@ -1,6 +1,6 @@
 // Gateway is the node's server for clients and browsers (docs/api.md). It serves the API (gRPC, gRPC-Web and
-// Connect), the web app, file downloads, health checks and metrics over HTTP/1.1 and HTTP/2. Every address
-// offers the same services.
+// Connect), the web app, file downloads, incoming hooks, health checks and metrics over HTTP/1.1 and HTTP/2.
+// Every address offers the same services, except for the redirect port.
 //
 // Connections are handled on the network thread. One other thread calls listen(), serve() and stop(). The
 // gateway must be destroyed before the service.

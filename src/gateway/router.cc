@@ -492,8 +492,9 @@ void Router::send_metrics(const std::shared_ptr<Exchange>& exchange) {
   }
 }
 
-// Metrics matter most when the node is overloaded. So if the budget for unread responses is exhausted, the
-// scrape is not rejected, and all scrapers share one recent copy of the body.
+// Builds the response for /metrics, on a worker. Metrics matter most when the node is overloaded. So if the
+// budget for unread responses is exhausted, the scrape is not rejected, and all scrapers share one recent
+// copy of the body.
 Response Router::render_metrics(const GatewayStats& stats) {
   Response response =
       text_response(200, "text/plain; version=0.0.4; charset=utf-8",

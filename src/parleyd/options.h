@@ -62,14 +62,16 @@ struct Options {
   std::optional<web_push::Contact> push_contact;
   std::optional<operations::BackupSettings> backups;
   std::optional<operations::FileStoreSettings> file_store;
-  // The paths of the files that the ACME, outgoing and backup settings refer to, such as `acme-ca`. `parleyd
-  // check-config` verifies that the user as whom the service runs can read them.
+  // The paths of the files that the ACME, outgoing, backup and file store settings refer to, such as
+  // `acme-ca`. `parleyd check-config` verifies that the user as whom the service runs can read them.
   std::vector<std::string> operations_files;
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
   // The name of the scheduled backup to restore. If empty, the newest one in the folder or bucket is used.
   std::string restore_name;
-  backup_repository::RepositorySettings restore_repository;  // The key and the S3 settings for --restore.
-  std::string config_file;                                   // Empty without --config.
+  // The backup key file and the S3 settings. Besides --restore, the file store and the background tasks use
+  // them.
+  backup_repository::RepositorySettings restore_repository;
+  std::string config_file;  // Empty without --config.
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.
   bool has_cluster_list = false;
   bool bootstrap = false;

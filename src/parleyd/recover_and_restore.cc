@@ -107,7 +107,8 @@ RestoreOutcome restore_from_file(const Options& options) {
                               options.id);
 }
 
-// The repository is opened first, so that a wrong key or location does not even create the data folder.
+// Restores a scheduled backup from a folder or a bucket. The repository is opened first, so that a wrong key
+// or location does not even create the data folder.
 RestoreOutcome restore_from_repository(const Options& options) {
   backup_repository::RepositorySettings settings = options.restore_repository;
   settings.location = options.restore_file;

@@ -1,6 +1,6 @@
-// Declares the handler of each API method, grouped by the file in the handlers folder that defines it. A
-// handler receives a parsed request, and must eventually end its call or stream. Handlers run on any thread.
-// Internal to src/service.
+// Declares the handler of each API method, grouped by the file in the handlers folder that defines it. The
+// handlers of LoginService are in the logins folder. A handler receives a parsed request, and must eventually
+// end its call or stream. Handlers run on any thread. Internal to src/service.
 #pragma once
 
 #include <memory>

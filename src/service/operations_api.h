@@ -87,8 +87,8 @@ class OperationsApi {
   virtual void get_backup_status(node::Deadline deadline, Reply<v1::GetBackupStatusResponse> reply) = 0;
   virtual void confirm_restore(node::Deadline deadline, Reply<v1::ConfirmRestoreResponse> reply) = 0;
 
-  // Returns the metrics about backups, the public certificate, the CA and deliveries. They are sampled in the
-  // background, so this call does not read the state.
+  // Returns the metrics about backups, the public certificate, the CA, an unconfirmed restore, deliveries and
+  // the file store. They are sampled in the background, so this call does not read the state.
   [[nodiscard]] virtual OperationsMetrics metrics() const = 0;
 };
 

@@ -44,8 +44,9 @@ class PasswordPool {
 
   // Hashes `password`, and passes the result to `done` in libsodium's argon2id string format.
   void hash(std::string password, Requester requester, node::Deadline deadline, HashCallback done);
-  // Checks whether `password` matches `hash`. Pass an empty `hash` for an account that does not exist. That
-  // check always fails but takes the usual time, so timing does not reveal which accounts exist.
+  // Checks whether `password` matches `hash`. Pass an empty `hash` for an account that does not exist or has
+  // no password. That check always fails but takes the usual time, so timing does not reveal which accounts
+  // exist.
   void verify(std::string hash, std::string password, Requester requester, node::Deadline deadline,
               VerifyCallback done);
 

@@ -22,7 +22,7 @@ using StatePtr = std::shared_ptr<Service::State>;
 using UnaryEntry = void (*)(const StatePtr&, const MethodInfo&, std::string_view, CallContext, ReplyCallback);
 using StreamEntry = void (*)(const std::shared_ptr<Stream>&, std::string_view);
 
-// Parses the request, checks the deadline and the access to admin operations, and then runs the handler.
+// Parses the request, checks the deadline and the access to operator-only methods, and then runs the handler.
 template <class Request, class Response, void (*Handler)(const CallPtr<Request, Response>&)>
 void run_unary(const StatePtr& state, const MethodInfo& method, std::string_view bytes, CallContext context,
                ReplyCallback done) {
@@ -97,7 +97,7 @@ constexpr MethodEntry unary(std::string_view service, std::string_view name, boo
 }
 
 // Builds the table row of an admin operation. Unlike the other methods of ClusterService, an admin operation
-// is not node-local: any node accepts it, and the leader executes it.
+// is not node-local: any node accepts it, and may forward it to the leader.
 template <auto Handler>
 constexpr MethodEntry admin_operation(std::string_view name) {
   MethodEntry entry = unary<Handler>(kCluster, name, true);

@@ -118,7 +118,8 @@ struct ServiceOptions {
   OperationsApi* operations = nullptr;
   // Must outlive the Service. If null, the methods that need keys or outgoing requests are unimplemented.
   IntegrationsApi* integrations = nullptr;
-  // Must outlive the Service. If null, single sign-on and the enrollment of second factors are unimplemented.
+  // Must outlive the Service. If null, single sign-on, the enrollment of second factors and logins with an
+  // authenticator app are unimplemented.
   LoginApi* logins = nullptr;
 };
 

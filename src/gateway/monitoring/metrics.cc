@@ -186,7 +186,8 @@ void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, cons
   }
 }
 
-// A node exports these metrics even if the feature is off, so that an absent metric always means a fault.
+// Adds the metrics of the background tasks. A node exports them even if a feature is off, so that an absent
+// metric always means a fault.
 void add_task_metrics(MetricSamples& out, const service::OperationsMetrics& tasks) {
   const auto backups = tasks.backups.value_or(service::OperationsMetrics::Backups());
   out.gauge("parley_backup_interval_seconds",

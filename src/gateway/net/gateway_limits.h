@@ -43,7 +43,7 @@ struct GatewayLimits {
   // Limits for the outbox of one stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.
   std::size_t max_queued_events = 1'024;
   std::size_t max_queued_size_bytes = 4UL * 1024 * 1024;
-  std::size_t max_downloads = 200;  // Concurrent GET downloads. Each holds up to two chunks.
+  std::size_t max_downloads = 200;  // Concurrent GET downloads. Each buffers a few chunks.
   // How long a post to an incoming hook may take, including retries during an election. Many senders give up
   // after 10 seconds.
   std::chrono::milliseconds hook_timeout{9'000};

@@ -1,5 +1,6 @@
 // WorkerPool runs the work for clients that would take too long on the network thread: inflating and parsing
-// large requests, and encoding large responses.
+// large requests, encoding large responses, converting the payloads of incoming hooks, and rendering the
+// metrics.
 //
 // A job cannot be interrupted, and the most expensive request takes half a second. So jobs are sorted into
 // size classes, each with its own thread and FairQueue, and a job only ever waits for jobs of similar size.

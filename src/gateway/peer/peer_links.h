@@ -38,7 +38,8 @@ class PeerLinks {
   [[nodiscard]] bool claim(const PeerLink& link, base::NodeId peer);
   [[nodiscard]] bool is_up(base::NodeId peer) const;
 
-  // Queues a message. Returns false if there is no link to the peer or its queue is full. Thread-safe.
+  // Queues a message. Returns false if no link to the peer is up, or if the link's queue is full.
+  // Thread-safe.
   [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message);
   // Returns the peers that have queued messages for which the network thread has not been woken. Thread-safe.
   [[nodiscard]] std::vector<base::NodeId> peers_to_wake();

@@ -1,6 +1,7 @@
 // PeerTransport implements node::Transport over TCP (docs/architecture.md). Each node dials every peer and
 // sends its messages on that connection, so a pair of nodes has two connections. The transport must outlive
-// the node. Its methods may be called from any thread, except that stop() waits for the network thread.
+// the node. Its methods may be called from any thread, except that stop() and renew_connections() wait for
+// the network thread, and so must not be called on it.
 #pragma once
 
 #include <chrono>

@@ -7,7 +7,7 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kCachedChunks = 32;
-// Larger messages are not cached. The only streamed messages that are so large are the pieces of a backup.
+// Larger messages, such as the pieces of a backup, are not cached.
 constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;
 
 struct ChargedChunk {

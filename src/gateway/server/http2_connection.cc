@@ -172,8 +172,9 @@ void Http2Connection::close() {
   context_.remove_connection(accepted_.id);
 }
 
-// Graceful shutdown uses two GOAWAY frames. The first names no last stream, so requests that are already in
-// flight are still served. on_timer() sends the second, which names the last stream that will be served.
+// Begins a graceful shutdown, which uses two GOAWAY frames. The first names no last stream, so requests that
+// are already in flight are still served. on_timer() sends the second, which names the last stream that will
+// be served.
 void Http2Connection::drain() {
   if (session_ && !final_goaway_at_) {
     nghttp2_submit_shutdown_notice(session_.get());

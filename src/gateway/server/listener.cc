@@ -245,8 +245,8 @@ void Listener::State::reject_http(AcceptedSocket accepted, unsigned status, cons
   connection->start_with_error(std::move(response));
 }
 
-// On the peer port, a connection with a client certificate is a peer. A connection without one may only
-// redeem a join token.
+// Passes a connection to its next handler once the TLS handshake is complete. On the peer port, a connection
+// with a client certificate is a peer. A connection without one may only redeem a join token.
 void Listener::State::on_tls_established(AcceptedSocket accepted) {
   const auto id = accepted.id;
   if (accepted.socket->tls()->protocol() == tls::kAcmeProtocol) {
@@ -286,9 +286,9 @@ void Listener::State::log_plaintext_client(const std::string& host) const {
   tls_acceptor->log_rejection(host, "it does not use TLS");
 }
 
-// Errors that affect only one connection, such as a client that has already left, are ignored. If
-// descriptors, memory or buffers have run out, accepting pauses briefly. Otherwise the pending connections
-// would keep the listening socket readable, and the loop would spin.
+// Handles a failure of accept(). Errors that affect only one connection, such as a client that has already
+// left, are ignored. If descriptors, memory or buffers have run out, accepting pauses briefly. Otherwise the
+// pending connections would keep the listening socket readable, and the loop would spin.
 void Listener::State::on_accept_error(int error) {
   if (error == ECONNABORTED || error == EINTR || error == EPROTO) {
     return;

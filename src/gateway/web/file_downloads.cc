@@ -15,7 +15,8 @@
 namespace parley::gateway {
 namespace {
 
-// The error is plain text, because a user reads it in a browser tab.
+// Builds the response for a failed download. The body is plain text, because a user reads it in a browser
+// tab.
 Response download_error_response(const base::Error& error) {
   Response response{.status = http_status(error.code), .body = error.message + "\n"};
   response.add("Content-Type", "text/plain; charset=utf-8");
@@ -34,8 +35,8 @@ std::string to_aligned_http_chunk(std::string_view data) {
 }
 
 // One download. It is kept alive by its pending reads and by its response stream. It gets the chunks from a
-// ChunkReader. If that fails with a temporary error, the download continues with one ReadFile call at a time,
-// because the service can forward such calls to the leader.
+// ChunkReader. If the reader fails with a temporary error, the download continues with one ReadFile call at a
+// time, because the service can forward such calls to the leader.
 class Download : public std::enable_shared_from_this<Download> {
  public:
   struct Params {

@@ -20,7 +20,7 @@ namespace {
 // One attempt to authenticate with a password for an account name.
 struct PasswordAttempt {
   chat::LoginNameKey name;
-  std::optional<chat::Credentials> credentials;  // Empty if no account has this name.
+  std::optional<chat::Credentials> credentials;  // Empty if no account with a password has this name.
   // The client's address and network, under which a failed login is recorded. Empty if the cluster's state
   // format is too old to count failed logins.
   std::optional<chat::Origin> origin;

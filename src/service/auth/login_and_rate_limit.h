@@ -14,7 +14,8 @@
 
 namespace parley::service {
 
-// Looks up the credentials to verify against. Returns nullopt if there is no such account.
+// Looks up the credentials to verify against. Returns nullopt if there is no such account, or if the account
+// has no password.
 using FindCredentials = std::function<base::Result<std::optional<chat::Credentials>>(chat::Reader&)>;
 
 struct OpenedSession {
@@ -24,9 +25,9 @@ struct OpenedSession {
   // If true, there is no session yet, and `token` is the ticket of a login that needs a second factor.
   [[nodiscard]] bool is_pending() const { return result.verdict == chat::Verdict::second_factor_needed; }
 };
-// Opens a session for the account that `find_credentials` returns, if `password` is correct. A missing
-// account and a wrong password both fail the call with `wrong_password_error`. Failed logins are counted
-// under `name`.
+// Opens a session for the account that `find_credentials` returns, if `password` is correct. If the account
+// needs a second factor, `on_opened` receives a pending login instead. A missing account and a wrong password
+// both fail the call with `wrong_password_error`. Failed logins are counted under `name`.
 void open_session(const CallBasePtr& call, chat::LoginNameKey name, FindCredentials find_credentials,
                   std::string password, base::Error wrong_password_error,
                   std::move_only_function<void(const OpenedSession&)> on_opened);

@@ -187,8 +187,8 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     }
   }
 
-  // The position of the removal's entry was lost with the response. A linearizable read yields a position at
-  // or after that entry.
+  // Responds to a repeated removal whose first attempt turned out to have succeeded. The position of the
+  // removal's entry was lost with the response. A linearizable read yields a position at or after that entry.
   void report_completed_removal() {
     call_->node().read(node::ReadMode::linearizable, call_->deadline(),
                        [self = this->shared_from_this()](const base::Result<chat::Reader*>& reader,

@@ -54,7 +54,7 @@ struct BatchSend {
 };
 using BatchSendPtr = std::shared_ptr<BatchSend>;
 
-// Returns nullopt if the message was sent.
+// Returns the error for one message's result, or nullopt if the message was sent.
 std::optional<base::Error> error_of_result(const SendMessagesCall& call, const WriteResult& result) {
   if (!result) {
     return result.error();

@@ -58,7 +58,7 @@ base::Result<chat::CreateHook> check_new_hook(const v1::CreateHookRequest& reque
                           .mentions_only = request.mentions_only()};
 }
 
-// Fails with HOOK_NOT_FOUND if there is no such hook.
+// Returns the kind of the hook `id`. Fails with HOOK_NOT_FOUND if there is no such hook.
 base::Result<chat::HookKind> find_hook_kind(chat::Reader& reader, chat::HookId id) {
   const auto hooks = reader.hooks(chat::AccountId());
   if (!hooks) {
@@ -73,7 +73,7 @@ base::Result<chat::HookKind> find_hook_kind(chat::Reader& reader, chat::HookId i
 
 // Proposes `command` with a new secret, and returns that secret to the caller. The log never contains the
 // secret itself. For an incoming hook, it contains the token's hash. For the other kinds, it contains a
-// random salt, from which the nodes derive the signing secret with a key of the cluster.
+// random salt, from which the nodes derive the signing secret with the root key.
 void write_with_new_hook_secret(const auto& call, chat::HookKind kind, auto command) {
   auto write = [call, command = std::move(command)](const chat::LinkHash& stored,
                                                     const std::string& secret) mutable {

@@ -15,7 +15,8 @@ namespace {
 
 using ImportCall = CallPtr<v1::RunImportCommandsRequest, v1::RunImportCommandsResponse>;
 
-// ImportChunk is not in this list, because only the node that has replicated a blob may report it as stored.
+// ImportChunk is not in this list, because only the node that has stored a chunk's bytes may report the chunk
+// as stored.
 using ImportCommands =
     boost::mp11::mp_list<chat::StartImport, chat::ImportAccount, chat::LockForImport, chat::ImportMessage,
                          chat::ImportMembers, chat::UnlockAfterImport, chat::ImportFile, chat::ImportPicture>;

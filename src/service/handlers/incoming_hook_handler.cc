@@ -40,8 +40,8 @@ base::Error payload_error(const webhooks::Refusal& refusal) {
   return error;
 }
 
-// Converts the request into a command. The caller must still fill in the command's request key, its hook and
-// the online members that @here mentions.
+// Converts the request into a command. The caller must still fill in the command's request key, the hook's id
+// and secret, and the online members that @here mentions.
 base::Result<chat::PostHookMessage> convert_hook_post(const v1::PostToHookRequest& request) {
   const std::string& key = request.idempotency_key();
   if (auto checked =

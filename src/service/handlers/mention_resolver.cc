@@ -97,7 +97,8 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
     propose_();
   }
 
-  // The read is linearizable, so that @here includes a member who was added just before.
+  // Looks up the online members of the current target's room, and then continues parsing. The read is
+  // linearizable, so that @here includes a member who was added just before.
   void read_online_members(const PermitPtr& permit) {
     auto on_read = [this, self = shared_from_this(), permit](base::Result<chat::Reader*> reader,
                                                              const node::AsOf&) {

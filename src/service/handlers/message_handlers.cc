@@ -65,8 +65,9 @@ base::Result<void> check_content(const v1::SendMessageRequest& request, const st
   return chat::check_body(request.body(), prefix + "body");
 }
 
-// The JSON decoder ignores unknown fields, so a request that names its room in the wrong field looks like a
-// direct message without a valid recipient. The error therefore also says how to name a room.
+// Validates the name of a direct message's recipient. The JSON decoder ignores unknown fields, so a request
+// that names its room in the wrong field looks like a direct message without a valid recipient. The error
+// therefore also says how to name a room.
 base::Result<std::string> check_recipient(const v1::SendMessageRequest& request, const std::string& prefix) {
   auto name = chat::check_name(request.recipient(), prefix + "recipient");
   if (!name) {

@@ -30,7 +30,7 @@ node::Deadline blob_deadline(const CallBase& call) {
   return now + (call.deadline() - now) * 9 / 10;
 }
 
-// Writes the chunk's hash to the log. `is_stored` says whether a majority of the voters has the blob yet.
+// Writes the chunk's hash to the log. `is_stored` says whether the chunk's bytes have been stored yet.
 void record_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_stored, WriteCallback then) {
   const auto make_command = [call, hash, is_stored](const chat::Principal& principal) {
     const auto& request = call->request();
@@ -58,8 +58,9 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
-// Replicates the blob to a majority of the voters, and records that in the log. If the voters have changed in
-// the meantime, repeats both steps before acknowledging the upload (rule 20).
+// Stores the chunk's bytes, and records that in the log. The bytes go to a majority of the voters, to the
+// file store, or during a move to both. If the voters have changed in the meantime, repeats both steps before
+// acknowledging the upload (rule 20).
 void store_chunk(const auto& call, const blobs::Blob& blob) {
   auto on_recorded = [call, blob,
                       voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
@@ -78,8 +79,8 @@ void store_chunk(const auto& call, const blobs::Blob& blob) {
                            });
 }
 
-// Uploads a chunk in the three steps of rule 20: record its hash in the log, store its blob on a majority of
-// the voters, and record in the log that it is stored.
+// Uploads a chunk in the three steps of rule 20: record its hash in the log, store its bytes, and record in
+// the log that it is stored.
 void write_chunk(const auto& call) {
   const blobs::Blob blob = blobs::make_blob(call->request().data());
   record_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });

@@ -29,8 +29,8 @@ std::string add_recovery_codes(const std::string& seed,
   return hashes;
 }
 
-// Returns the account of the pending login with this ticket or, if `ticket` is empty, of the caller's recent
-// login.
+// Returns the account of the pending login with this ticket. If `ticket` is empty, returns the caller's
+// account, provided that the caller has logged in recently.
 base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat::Reader& reader,
                                                      const std::string& ticket) {
   if (ticket.empty()) {
@@ -106,8 +106,9 @@ void add_factor_with_ticket(const AddFactorCall& call, chat::AddSecondFactor com
                 });
 }
 
-// `account` is the caller's account. It is none if the request's ticket is unknown, in which case only the
-// retry of a successful request can succeed.
+// Checks the enrollment and the new second factor, and proposes adding that factor. `account` is the caller's
+// account. It is none if the request's ticket is unknown, in which case only the retry of a successful
+// request can succeed.
 void add_verified_factor(const AddFactorCall& call, chat::AccountId account, const LoginKey& key) {
   Enrollment enrollment;
   const bool is_authentic =

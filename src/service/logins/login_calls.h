@@ -30,13 +30,14 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 // Whether a login or enrollment that started at this wall time may still continue.
 [[nodiscard]] bool is_within_login_window(const CallBase& call, std::int64_t started_at_unix_ms);
 
-// Returns the login of the caller's session, if the caller is a person.
+// Returns the login of the caller's session, or an error if the caller is a bot or the session has ended.
 [[nodiscard]] base::Result<chat::SessionLogin> find_callers_login(const CallBase& call, chat::Reader& reader);
 // Like find_callers_login(), but also requires a recent login. The state machine checks that again. This
 // early check keeps users from going through a setup that would be refused at its end.
 [[nodiscard]] base::Result<chat::SessionLogin> find_recent_login(const CallBase& call, chat::Reader& reader);
 
-// Fails with LOGIN_EXPIRED if `ticket` was not issued by this cluster.
+// Returns the hash under which `ticket` is stored. Fails with LOGIN_EXPIRED if `ticket` was not issued by
+// this cluster.
 [[nodiscard]] base::Result<chat::TicketHash> parse_ticket(const CallBase& call, const std::string& ticket);
 // Derives a session token from a ticket that parse_ticket() has accepted, and from `proof`: the request's
 // code, passkey signature or enrollment, if any. A retry thus gets the same token after the ticket is used.

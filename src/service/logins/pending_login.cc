@@ -37,8 +37,8 @@ const chat::StoredFactor* find_totp(const chat::LoginMethods& methods) {
   return found == methods.factors.end() ? nullptr : &*found;
 }
 
-// A passkey works on the origin on which it was created. It also works on other ports of that host if nodes
-// serve the web app there, as in a cluster on one machine.
+// Returns true if `passkey` may be used on `origin`. A passkey works on the origin on which it was created.
+// It also works on other ports of that host if nodes serve the web app there, as in a cluster on one machine.
 bool is_origin_of_passkey(chat::Reader& reader, const chat::SecondFactor& passkey,
                           const std::string& origin) {
   if (origin == passkey.web_origin) {

@@ -14,10 +14,10 @@ struct ClaimRule {
   std::string_view claim;
   std::string_view value;
 };
-// Splits at the first "=", because values such as LDAP names contain more of them. The result points into
-// `text`.
+// Parses a rule, or returns nullopt if it is malformed. Splits at the first "=", because values such as LDAP
+// names contain more of them. The result points into `text`.
 [[nodiscard]] std::optional<ClaimRule> parse_claim_rule(std::string_view text);
-// Returns false if the rule is malformed.
+// Returns true if `person` has the claim and the value that `rule` names. A malformed rule never matches.
 [[nodiscard]] bool matches_rule(const identity::Identity& person, std::string_view rule);
 
 // Returns a login name for a new account, or an empty string if the claims contain no valid one.

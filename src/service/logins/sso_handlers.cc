@@ -48,14 +48,14 @@ identity::LoginAttempt to_login_attempt(const SsoAttempt& attempt) {
   return {attempt.redirect_uri(), attempt.state(), attempt.nonce(), attempt.code_verifier()};
 }
 
-// Returns 0 if the call has no valid token.
+// Returns the id of the caller's session, or 0 if the call has no valid token.
 std::uint64_t callers_session_id(const CallBase& call) {
   const auto session = session_from_token(call.node(), call.authorization());
   return session ? chat::session_id_of(*session).value() : 0;
 }
 
-// The provider compares the redirect URI with those that the admin has registered, so only its form is
-// checked here.
+// Validates a BeginSso request. The provider compares the redirect URI with those that the admin has
+// registered, so only its form is checked here.
 base::Result<void> check_sso_request(const CallBase& call, chat::Reader& reader,
                                      const v1::BeginSsoRequest& request) {
   const std::string& uri = request.redirect_uri();
