@@ -324,8 +324,8 @@ struct StateMachine::State {
   Store store;
   ChangeRecorder recorder;
   StateHasher hasher;
-  // An error after which the state file must be reopened. It is set when a sync or a rollback fails, and when
-  // a query in query_or_defer_error() fails.
+  // An error after which the state file must be reopened. It is set when a sync, a rollback or
+  // clear_some_pages() fails, and when a query in query_or_defer_error() fails.
   std::optional<StateError> fatal_error;
   bool in_transaction = false;
   std::uint64_t uncommitted = 0;

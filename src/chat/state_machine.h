@@ -140,8 +140,8 @@ class StateMachine {
   // Returns whether the set of blobs that the state refers to may have changed since the previous call.
   // Always returns false if the chat has never had a file.
   [[nodiscard]] bool take_blobs_changed();
-  // Returns the cluster time at which the next row expires, or nullopt if no row will expire. The leader
-  // proposes a Tick at that time.
+  // Returns the cluster time at which the next row expires or the next retention pass is due, or nullopt if
+  // neither will happen. The leader proposes a Tick at that time.
   [[nodiscard]] std::optional<std::int64_t> next_expiry_cluster_time_ms() const;
   [[nodiscard]] StateFormat format() const;
   // Returns the timestamp of the last applied command. A new leader continues cluster time from the last

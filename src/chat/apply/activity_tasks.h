@@ -15,10 +15,14 @@ namespace parley::chat {
 // deletes its activity items and follower rows in that room.
 void on_departure(Store& store, const Departure& departure);
 
+// Creates the activity items for an unread @all message from before format 5.
 [[nodiscard]] bool import_all_items(Store& store, const FormatLimits& limits, Task& task,
                                     std::size_t& budget);
+// Deletes the activity items and follower rows of the accounts that have left a room.
 [[nodiscard]] bool clear_departures(Store& store, std::size_t& budget);
+// Deletes a deleted account's quiet hours, preferences and saved messages.
 [[nodiscard]] bool erase_preferences(Store& store, AccountId account, std::size_t& budget);
+// Creates the activity items for the unread mentions from before format 5.
 [[nodiscard]] bool import_mentions(Store& store, const FormatLimits& limits, Task& task, std::size_t& budget);
 
 }  // namespace parley::chat

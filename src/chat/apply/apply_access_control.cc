@@ -1,5 +1,5 @@
 // Applies the commands for access control: failed logins, password resets, ending sessions, registration,
-// links and an account's status.
+// links, an account's status and the chat's name.
 #include <algorithm>
 
 #include "base/limits.h"

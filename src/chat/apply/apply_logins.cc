@@ -13,8 +13,8 @@ bool CommandExecutor::is_recent_login(const Principal& principal) {
          (!device || wall_unix_ms() - device->at_unix_ms < kLoginWindow_ms);
 }
 
-// Admins may not target themselves, because a stolen session token would then be enough to change how that
-// account logs in.
+// An admin may not target their own account, because a stolen session token would then be enough to change
+// how that account logs in.
 std::expected<AccountId, Verdict> CommandExecutor::other_person_to_administer(
     const std::optional<Principal>& principal, const AccountRef& target) {
   if (!may_administer(principal)) {

@@ -152,8 +152,8 @@ CommandResult CommandExecutor::apply(const SetSsoIdentity& command) {
   } else if (store_.sso.account_of(issuer, command.subject).is_none()) {
     store_.sso.link(*account, issuer, command.subject);
     if (store_.accounts.find(*account)->password_version.is_none()) {
-      // Cancel an imported person's unused claim link, so that someone else who has that link cannot take
-      // over the account.
+      // Revoke the unused reset link of an unclaimed account, so that someone else who has that link cannot
+      // take over the account.
       store_.access.erase_links_of(*account);
     }
   } else {

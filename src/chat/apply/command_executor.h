@@ -84,7 +84,9 @@ class CommandExecutor {
   // Inserts a new person's account, and uses up the invitation. `password_hash` is empty for single sign-on.
   AccountRow register_account(const std::string& name, const std::string& password_hash,
                               const std::optional<LinkRow>& invitation);
-  // `logged_in_ms` is the cluster time of the login from which the session's lifetime counts.
+  // Inserts a session for the account, and ends older sessions if the account has too many. `logged_in_ms` is
+  // the cluster time of the login, from which a maximum session lifetime counts. `deadline` ends the session
+  // at a fixed time, even if the session is renewed.
   [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash,
                                            std::int64_t logged_in_ms,
                                            const std::optional<SessionDeadline>& deadline = {});
@@ -98,7 +100,8 @@ class CommandExecutor {
   // login rate limit is reached (rule 18), the password has changed, or the account was deleted (rule 4).
   [[nodiscard]] Verdict recheck_password(const std::optional<AccountRow>& account,
                                          PasswordVersion checked_version);
-  // Also erases the session's push subscription. Returns the number of rows deleted.
+  // Erases the session with its device row, its deadline and its push subscription. Returns the number of
+  // rows deleted.
   std::size_t erase_session(const SessionRow& session);
   void end_all_sessions(AccountId account, const SessionHash& kept);
 
@@ -141,17 +144,20 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const AddSecondFactor& command);
   [[nodiscard]] CommandResult apply(const RemoveSecondFactors& command);
   [[nodiscard]] CommandResult apply(const SetRecoveryCodes& command);
+  // Returns the account that gets the factor, if the caller has a recent login or a suitable login ticket.
   [[nodiscard]] std::expected<AccountId, Verdict> account_to_enroll(const AddSecondFactor& command);
 
   // Single sign-on (chat/apply/apply_sso.cc).
   [[nodiscard]] CommandResult apply(const SetSsoProvider& command);
   [[nodiscard]] CommandResult apply(const LogInWithSso& command);
   [[nodiscard]] CommandResult apply(const SetSsoIdentity& command);
+  // Creates an account for an identity that has none, if the rules for registration allow that.
   [[nodiscard]] std::expected<AccountId, Verdict> register_with_sso(const LogInWithSso& command,
                                                                     const SsoProvider& provider);
   // Gives or removes admin rights as the provider's claims say. Returns the audit action if the account
   // changed.
   std::optional<AuditAction> follow_admin_rule(AccountId account, std::optional<bool> is_admin);
+  // Returns the account that the command links or unlinks, if the caller may do that.
   [[nodiscard]] std::expected<AccountId, Verdict> account_to_link(const SetSsoIdentity& command,
                                                                   Position provider_version);
 
@@ -171,8 +177,8 @@ class CommandExecutor {
   // Returns null if the message has none of these.
   [[nodiscard]] SharedDetails insert_details(const SendMessage& command, const MessageLocation& location,
                                              const std::optional<MessageRow>& thread);
-  // Both functions return the number of rows changed. erase_message() leaves the message's details to a later
-  // Sweep, which calls erase_details().
+  // erase_message() erases a direct message's own row, and leaves the message's details to a later Sweep,
+  // which calls erase_details(). Both functions return the number of rows changed.
   std::size_t erase_message(MessageId id);
   std::size_t erase_details(MessageId id);
 
@@ -230,9 +236,10 @@ class CommandExecutor {
                                           AccountId added_by);
   void insert_members(const Room& room, const std::vector<AccountId>& accounts, AccountId added_by);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
+  // Removes the accounts from the room, and appoints a new owner if necessary. Records no event.
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
-  // Returns the members who can own the room: owners first, then the others, each by time of joining. A bot
-  // can never own a room.
+  // Returns at most `limit` members who can own the room: owners first, then the others, each by time of
+  // joining. Bots and, from format 4 on, disabled or deleted accounts are left out.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
   // Ensures that a room other than a group has an owner who is not disabled, by promoting the first of
   // owner_candidates() if necessary. Returns the new owner, or none if nobody was promoted.
@@ -245,13 +252,15 @@ class CommandExecutor {
   // Default rooms and the rooms of invitations (chat/apply/apply_automatic_joins.cc).
   [[nodiscard]] CommandResult apply(const SetDefaultRoom& command);
   [[nodiscard]] bool may_invite_to_all(const std::vector<RoomId>& rooms, AccountId creator);
+  // Queues a task that adds a new account to the default rooms and to the rooms of its invitation.
   void queue_joins(AccountId account, const std::optional<LinkRow>& invitation);
   // Each of these two functions adds a batch of accounts to one room, and returns whether its task is
   // finished.
   [[nodiscard]] bool join_pending_rooms(std::size_t& budget);
   [[nodiscard]] bool fill_default_room(Task& task, std::size_t& budget);
   // Adds the accounts to the room, and records one event for all of them. Skips bots, and accounts that are
-  // disabled, deleted or already members, or that would exceed a limit.
+  // disabled, deleted or already members, or that would exceed a limit. Does nothing if the room is archived,
+  // or is private and has no members.
   void join_automatically(const Room& room, std::vector<AccountId> accounts, AccountId actor);
 
   // Uploads, attachments and pictures (chat/apply/apply_uploads.cc).
@@ -358,6 +367,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ImportMembers& command);
   [[nodiscard]] CommandResult apply(const UnlockAfterImport& command);
   [[nodiscard]] Verdict create_imported_account(const ImportAccount& command);
+  // Returns the conversation for a new import key: an unused one with the same name or accounts, or a new
+  // one.
   [[nodiscard]] std::expected<ConversationId, Verdict> create_or_take_over(const LockForImport& command);
 
   // Importing messages (chat/apply/apply_imported_messages.cc).
@@ -369,7 +380,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const EraseAccount& command);
   [[nodiscard]] CommandResult apply(const DeleteRoom& command);
   [[nodiscard]] CommandResult apply(const SetRetention& command);
-  // Both functions return whether the task is finished.
+  // advance_erasure() runs one step of ErasureTasks, and records its event. rename_groups() updates the names
+  // of the groups that list a renamed or erased account. Both functions return whether the task is finished.
   [[nodiscard]] bool advance_erasure(Task& task, std::size_t& budget);
   [[nodiscard]] bool rename_groups(Task& task, std::size_t& budget);
 
@@ -400,7 +412,8 @@ class CommandExecutor {
 
 // Whether a Sweep would have anything to do now.
 [[nodiscard]] bool has_sweep_work(Store& store, const FormatLimits& limits);
-// Returns the cluster time at which the next row expires, or nullopt if no row will expire.
+// Returns the cluster time at which the next row expires or the next retention pass is due, or nullopt if
+// neither will happen.
 [[nodiscard]] std::optional<std::int64_t> next_expiry_ms(Store& store);
 
 }  // namespace parley::chat

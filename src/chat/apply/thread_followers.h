@@ -36,7 +36,7 @@ class ThreadFollowers {
   // Advances the follower's read position to the newest reply whose id is at most `up_to`. Returns whether
   // anything changed.
   bool mark_read(FollowerRow follower, MessageId up_to);
-  // Moves the read position back to just before `reply`.
+  // Moves the read position back to just before `reply`, and makes the thread unread for the follower.
   void mark_unread(FollowerRow follower, MessageId reply);
 
  private:

@@ -1,6 +1,7 @@
-// The commands for access control: failed logins, password resets, registration, links and an account's
-// status. A command that an admin may give has an optional principal. If it is absent, the command comes from
-// the operator, who has the rights of an admin. chat/commands/command.h explains the parts of a command.
+// The commands for access control: failed logins, password resets, registration, links, an account's status
+// and the chat's name. A command that an admin may give has an optional principal. If it is absent, the
+// command comes from the operator, who has the rights of an admin. chat/commands/command.h explains the parts
+// of a command.
 #pragma once
 
 #include <algorithm>

@@ -38,7 +38,8 @@ struct MarkActivityRead {
   }
 };
 
-// Moves the caller's read position back to just before a message.
+// Marks a message as unread. In a room or its threads, the caller's read position moves back to just before
+// the message.
 struct MarkUnread {
   static constexpr std::uint32_t kNumber = 36;
   static constexpr StateFormat kSinceFormat = StateFormat::fifth;

@@ -32,8 +32,8 @@ struct CreateFile {
 };
 
 // Records the hash of a chunk. It is proposed twice for each chunk (rule 20): before the bytes are written to
-// any disk, and again with `is_stored` once a majority of the voters has them. The command is idempotent, so
-// it needs no request key.
+// any disk, and again with `is_stored` once a majority of the voters has them, or the file store if it is in
+// use (rule 24). The command is idempotent, so it needs no request key.
 struct NoteChunk {
   static constexpr std::uint32_t kNumber = 29;
   static constexpr StateFormat kSinceFormat = StateFormat::files;

@@ -271,8 +271,9 @@ struct ImportChunk {
   FileId file;
   ChunkNumber number;  // The chunk's number, counted from 1.
   std::uint32_t size_bytes = 0;
-  base::BlobHash hash;     // The hash of the chunk, which names its blob.
-  bool is_stored = false;  // True once a majority of the voters has the blob.
+  base::BlobHash hash;  // The hash of the chunk, which names its blob.
+  // True once the blob is stored, as in NoteChunk.
+  bool is_stored = false;
 
   using Fields = FieldList<Field<1, &ImportChunk::file>, Field<2, &ImportChunk::number>,
                            Field<3, &ImportChunk::size_bytes>, Field<4, &ImportChunk::hash>,

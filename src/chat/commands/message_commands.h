@@ -33,7 +33,8 @@ struct SendMessage {
   // For a reply in a thread, the id of any message of that thread: the first message or a reply. Otherwise
   // none.
   MessageId thread;
-  bool also_to_room = false;  // Whether a reply in a thread appears in the room as well.
+  // Whether a reply in a thread appears in the room or direct conversation as well.
+  bool also_to_room = false;
   // The mentions that the proposing node found in the body. If the field is absent, the state machine scans
   // the body itself with find_mentions(). Ignored in a direct message.
   std::optional<Mentions> mentions;

@@ -139,7 +139,7 @@ struct OpenGroup {
   }
 };
 
-// Makes a room a default room, which every account joins, or an ordinary room again.
+// Makes a room a default room, which every enabled account except bots joins, or an ordinary room again.
 struct SetDefaultRoom {
   static constexpr std::uint32_t kNumber = 43;
   static constexpr StateFormat kSinceFormat = StateFormat::fifth;

@@ -30,7 +30,7 @@ enum class InspectionThreads : std::uint8_t { one, two };
                                                       const std::stop_token& stop = {},
                                                       InspectionThreads threads = InspectionThreads::one);
 
-// Calls `visit` for each blob that the state records as stored on a majority, until `visit` returns false.
+// Calls `visit` for each blob that the state records as stored (rule 20), until `visit` returns false.
 [[nodiscard]] StateResult<void> visit_blobs(const StateOptions& options,
                                             const std::function<bool(const base::ReferencedBlob&)>& visit);
 

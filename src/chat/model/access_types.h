@@ -42,7 +42,8 @@ struct AccountRef {
 
 // The position of the entry that created the link.
 using LinkId = base::StrongId<struct LinkIdTag>;
-// The hash of the secret code in an invitation or password reset link. The code itself is never stored.
+// The hash of the secret code in an invitation or password reset link. The code itself is never stored. A
+// hook's secret has this type too (see Hook).
 struct LinkHash {
   std::array<std::uint8_t, 32> bytes{};
   bool operator==(const LinkHash&) const = default;
@@ -164,7 +165,8 @@ struct AuditEntry {
   Position position;
   std::int64_t at_unix_ms = 0;
   AuditAction action{};
-  AccountId actor;  // None for the operator or an unauthenticated caller.
+  // None for the operator, an unauthenticated caller, or the cluster itself.
+  AccountId actor;
   AccountId subject;
   LinkId link;
   std::string address;
@@ -174,7 +176,8 @@ struct AuditEntry {
   RoomId room;
   // Empty if the room is private now, so that the audit log does not reveal a private room's name.
   std::string room_name;
-  std::uint64_t object = 0;  // The id of the bot token or hook that was affected, or 0.
+  // The id of the bot token or hook that was affected, or the period in days for `set_retention`.
+  std::uint64_t object = 0;
 };
 
 }  // namespace parley::chat

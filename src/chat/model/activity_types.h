@@ -77,7 +77,8 @@ enum class PersonalChangeKind : std::uint8_t {
   thread = 3,
   saved = 4,
   preferences = 5,
-  late_activity = 6,  // A Sweep has applied a deferred change to the account's activity items.
+  // A Sweep has changed the account's activity items, for a deferred change or after erasing replies.
+  late_activity = 6,
   history_imported = 7,
 };
 

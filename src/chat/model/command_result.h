@@ -17,14 +17,13 @@ namespace parley::chat {
 // login ticket. to_error() converts a refusal to an API error. The numbers are stored in the state and sent
 // between nodes.
 //
-// "Not stored" below means that the verdict leaves no stored result, so a retry with the same request id is
-// decided anew.
+// If a verdict leaves no stored result, a retry with the same request id is decided anew.
 enum class Verdict : std::uint8_t {
   done = 0,
   name_taken = 1,
   no_such_recipient = 2,
   no_such_messages = 3,  // None of the ids names a message that the caller may act on.
-  // The caller's session has ended. Not stored (rule 4).
+  // The caller's session has ended. This verdict leaves no stored result (rule 4).
   session_ended = 4,
   // The password was wrong, or it has changed since it was verified. This verdict leaves no stored result.
   password_rejected = 5,
@@ -140,11 +139,13 @@ struct CommandResult {
   Verdict verdict = Verdict::done;
   Position position;      // The entry that decided the result. For a retry, this is the original entry.
   bool is_retry = false;  // Whether the result was rebuilt from a stored result.
-  AccountId account;      // The account that was created, or that ran the command.
+  // The account that the command created, linked or logged in, or else the account that ran the command.
+  AccountId account;
   std::string account_name;
-  std::int64_t created_at_unix_ms = 0;  // When the account was created. Set for CreateAccount and LogIn.
-  // When the session expires (CreateAccount, LogIn) or the link expires (MakeLink). This wall time is only
-  // for display, because cluster time decides the actual expiry.
+  // When the account was created. Set by every command that opens a session.
+  std::int64_t created_at_unix_ms = 0;
+  // When the new session expires or, for MakeLink, when the link expires. This wall time is only for display,
+  // because cluster time decides the actual expiry.
   std::int64_t session_expires_at_unix_ms = 0;
   Message message;                     // Set for SendMessage, without its MessageDetails and room name.
   std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.

@@ -57,6 +57,7 @@ inline constexpr std::size_t kMaxDefaultRooms = 20;
 inline constexpr std::size_t kMaxInvitationRooms = 20;
 // The most earlier names that are kept for a renamed room.
 inline constexpr std::size_t kMaxFormerNames = 20;
+// The most join notices that one page of messages includes. Only queries use this limit.
 inline constexpr std::size_t kMaxJoinsPerPage = 200;
 
 struct FormatLimits {

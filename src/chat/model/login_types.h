@@ -52,7 +52,7 @@ struct LoginPolicy {
   AccountId emergency_admin;            // If set, only this account may log in with a password.
   bool operator==(const LoginPolicy&) const = default;
 
-  // Pass none to ask about a new account.
+  // Whether the account may log in with a password. Pass none to ask about a new account.
   [[nodiscard]] bool allows_password(AccountId account) const {
     return emergency_admin.is_none() || emergency_admin == account;
   }

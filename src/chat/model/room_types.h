@@ -38,7 +38,8 @@ struct Room {
   bool hides_past = false;     // Whether new members see only the messages sent after they joined.
   bool is_archived = false;
   std::uint32_t member_count = 0;
-  bool is_default = false;                // Whether every new account joins the room.
+  // Whether every enabled account, except for bots, joins the room automatically.
+  bool is_default = false;
   std::vector<AccountId> group_accounts;  // For a group, the accounts that it was created for, in id order.
   bool operator==(const Room&) const = default;
 

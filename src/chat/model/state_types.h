@@ -29,8 +29,9 @@ class ChangeJournal;  // Defined in chat/model/change_journal.h.
 class ChecksumVfs;    // Defined in chat/sqlite/checksum_vfs.h.
 
 struct StateOptions {
-  std::string path;  // The path of state.db. A missing file is created with mode 0600.
-  std::string vfs;   // The name of an SQLite VFS, or empty for the default. Tests use it to inject faults.
+  // The path of the state file. A missing file is created with mode 0600.
+  std::string path;
+  std::string vfs;  // The name of an SQLite VFS, or empty for the default. Tests use it to inject faults.
   std::uint64_t checkpoint_wal_size_bytes = 4 * 1024 * 1024;
   bool uses_background_checkpoints = false;  // Whether large checkpoints run on a separate thread.
   std::shared_ptr<ChecksumVfs> disk{};       // Adds page checksums on top of `vfs`. May be null.
@@ -61,8 +62,8 @@ struct RecomputedHash {
   bool operator==(const RecomputedHash&) const = default;
 };
 
-// Turns off SQLite's memory statistics, which take a global lock for each allocation. A program must call
-// this before it opens any state.
+// Turns off SQLite's memory statistics, which take a global lock for each allocation. The call has an effect
+// only before the program first uses SQLite.
 void disable_sqlite_memory_statistics();
 
 }  // namespace parley::chat

@@ -17,8 +17,9 @@ namespace parley::chat {
 // that contains control characters, line breaks or bidirectional overrides.
 [[nodiscard]] base::Result<std::string> check_line(std::string_view text, std::string_view field,
                                                    std::size_t max_chars);
-// Validates a room name, and returns it with the key by which names are compared. The key ignores differences
-// in case, Unicode composition, character width, spacing and invisible characters.
+// Validates a room name, removes any leading "#", and returns the name with the key by which names are
+// compared. The key ignores differences in case, Unicode composition, character width, spacing and invisible
+// characters.
 [[nodiscard]] base::Result<NormalizedName> check_room_name(std::string_view text);
 // Validates a display name, which may be empty, and returns it with its display_name_key().
 [[nodiscard]] base::Result<NormalizedName> check_display_name(std::string_view text);

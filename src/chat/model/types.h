@@ -20,11 +20,11 @@ using base::Position;
 
 // The position of the entry that created the account. An id is never reused.
 using AccountId = base::StrongId<struct AccountIdTag>;
-// The position of the conversation's first message, or of the entry with which an import created it.
+// The position of a direct conversation's first message, or of the entry with which an import created it.
 using ConversationId = base::StrongId<struct ConversationIdTag>;
 // A room is a kind of conversation. Its id is the position of the entry that created the room.
 using RoomId = ConversationId;
-// The position of the entry that sent the message.
+// The position of the entry that sent or imported the message.
 using MessageId = base::StrongId<struct MessageIdTag>;
 // The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
@@ -57,10 +57,12 @@ struct SessionHash {
 // The times that the leader adds to a command when it appends the command to the log (docs/architecture.md,
 // Time). The state machine has no other clock.
 struct Timestamp {
-  // Decides every expiry. It is 0 when the cluster is bootstrapped, and never decreases.
+  // Decides when sessions, links, uploads and stored results expire. Messages expire by the retention clock.
+  // Cluster time is 0 when the cluster is bootstrapped, and never decreases.
   std::int64_t cluster_time_ms = 0;
   // Provides the dates that users see, and limits how far in the future the time in a request id may be. The
-  // period in which a message can be edited is also measured in wall time.
+  // period in which a message can be edited is also measured in wall time, and the retention clock follows
+  // wall time.
   std::int64_t wall_unix_ms = 0;
   auto operator<=>(const Timestamp&) const = default;
 };

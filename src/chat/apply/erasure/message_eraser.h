@@ -1,8 +1,8 @@
 // MessageEraser erases selected messages of one conversation, with all rows that depend on them.
 //
 // A message can have thousands of dependent rows. They are deleted first, over several commands if necessary,
-// and the message's own row goes last. No row thus ever refers to a missing message, and the next command can
-// simply start with the same message again. Private to chat, and used only on the apply thread.
+// and the message's own row goes last. No dependent row thus ever refers to a missing message, and the next
+// command can simply start with the same message again. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <algorithm>
@@ -20,6 +20,7 @@ namespace parley::chat {
 // Selects the messages to erase, by one of its two fields.
 struct ErasureRule {
   AccountId account;  // Selects the account's messages, and its reactions to other messages.
+  // Selects the messages with a lower id than `below.id`, and those sent before `below.unix_ms`.
   ExpiryBounds below;
 
   [[nodiscard]] bool selects(const ErasureCandidate& message) const {
@@ -57,7 +58,7 @@ class MessageEraser {
 
   void erase_details(MessageId id);
   void note_change(MessageId id, std::uint32_t erased_replies);
-  // Returns whether any budget remains.
+  // Deducts `rows` from the budget. Returns whether any budget remains.
   bool charge(std::size_t rows);
 
   Store& store_;
