@@ -21,7 +21,8 @@ inline constexpr unsigned kBucketCount = 256;
 struct ReferencedBlob {
   BlobHash hash;
   std::uint32_t size_bytes = 0;
-  // True once a majority of the voters has the blob. False while it is being uploaded.
+  // True once a majority of the voters, or the file store, has the blob. False while it is being uploaded. In
+  // the list that the scrubber receives, it is also false if the blob belongs only in the file store.
   bool is_stored = false;
 };
 

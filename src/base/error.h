@@ -37,8 +37,8 @@ enum class Code : std::uint8_t {
 enum class Outcome : std::uint8_t { refused = 1, unknown = 2 };
 
 // A problem of the node itself that made a request fail, so that a retry at another node may succeed. The
-// enum is used only inside the node. A client sees the problem as the error's `reason`, which has the
-// enumerator's name.
+// enum is used only inside the node. A client sees the problem as the error's `reason`, which is the
+// enumerator's name in upper case.
 enum class NodeProblem : std::uint8_t { none, state_failed, state_unreadable, no_leader, shutting_down };
 
 // Corresponds to ErrorInfo in the public API, together with the status code and message.

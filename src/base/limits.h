@@ -1,4 +1,4 @@
-// The limits that a client can run into (docs/api.md). The limits that the state machine uses are part of the
+// Limits that a client can run into (docs/api.md). The limits that the state machine uses are part of the
 // log's format: changing one of them changes the result of applying an existing log.
 #pragma once
 
@@ -16,7 +16,8 @@ inline constexpr std::size_t kMaxGlobNamesScanned = 10'000;
 
 // Sessions
 inline constexpr std::size_t kMaxSessionsPerAccount = 20;
-inline constexpr std::int64_t kSessionLifetime_ms = 30LL * 24 * 3600 * 1000;  // Measured in cluster time.
+// Counted from the session's creation or last renewal, in cluster time.
+inline constexpr std::int64_t kSessionLifetime_ms = 30LL * 24 * 3600 * 1000;
 
 // Invitation links and password reset links
 inline constexpr std::size_t kMaxLinks = 200;
@@ -26,11 +27,12 @@ inline constexpr std::uint32_t kMaxLinkDays = 30;
 // Messages
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
-// The most rows that one command may change (rule 9). A command with a set of message ids may instead change
-// up to kMaxIdsPerRequest rows. A command that creates activity items is limited by their number instead.
+// The approximate number of rows that one command may change (rule 9). A command with a set of message ids
+// may instead change up to kMaxIdsPerRequest rows. A command that creates activity items is limited by their
+// number instead.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
-// How long a message can be edited, counted from its sent_at.
+// How long its author can edit or retract a message, counted from its sent_at.
 inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;
 inline constexpr std::size_t kMaxEdits = 20;
 inline constexpr std::size_t kMaxReactions = 400;  // Per message.
@@ -43,12 +45,12 @@ inline constexpr std::size_t kMaxNamesShown = 20;
 
 // Rooms and profiles
 inline constexpr std::size_t kMaxDisplayNameChars = 64;
-// For a room topic, a profile's "about" text and a search query.
+// For a room topic, a profile's "about" text, a hook's description and a search query.
 inline constexpr std::size_t kMaxLineChars = 250;
 inline constexpr std::size_t kMaxRoomMembers = 10'000;
 inline constexpr std::size_t kMaxRoomsPerAccount = 1'000;
 inline constexpr std::size_t kMaxMembersPerChange = 200;
-inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // A room's unread count stops at this number.
+inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // Unread and mention counts stop at this number.
 
 // Files
 inline constexpr std::uint64_t kChunkBytes = 262'144;
@@ -60,7 +62,8 @@ inline constexpr std::size_t kMaxFilesPerMessage = 10;
 // The most messages, accounts and rooms that may use one file. The number is limited because an access check
 // examines each use.
 inline constexpr std::size_t kMaxFileUses = 100;
-// How long an upload that has not been used yet is kept after its latest chunk, in cluster time.
+// How long a complete upload that has not been used yet is kept after its last chunk, in cluster time. An
+// incomplete upload expires sooner (see chat::kStalledUploadLifetime_ms).
 inline constexpr std::int64_t kUploadLifetime_ms = 24LL * 3600 * 1000;
 // How long a file is kept after its last use has ended.
 inline constexpr std::int64_t kUnusedFileLifetime_ms = 10LL * 60 * 1000;

@@ -23,8 +23,9 @@ class CatchUp {
 
   // Starts a catch-up. If one is already running, it starts over.
   void begin();
-  // Advances the catch-up. Returns true once in each catch-up, when the second phase begins. The caller must
-  // then ask the peers to run a scrubber round, so that they fetch any blobs that only this node has.
+  // Advances the catch-up. Returns true when the second phase begins. The caller must then ask the peers to
+  // run a scrubber round, so that they fetch any blobs that only this node has. That phase is skipped if no
+  // blob belongs on the nodes' disks.
   [[nodiscard]] bool step();
   void on_peers_answered();
 

@@ -38,8 +38,8 @@ struct FetchResponse {
 };
 
 // Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that identifies
-// the check, so that the request can be repeated: the node starts no new round if it has already started one
-// for this position or a later one.
+// the check, so that the request can be repeated: unless `is_fresh` is set, the node starts no new round if
+// it has already started one for this position or a later one.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
@@ -49,7 +49,7 @@ struct ScrubRequest {
 inline constexpr std::size_t kMaxNotFound = 256;  // The limit for ScrubReport::not_found.
 struct ScrubReport {
   bool is_finished = false;
-  // The number of blobs that the round has checked so far, among those that the state references.
+  // The number of blobs that the round has checked so far, among those that belong on this node's disk.
   std::uint64_t blobs = 0;
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.

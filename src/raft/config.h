@@ -29,7 +29,8 @@ struct FlowConfig {
   // Limits for the unacknowledged appends to one peer.
   std::size_t max_inflight_appends = 64;
   std::size_t max_inflight_bytes = 8 * 1024 * 1024;
-  // Core::propose() returns `overloaded` if the leader's uncommitted entries would exceed this size.
+  // Core::propose() returns `overloaded` if the leader's uncommitted entries would exceed this size. An entry
+  // that exceeds the limit by itself is accepted if no other entry of this term is uncommitted.
   std::size_t max_uncommitted_bytes = 64 * 1024 * 1024;
   // While the in-memory entries exceed this size, the oldest stored and committed ones are evicted.
   std::size_t max_cached_bytes = 64 * 1024 * 1024;
@@ -45,7 +46,8 @@ struct Config {
   Member self;
   // The node with the highest priority should lead, once it has caught up. The core ignores this value. The
   // caller copies it into a Candidacy (policy/candidacy.h) for the leadership policies. These policies act
-  // only through leadership transfers, so a priority never lets a node with a shorter log win an election.
+  // only through leadership transfers and the timing of campaigns, so a priority never lets a node with a
+  // shorter log win an election.
   std::uint32_t priority = 0;
   TimingConfig timing;
   FlowConfig flow;

@@ -264,7 +264,7 @@ class Core {
   // log.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
 
-  // Exposes the internal state, for invariants.h and describe.h.
+  // Exposes the internal state, for diagnostics/invariants.h and diagnostics/describe.h.
   [[nodiscard]] const CoreState& machine() const { return *state_; }
 
  private:

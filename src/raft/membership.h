@@ -13,7 +13,7 @@
 
 namespace parley::raft {
 
-// The maximum length of each list of members in a Configuration.
+// The maximum length of each list of voters or learners in a Configuration.
 inline constexpr std::size_t kMaxMembers = 64;
 inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 
@@ -26,7 +26,8 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 
 // Checks these conditions, and describes the first one that fails:
 //   - There is at least one voter.
-//   - Each list is sorted by id and has no id twice.
+//   - Each list of voters or learners is sorted by id, has no id twice, and has at most kMaxMembers members.
+//     None of these members has the id or the incarnation 0.
 //   - No learner is also a voter.
 //   - Each of `next_learners` is an outgoing voter and has no other role.
 [[nodiscard]] std::expected<void, std::string> validate(const Configuration& configuration);

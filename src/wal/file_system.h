@@ -1,6 +1,7 @@
-// FileSystem and File are the interfaces through which the log and the blob store access the disk. In tests,
-// SQLite uses them too. The production implementation uses POSIX calls. The simulator's implementation can
-// lose unsynced bytes, tear sectors, fail syncs and run out of space.
+// FileSystem and File are the interfaces through which a node accesses the files in its data folder, such as
+// the log, the blobs and the marker files. In tests, SQLite uses them too. The production implementation uses
+// POSIX calls. The simulator's implementation can lose unsynced bytes, tear sectors, fail syncs and run out
+// of space.
 //
 // Implementations must allow different threads to use different files at the same time.
 #pragma once

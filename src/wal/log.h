@@ -1,5 +1,6 @@
-// Log is a node's write-ahead log on disk. It stores Raft's entries, the term and vote, and the compaction
-// point in checksummed segment files (see docs/log-format.md). Each batch costs one write and one sync.
+// Log is a node's write-ahead log on disk. It stores Raft's entries, the term and vote, the compaction point
+// and the members' durable positions in checksummed segment files (see docs/log-format.md). Each batch costs
+// one write and one sync.
 //
 // read(), last_before_newest() and sync_count() are thread-safe, and see only batches that are already
 // synced. All other methods may only be called on the disk thread.

@@ -1,6 +1,6 @@
-// LogIndex is the in-memory summary of the log: the term and vote, the compaction point, the term of each
-// entry, and where the entries are on disk. Recovery and Log::append() update it through the same methods.
-// Not thread-safe: the Log's mutex guards it.
+// LogIndex is the in-memory summary of the log: the term and vote, the compaction point, the members' durable
+// positions, the term of each entry, and where the entries are on disk. Recovery and Log::append() update it
+// through the same methods. Not thread-safe: the Log's mutex guards it.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // CoreState holds all the state of a Core, as plain data. The functions in election_and_pre_vote.h,
 // replication.h and linearizable_reads.h implement Raft on top of it. Private to src/raft; tests inspect it
-// through invariants.h and describe.h. Not thread-safe.
+// through diagnostics/invariants.h and diagnostics/describe.h. Not thread-safe.
 //
 // Each role has its own struct in a std::variant, so a follower cannot hold leftover data of a leader.
 #pragma once
@@ -60,9 +60,10 @@ struct Transfer {
 };
 
 struct Leader {
-  std::vector<Progress> peers;  // One for each other member, sorted by member.
-  Index term_start;             // The index of the no-op entry that began this term.
-  std::uint64_t round = 0;      // The number of the newest heartbeat round.
+  // One for each other member, and for each removed member whose removal is not committed. Sorted by member.
+  std::vector<Progress> peers;
+  Index term_start;         // The index of the no-op entry that began this term.
+  std::uint64_t round = 0;  // The number of the newest heartbeat round.
   std::uint32_t heartbeat_elapsed = 0;
   std::size_t uncommitted_bytes = 0;  // Counts only entries of this term.
   LeaderReads reads;

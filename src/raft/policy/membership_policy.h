@@ -2,11 +2,13 @@
 // (docs/protocol.md, rules 11, 12 and 16). Core works without this class. On the leader, the class
 //   - admits new nodes as learners, and promotes learners that have caught up,
 //   - demotes unresponsive voters to learners,
-//   - moves leadership away from a node that is not eligible to lead, and
+//   - moves leadership away from a node that is not eligible to lead, or that lacks free disk space or an
+//     intact state, and
 //   - moves leadership to the healthy voter with the highest priority.
 //
-// The policy never removes a node on its own; only an operator does. A member is "healthy" if it has
-// responded within the election timeout and is caught up.
+// The policy never removes a node id on its own; only an operator does. It does let a new incarnation replace
+// an inactive member with the same id. A member is "healthy" if it has responded within the election timeout
+// and is caught up.
 //
 // The policy is passive. It inspects the core and returns decisions:
 //
@@ -72,7 +74,7 @@ enum class PolicyError : std::uint8_t {
   cannot_commit,     // The leader has no active quorum, or no commit in its term yet. Retry.
   change_under_way,  // Another membership change is in progress. Retry.
   already_member,    // add: a member already has this id.
-  id_lives,          // take_in, add: another incarnation with this id was active recently.
+  id_lives,          // take_in: another incarnation with this id was active recently.
   too_many_members,  // take_in, add: the cluster already has `max_members` members.
   not_member,        // remove, replace, transfer: no member has this id.
   still_alive,       // replace: the member is still active.

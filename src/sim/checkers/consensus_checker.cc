@@ -84,8 +84,10 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
   }
 }
 
-// Within one iteration a leader may commit and then change the configuration or step down. So the commit is
-// valid if it fits the role and configuration from either before or after the iteration.
+// Checks that a commit index that no node has reached before was set by a leader, for an entry of its own
+// term that a majority has stored. Within one iteration a leader may commit and then change the configuration
+// or step down. So the commit is valid if it fits the role and configuration from either before or after the
+// iteration.
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();

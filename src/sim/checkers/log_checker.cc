@@ -231,9 +231,9 @@ void LogChecker::on_send(const raft::Message& message) {
   }
 }
 
-// A vote must be stored before it is sent, and that includes the vote for itself that a candidate's request
-// implies. Otherwise the candidate could crash, campaign again in the same term with a shorter log, and count
-// a vote that was granted to the longer log.
+// Checks that a member votes only once in a term, and stores its vote before it sends it. That includes the
+// vote for itself that a candidate's request implies. Otherwise the candidate could crash, campaign again in
+// the same term with a shorter log, and count a vote that was granted to the longer log.
 void LogChecker::check_vote(const raft::Message& message, const DiskModel& disk) {
   const auto* response = std::get_if<raft::VoteResponse>(&message.body);
   if (response != nullptr && !response->granted) {

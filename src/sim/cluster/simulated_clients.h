@@ -1,7 +1,7 @@
 // SimulatedClients generates the simulator's workload. Each client does one operation at a time, through a
-// random node: it sends a message, reads, or sends an "extra command", which is a random change to a room,
-// profile or file. Like Parley's real clients, it retries a write with the same bytes until it knows the
-// outcome. Results go to the HistoryChecker. Not thread-safe.
+// random node: it sends a message, reads, or sends an "extra command", which is another random change, for
+// example to a room, profile or file. Like Parley's real clients, it retries a write with the same bytes
+// until it knows the outcome. Results go to the HistoryChecker. Not thread-safe.
 #pragma once
 
 #include <cstdint>

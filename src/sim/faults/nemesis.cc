@@ -435,8 +435,8 @@ bool Nemesis::reset_connections() {
   return true;
 }
 
-// A real connection never duplicates or reorders messages. The Raft core and snapshot transfers must tolerate
-// both anyway, because another transport might do so.
+// Makes one node's links duplicate and reorder messages, which a real connection never does. The Raft core
+// and snapshot transfers must tolerate both anyway, because another transport might do so.
 bool Nemesis::duplicate_messages() {
   const SimulatedNode& node = leader_or_any();
   const std::uint64_t percent = rng_.between(5, 50);

@@ -1,5 +1,5 @@
 // BlobRunner is the simulator's counterpart of node::BlobThread. It runs the production blob code on a node's
-// simulated disk and network. Not thread-safe.
+// simulated disk and network. It has no file store. Not thread-safe.
 #pragma once
 
 #include <cstdint>

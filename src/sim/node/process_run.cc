@@ -345,7 +345,8 @@ bool SimulatedNode::ProcessRun::start_new_segment() {
   return true;
 }
 
-// finish_writing() deletes only one segment after each write, which is too few on an idle node.
+// Deletes all obsolete log segments, one per tick. finish_writing() deletes only one segment after each
+// write, which is too few on an idle node.
 void SimulatedNode::ProcessRun::delete_obsolete_segments() {
   if (log_jobs_.has_obsolete_segments() && succeeded(log_jobs_.delete_obsolete_segment())) {
     schedule(kTick, [this] { delete_obsolete_segments(); });

@@ -91,8 +91,8 @@ class RandomFaultRun {
   IntegrationClient integration_client_{cluster_, Rng(~options_.seed).fork().fork()};
 };
 
-// Some seeds get tiny flow limits, to exercise paths that the defaults rarely reach: waiting, splitting
-// appends, rejecting proposals and fetching entries from disk.
+// Returns the flow limits for a run. Some seeds get tiny limits, to exercise paths that the defaults rarely
+// reach: waiting, splitting appends, rejecting proposals and fetching entries from disk.
 raft::FlowConfig draw_flow(Rng rng) {
   raft::FlowConfig flow;
   if (rng.chance(40)) {
@@ -118,7 +118,7 @@ bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
 // In the seeds with seed % 4 == 1, the clients also send commands that need a newer state format (see
 // SimulatedClients::enable_extra_commands). Half of those seeds also run the ActivityClient. Its commands
-// raise the state to the newest format, so the other half run without it to test the older formats.
+// raise the state format at once, so the other half run without it to test the older formats.
 bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
 
 // Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
@@ -131,7 +131,8 @@ raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
   return limits;
 }
 
-// Half of the seeds that purge often have the default size limits, so that only its age compacts their log.
+// Returns the log retention for a run. Half of the seeds that purge often keep the default size limits, so
+// that only purge rounds compact their logs.
 node::LogRetention draw_retention(std::uint64_t seed) {
   if (!purges_often(seed)) {
     return kShortLog;
@@ -156,7 +157,9 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
                {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
 
-// A cheap check to run before are_states_equal(), which is slow because it opens every voter's state anew.
+// Returns true if a voter's committed state is known to be behind another voter's, or behind a position that
+// a client has seen. This is a cheap check to run before are_states_equal(), which is slow because it opens
+// every voter's state anew.
 bool RandomFaultRun::is_any_voter_known_to_lag() const {
   std::set<base::Position> positions;
   for (const SimulatedNode* const node : operator_.voters()) {
@@ -225,7 +228,7 @@ void RandomFaultRun::require_equal_states() {
   activity_client_.stop();
   integration_client_.stop();
   nemesis_.cancel_pending_crashes();
-  // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
+  // Comparing the states is slow, so do it only every 100 ms.
   Time next_check{0};
   const auto are_equal = [this, &next_check] {
     if (!cluster_.clients->are_idle() || !activity_client_.is_idle() || !integration_client_.is_idle() ||
@@ -388,7 +391,7 @@ RunResult RandomFaultRun::run() {
 
 // Adding a client changes everything that happens in a seed's run, so the seed may stop finding a bug that it
 // is known to find. This rule therefore leaves out the first 1,000 seeds, which find the planted bugs in
-// tests/sim/plants, and matches none of the seeds in tests/sim/seeds.txt.
+// tests/sim/plants, and the seeds in tests/sim/seeds.txt that found their bugs without this client.
 bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
 
 // Like checks_integrations(), this rule leaves out the seeds that are known to find a bug.
