@@ -143,7 +143,8 @@ TEST(Events, AccountGetsAtMostOneEventPerPosition) {
   EXPECT_EQ(harness.read().account_events_after(ada.id, Position(0), 2)->value().size(), 2U);
 }
 
-// Compares events_after(), which replays for one account, with events_between(), which replays for all.
+// Compares account_events_after(), which replays for one account, with events_between(), which replays for
+// all accounts.
 TEST(Events, AccountReplayEqualsTheFilteredReplayForAllAccounts) {
   ChatHarness harness;
   RandomWorkload workload(harness, 7);

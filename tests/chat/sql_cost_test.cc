@@ -156,7 +156,7 @@ constexpr std::int32_t kPageSize = 5;
 const PageRequest kPage{.page_size = kPageSize};
 
 // The Reader queries for accounts, sessions, direct messages, replays and nodes, whose cost the tests below
-// measure. The queries for rooms, files, links and the audit log are not listed. Their query plans are
+// measure. The other queries, such as those for rooms and files, are not listed. Their query plans are
 // checked by EveryStatementIsCoveredAndUsesAnIndex, which finds every statement in the source code.
 const std::vector<Query> kQueries = {
     {"inbox",
@@ -472,8 +472,8 @@ QueryArguments exercise_all_commands(ChatHarness& harness) {
           .request = harness.new_request_key()};
 }
 
-// The statements whose query plan may contain SCAN, each with a note on why it reads only a few rows. SCAN in
-// the plan of any other statement fails the test.
+// The statements whose query plan contains SCAN, each with a note on what bounds the rows that it reads. SCAN
+// in the plan of any other statement fails the test, unless the statement uses the small `link` table.
 const std::map<std::string, const char*> kAllowedScans = {
     {"SELECT account, told_all, after_peer FROM deletion ORDER BY account LIMIT 1", "the next one"},
     {"SELECT position, length(details) FROM event ORDER BY position LIMIT 1", "the oldest"},
@@ -563,8 +563,8 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   }
 }
 
-// Checks that no query scans a table. Unlike the test above, which reads the query plans, this test uses
-// SQLite's run-time counter of scanned rows.
+// Checks that the queries in kQueries scan no table. Unlike the test above, which reads the query plans, this
+// test uses SQLite's run-time counter of scanned rows.
 TEST(SqlCost, NoQueryScansATable) {
   StatementTracer tracer;
   ChatHarness harness;

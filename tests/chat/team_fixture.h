@@ -1,5 +1,6 @@
-// TeamFixture is a chat with four accounts in one open room, for the tests of state format 5. Ann is the
-// admin and owns the room. Every command that a test applies through run() is also retried.
+// TeamFixture is a chat with four accounts in one open room, in state format 5 unless a test chooses
+// another. Ann is the admin and owns the room. Every command that a test applies through run() is also
+// retried.
 //
 // Used only on the test's thread.
 #pragma once

@@ -392,7 +392,7 @@ TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
     std::uint64_t first;
     std::uint64_t second;
   };
-  // Older versions send 0 as the process number, so the last two cases are an upgrade and a downgrade.
+  // Older releases send 0 as the process number, so the last two cases are an upgrade and a downgrade.
   for (const auto& [first_process, second_process] :
        {Processes{11, 12}, Processes{0, 12}, Processes{11, 0}}) {
     const Peer first(member(2), 0, {}, first_process);
@@ -418,7 +418,7 @@ TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
   }
 }
 
-// Process number 0 stands for an older version, whose Hello has no such number.
+// Process number 0 stands for an older release, whose Hello has no such number.
 TEST(PeerTransport, ReportsNoLossIfRedialReachesSameProcess) {
   for (const std::uint64_t process : {std::uint64_t{0}, std::uint64_t{11}}) {
     Peer b(member(2), 0, {}, process);

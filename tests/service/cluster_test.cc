@@ -1,6 +1,6 @@
 // Tests services on a three-node cluster inside one process. A node whose disk is too full for its state must
 // still let clients log in, read and send, even across a change of leader (rule 16, scenario J19). Also tests
-// session renewal during an upgrade.
+// session renewal during an upgrade, and groups and default rooms through a follower.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -21,8 +21,8 @@ TEST_F(MentionResolver, FollowsMarkdownInSendsBatchesAndEdits) {
   EXPECT_TRUE(details_of(post(ann_, "Lunch, @all.")).mentions_all());
 
   std::string messages;
-  for (int i = 0; i < 4;
-       ++i) {  // The batch has so much text that the resolver splits the parsing into several jobs.
+  // The batch has so much text that the resolver splits the parsing into several jobs.
+  for (int i = 0; i < 4; ++i) {
     messages +=
         fmt::format("messages {{ room_id: {} body: '{} @cat/@bob' }}", room_, std::string(10'000, 'a'));
   }

@@ -1,4 +1,4 @@
-// Tests SendTyping: who receives a notice, and the limits that keep notices from doing harm.
+// Tests SendTyping: which accounts receive a typing notice, and the limits on sending such notices.
 #include "service/limits/typing_limiter.h"
 #include "tests/service/room_fixture.h"
 
