@@ -1,5 +1,6 @@
-// Tests the `parley cluster` commands: which admin operation each sends, and what it prints. The commands
-// talk to a real gateway through its admin socket, and the test decides the outcome of each operation.
+// Tests `parley cluster status` and the `parley cluster` commands that send an admin operation: what each
+// sends, and what it prints. The commands talk to a real gateway through its admin socket, and the test
+// decides the outcome of each operation.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -29,8 +29,9 @@ struct CommandCase {
   bool calls_a_node = true;
 };
 
-// Returns one invocation of each command, by name. `export`, `open`, `setup`, `demo` and `bench` need real
-// nodes to produce a JSON result, and `chat` never produces one, so only their errors are tested here.
+// Returns one invocation of each command, by name. For a command whose `has_result` is false, only its errors
+// are tested here. Such a command needs real nodes or files to produce a JSON result, or, like `chat`, never
+// produces one.
 std::map<std::string, CommandCase> all_commands() {
   const std::string password = "correct horse\n";
   return {

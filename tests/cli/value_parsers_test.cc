@@ -1,4 +1,5 @@
-// Tests the value parsers for message ids, periods, lists of addresses, URLs, slash commands and rate limits.
+// Tests the value parsers for message ids, daily periods, lists of addresses, URLs, slash commands and rate
+// limits.
 #include "cli/args/value_parsers.h"
 
 #include <gmock/gmock.h>

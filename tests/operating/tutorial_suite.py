@@ -41,7 +41,10 @@ def normalized_lines(text: str) -> list[str]:
 
 
 def is_as_documented(step: Step, printed: str) -> bool:
-    """A "…" within a line matches any text of that line. At the end of a line, it may also match further lines."""
+    """Returns whether `printed` matches the output that the page shows.
+
+    A "…" within a line matches any text of that line. At the end of a line, it may also match further lines.
+    """
     documented, actual = normalized_lines(step.output), normalized_lines(printed)
     if step.command.endswith("cluster status"):  # Ignore the order of the rows, because any node may be the leader.
         documented, actual = sorted(documented), sorted(actual)
@@ -67,7 +70,7 @@ class Shell:
             os.killpg(self.process.pid, signal.SIGKILL)
 
     def run(self, command: str) -> str:
-        """Checks that the command succeeds, and returns its stdout and stderr."""
+        """Runs the command, checks that it succeeds, and returns its stdout and stderr."""
         assert self.process.stdin and self.process.stdout
         self.process.stdin.write(b"{ %s\n} </dev/null 2>&1; echo %s$?\n" % (command.encode(), self.END))
         received = b""

@@ -1,4 +1,5 @@
-// Tests the schedule of backups on a fake cluster: who makes them, when, and what happens after failures.
+// Tests the schedule of backups on a fake cluster: which node makes them, when, and what happens after
+// failures. It also tests the parsing of the backup settings.
 #include <fstream>
 
 #include "operations/backups/backup_record.h"

@@ -1,4 +1,5 @@
-// Tests the texts of pushes, quiet hours, and the bodies and signatures of calls.
+// Tests the texts of pushes, quiet hours, the bodies and signatures of calls to hooks, and which HTTP
+// statuses let later calls overtake a failed one.
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>

@@ -42,8 +42,8 @@ class FakeCluster {
   // Makes node `id` the leader of a new term. With id 0 there is no leader. Writes and linearizable reads
   // need a leader that is alive, and a majority of members that are alive.
   void set_leader(std::uint32_t id);
-  // Makes all of the node's calls fail, as well as direct requests to it. If the node was the leader, the
-  // cluster has no leader afterwards.
+  // Makes the node's reads, writes and direct requests fail, as well as direct requests to it. If the node
+  // was the leader, the cluster has no leader afterwards.
   void kill(std::uint32_t id);
   void revive(std::uint32_t id);
   void add_member(std::uint32_t id);
@@ -69,7 +69,8 @@ class FakeCluster {
   void fail_next_writes(WriteFault fault, int count = 1);
   // Sets a function that runs before each write that could reach the log, and returns the fault to apply to
   // that write. The function may kill the writing node or the leader. Even then, only the returned fault
-  // decides whether the write takes effect.
+  // decides whether the write takes effect. The function does not run for a write that fail_next_writes()
+  // affects.
   void on_write(std::function<WriteFault(base::NodeId writer, const Record& record)> hook);
   // Sets a function that runs before each direct request. If the function returns false, the request is not
   // delivered, and the sender gets a timeout.

@@ -77,7 +77,9 @@ class Purging(ProgramTest):
         (cluster.data_folder(3) / "set-aside-20261226-073000").mkdir()
 
         def reported_copies() -> list[tuple[str, str]]:
-            """Returns nothing unless the doctor exits with 0, because a copy is a warning and not a failure."""
+            """Returns the node and the file names of each finding about copies. The list is empty unless the doctor
+            exits with 0, because a copy must be a warning and not a failure.
+            """
             done = subprocess.run([BUILD / "parley", "--json", "cluster", "doctor", "--data", cluster.data_folder(1)],
                                   capture_output=True, text=True, timeout=TIMEOUT_S)
             findings = map(json.loads, done.stdout.splitlines() if done.returncode == 0 else [])

@@ -22,7 +22,9 @@ class AcmeSoak(AcmeTest):
                 self.nodes.launch(node)
 
     def assert_one_certificate_per_renewal(self):
-        """A renewal is due after two thirds of a lifetime, so a certificate that comes sooner is a duplicate."""
+        """Checks the times between certificates. A renewal is due after two thirds of a lifetime, so a certificate
+        that comes sooner is a duplicate.
+        """
         times = list(self.pebble.issued().values())
         self.assertGreater(len(times), 1)
         for earlier, later in itertools.pairwise(times):

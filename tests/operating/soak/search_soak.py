@@ -32,7 +32,7 @@ Hits = dict[str, list[str]]
 
 
 def queries(words: list[str]) -> list[str]:
-    """`words` is the vocabulary, with the most frequent word first.
+    """Returns the queries to measure. `words` is the vocabulary, with the most frequent word first.
 
     The slowest queries combine common words in a way that few messages do, because no full page ends those searches early.
     """
@@ -66,7 +66,9 @@ def measure_rebuild(chat: ProseChat, marker: str) -> Figures:
 
 
 def first_hits(chat: ProseChat, query: str, user: User) -> list[str]:
-    """Follows the page tokens, because a search that runs out of time returns a short page."""
+    """Returns the message ids of the first hits. Follows the page tokens, because a search that runs out of time
+    returns a short page.
+    """
     hits = chat.node.pages("MessageService/SearchMessages", "hits", user.token, query=query, pageSize=HITS)
     return [hit["message"]["id"] for hit in itertools.islice(hits, HITS)]
 
@@ -81,7 +83,10 @@ def measure_searches(chat: ProseChat, searches: dict[str, tuple[str, User]]) -> 
 
 
 def measure_long_messages(build: Path) -> tuple[Figures, Hits]:
-    """Nearly every message has the words of these phrases, and has non-ASCII characters, which are slow to split into words."""
+    """Measures searches for phrases on a new node with long messages.
+
+    Nearly every message has the words of these phrases, and has non-ASCII characters, which are slow to split into words.
+    """
     with tempfile.TemporaryDirectory() as folder, Cluster(build, folder, 1) as node:
         chat = ProseChat(node)
         for _ in range(LONG_MESSAGES // LONG_MESSAGES_PER_CALL):

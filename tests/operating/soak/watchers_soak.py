@@ -81,7 +81,9 @@ class CpuMeter:
         self.started_ns = time.monotonic_ns()
 
     def used_ms(self, idle_share: float = 0) -> float:
-        """`idle_share` is the share of a core that the processes would have used anyway, which is subtracted."""
+        """Returns the CPU time used so far, minus `idle_share`: the share of a core that the processes would have used
+        anyway.
+        """
         used_ms = sum(cpu_ms(pid) - before_ms for pid, before_ms in self.before_ms.items())
         return used_ms - idle_share * ms_since(self.started_ns, time.monotonic_ns())
 
@@ -112,7 +114,10 @@ def measure_fan_out(clients: WatchClients, node: int, room: str, leader: int) ->
 
 
 def measure_kill(clients: WatchClients, node: int, leader: int) -> Figures:
-    """Sends to every room while the watches reconnect, so that each watch has missed events to replay."""
+    """Kills the node, and measures how its watches resume at the other nodes.
+
+    Sends to every room while the watches reconnect, so that each watch has missed events to replay.
+    """
     nodes_cpu = CpuMeter(*(process.pid for other, process in clients.cluster.running.items() if other != node))
     clients_cpu = CpuMeter(clients.process.pid)
     killed_ns = time.monotonic_ns()

@@ -25,7 +25,10 @@ class Failover(ProgramTest):
         survivors = [node for node in cluster.ids if node != watched]
         with WatchClients(cluster, watched, connections=watches, http1=True) as clients, ThreadPoolExecutor(SENDERS) as pool:
             def send_messages(sender: int) -> None:
-                """Each sender has recipients of its own, so that the messages to one account are in a known order."""
+                """Sends one sender's messages. Sender 0 also kills the watched node halfway through.
+
+                Each sender has recipients of its own, so that the messages to one account are in a known order.
+                """
                 recipients = users[sender:ACCOUNTS:SENDERS]
                 for number in range(MESSAGES_PER_SENDER):
                     if (sender, number) == (0, MESSAGES_PER_SENDER // 2):

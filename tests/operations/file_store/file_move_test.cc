@@ -300,7 +300,8 @@ TEST_F(FileMove, MemberThatDoesNotRespondPostponesTheDeletionAndIsReported) {
     return mover.blockers().silent_member.value();
   };
   EXPECT_EQ(silent_member_after_steps(), 2U);
-  // A release without a file store cannot read a backup's chunks from the store.
+  // A member with an older release does not postpone the deletion. That release has no file store, so it
+  // cannot be reading a backup's chunks from the store.
   cluster.other_members[base::NodeId(2)] =
       std::unexpected(base::refused(base::Code::unimplemented, "OLDER_RELEASE", "older"));
   EXPECT_EQ(silent_member_after_steps(), 0U);

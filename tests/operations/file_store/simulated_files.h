@@ -34,7 +34,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   using Objects = std::map<std::string, std::string>;
 
   explicit SimulatedFiles(std::uint64_t seed) : schedule(seed) {}
-  // Makes a plain copy of the nodes of `original`, which uses the same store.
+  // Makes a plain copy of the nodes of `original`. The copy uses the same store as `original`.
   SimulatedFiles(std::uint64_t seed, const SimulatedFiles& original)
       : schedule(seed),
         clock_s(original.clock_s),
