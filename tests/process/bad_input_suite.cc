@@ -1,6 +1,6 @@
 // Checks that bad input over gRPC is refused with a message that names the limit, and that garbage on any
-// port does no harm. After each test, the fixture checks at every node that everything two users can see is
-// unchanged.
+// port does no harm. After each test, the fixture checks at every node that two users still see the same
+// accounts, direct messages and unread counts.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -53,7 +53,7 @@ void append_messages(std::vector<std::string>& lines, const std::string& label, 
       [](const auto& page) { return page.messages(); });
 }
 
-// Appends lines for everything that the client's account can see.
+// Appends lines for the accounts, unread counts, conversations and direct messages that the client can see.
 void append_visible_state(std::vector<std::string>& lines, client::Client& client) {
   v1::ListAccountsRequest all_accounts;
   all_accounts.set_pattern("*");
@@ -109,7 +109,7 @@ class BadInputSuite : public ::testing::Test {
     }
   }
 
-  // Returns everything that ann and bob can see through `node`.
+  // Returns the lines of append_visible_state() for ann and bob, read through `node`.
   [[nodiscard]] std::vector<std::string> visible_at(int node) const {
     std::vector<std::string> lines;
     const auto node_client = cluster_.client({node});

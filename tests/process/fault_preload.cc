@@ -1,9 +1,11 @@
-// An LD_PRELOAD library that injects faults into one node, controlled through fault_control.h. It shifts the
+// An LD_PRELOAD library that injects faults into a node, controlled through fault_control.h. It shifts the
 // node's clocks and makes syncs of its log fail or stall. To let a test simulate a power failure, it also
-// saves the previous content of each log page that was written but not yet synced.
+// saves the previous content of each log page that was written but not yet synced. Tests also preload it into
+// the command-line client, to shift that program's clocks.
 //
-// Shifting clock_gettime() is not enough. gRPC waits for deadlines on the wall clock (through Abseil's futex
-// with FUTEX_CLOCK_REALTIME), and the kernel is unaware of the shift. So the library also shifts those
+// Shifting clock_gettime() is not enough. A timed wait on a condition variable or a futex passes an absolute
+// deadline to the kernel, which is unaware of the shift. In the command-line client, gRPC waits in this way
+// on the wall clock (through Abseil's futex with FUTEX_CLOCK_REALTIME). So the library also shifts those
 // deadlines. It splits each such wait into short slices that end as spurious wake-ups, so that a thread which
 // is already waiting notices a clock jump, as it would with a real one.
 #include <dlfcn.h>

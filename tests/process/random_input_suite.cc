@@ -1,6 +1,6 @@
-// Sends seeded random input to a real cluster. Each request is a valid request of some method with one field
-// or byte mutated, and goes to the next node in turn. No node may crash, and a refused request may change
-// nothing but the stored results and the records of failed logins.
+// Sends seeded random input to a real cluster. Each request is built by fill_valid(), has one field or byte
+// mutated, and goes to the next node in turn. No node may crash, and a refused request may change nothing but
+// the stored results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
@@ -54,7 +54,7 @@ constexpr std::array<std::string_view, 6> kChangedByEveryEntry = {
 };
 
 // Returns all rows of the state as sorted text. Leaves out the stored results, and the rows that record
-// failed logins: the `guess` table and the audit rows with action 7.
+// failed logins: the `guess` table and the audit rows with action 7 (AuditAction::wrong_password).
 std::vector<std::string> all_rows(SQLite::Database& state) {
   std::vector<std::string> tables;
   SQLite::Statement names(

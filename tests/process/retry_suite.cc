@@ -221,7 +221,7 @@ std::string describe_response(base::Result<Answer> answer) {
   return answer->ShortDebugString() + "\n";
 }
 
-// Returns, as text, everything that ann and bob can see: accounts, messages, conversations and unread counts.
+// Returns, as text, the accounts, messages, conversations and unread counts that ann and bob can see.
 std::string visible_state(client::Client& client, const Accounts& users) {
   v1::ListAccountsRequest accounts;
   accounts.set_pattern(users.prefix + "*");

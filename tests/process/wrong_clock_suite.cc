@@ -181,8 +181,8 @@ TEST_P(WrongClockSuite, J16_ToleratesFollowerClockJump) {
 }
 
 // After the leader's wall clock jumps, the leader must still reconnect to a restarted follower. The jump must
-// therefore not delay timers that use the wall clock, as gRPC's do. On a busy machine, a node with a correct
-// clock may become leader meanwhile. Such an attempt has not tested the wrong clock, so it is repeated.
+// therefore not delay the timer with which the leader retries. On a busy machine, a node with a correct clock
+// may become leader meanwhile. Such an attempt has not tested the wrong clock, so it is repeated.
 TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
   cluster_.start_all();
   cluster_.wait_for_leader();

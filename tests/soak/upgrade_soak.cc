@@ -1,6 +1,6 @@
 // Upgrades a cluster from the last release to this build, under load. One test upgrades the nodes one by one,
 // with a downgrade in between. The other upgrades a node that has fallen far behind. PARLEY_RELEASED is the
-// path of the last release's parleyd.
+// path of that release's parleyd. `./dev soak upgrade` can also be given an older release.
 #include <gtest/gtest.h>
 
 #include <csignal>

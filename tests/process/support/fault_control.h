@@ -10,7 +10,7 @@
 
 namespace parley::testing {
 
-// How an fdatasync() of a log file behaves.
+// How a sync of a log file behaves. A sync is an fdatasync(), or a write to a file opened with O_DSYNC.
 enum class LogSync : std::uint32_t {
   works = 0,
   // Returns EIO. As in Linux, the written pages then count as clean although they never reached the disk.

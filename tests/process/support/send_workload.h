@@ -77,7 +77,7 @@ class SendWorkload {
 // Sends a message. Returns its position, or 0 if the send was not acknowledged.
 [[nodiscard]] std::uint64_t send_text(client::Client& client, const std::string& to, const std::string& body);
 
-// Returns all messages that an account has received, oldest first. The second overload reads the inbox of
+// Returns the direct messages in an account's inbox, oldest first. The second overload reads the inbox of
 // `token`'s account through `nodes`.
 [[nodiscard]] std::vector<MessageRecord> inbox_of(client::Client& client);
 [[nodiscard]] std::vector<MessageRecord> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,

@@ -57,8 +57,8 @@ class MixedWorkload {
   void finish();
   // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Returns a description of each operation that has no place in the history: either its outcome stayed
-  // unknown, or it was refused before it reached the log.
+  // Returns a description of each operation that has no place in the history: a failed read, a refused send,
+  // a write whose outcome stayed unknown, or a mark or deletion that was refused before it reached the log.
   [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
   // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;
