@@ -104,7 +104,7 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
 }
 
 // Runs the load until it has recovered from a failure, and returns the longest gap. 1,000 acknowledgements
-// prove the recovery, because fewer than that were in flight at the failure.
+// prove the recovery, provided that there are fewer clients than that, each with one send in flight.
 std::chrono::nanoseconds measure_gap(load::LoadGenerator& load) {
   const Clock::time_point start = Clock::now();
   load::LoadStats stats(start);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the chat operations and their errors on three real servers of each design."""
+"""Runs the chat operations and their errors on three real servers of bully, and of write-to-all."""
 import unittest
 
 import chat_scenario

@@ -13,7 +13,8 @@ inline constexpr std::size_t kMaxText_bytes = 2000;
 inline constexpr std::size_t kMaxGlob_bytes = 64;
 inline constexpr std::size_t kMaxMessageId_bytes = 64;
 
-// These return false if a field is empty, exceeds its limit, is not UTF-8 or contains a null character.
+// These return false if a field is empty, exceeds its limit, is not UTF-8 or contains a null character,
+// or if a user name contains a character that is not allowed.
 [[nodiscard]] bool is_valid(const Request& request);
 [[nodiscard]] bool is_valid(const MessageId& id);
 

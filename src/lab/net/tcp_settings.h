@@ -19,7 +19,8 @@ struct TcpSettings {
   // quote what another process sent, so escape them before printing.
   std::function<void(std::string_view phrase)> on_note;
   // Reports why a server is unusable, for example because it runs another protocol. A server that is merely
-  // down is not reported. A problem is reported again only after the server has been usable in between.
+  // down is not reported. The same problem is not reported twice in a row, unless the server has been usable
+  // in between.
   std::function<void(std::string_view text)> on_problem;
 };
 

@@ -27,7 +27,7 @@ constexpr TextFrame kViolationFrame{kLabelFontSize, kDiagramWidth - 32, 6};
 constexpr std::size_t kMaxFinalStoreLabels = 5;
 constexpr std::size_t kMinBurstMessages = 50;
 constexpr std::size_t kMaxBurstLines = 160;
-constexpr Duration kIdleTime{100};  // A longer pause between two events appears as a small gap.
+constexpr Duration kIdleTime{100};  // A pause of at least this length appears as a small gap.
 // The minimum vertical distance from an arrow's start to its end. Replies have their own, smaller minimum.
 // The arrows of a broadcast share a starting point, and would lie on top of each other if they were level.
 constexpr int kMinArrowDrop = 11;

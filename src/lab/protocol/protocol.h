@@ -31,7 +31,8 @@ namespace parley::lab {
 using ServerId = base::StrongId<struct ServerTag, std::uint32_t>;  // The first server has the id 1.
 using Duration = std::chrono::milliseconds;
 
-// A call fails if its reply has not arrived after this time.
+// A call fails if its reply has not arrived after this time. Over TCP, --call-timeout-ms can set another
+// timeout.
 inline constexpr Duration kCallTimeout{200};
 
 struct Message {
@@ -56,8 +57,8 @@ class Environment {
   virtual ~Environment() = default;
 
   // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one
-  // round trip, as not delivered. A call across a partition fails after kCallTimeout, and its outcome is
-  // unknown.
+  // round trip, as not delivered. A call across a partition fails after the call timeout, and its outcome is
+  // unknown, unless the environment knows that it has not sent the request.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
   // Sends a message that needs no reply, and that may be lost.
   virtual void send(ServerId server, Message message) = 0;

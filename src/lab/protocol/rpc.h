@@ -83,7 +83,8 @@ template <typename Reply>
 using Replies = std::map<ServerId, Reply>;
 
 // Calls all `servers` in parallel. Invokes `on_replies` once: when every call has ended, or after `max_wait`
-// if that is earlier. If `servers` is empty, invokes it before returning.
+// if that is earlier. `max_wait` has an effect only if it is below kCallTimeout. If `servers` is empty,
+// invokes `on_replies` before returning.
 template <typename Reply>
 void call_all(Environment& environment, const std::vector<ServerId>& servers, const auto& request,
               std::function<void(const Replies<Reply>&)> on_replies, Duration max_wait = kCallTimeout) {
