@@ -362,6 +362,8 @@ std::string ScriptedCluster::propose(const Command& command) {
   return printed;
 }
 
+// `propose-configuration 1 voters=1,2,3 [learners=4] [auto=false]` proposes a membership change. With
+// `auto=false`, the leader does not leave the joint configuration by itself.
 std::string ScriptedCluster::propose_configuration(const Command& command) {
   const auto index = core(command.words.at(0)).propose_configuration(parse_configuration(command));
   return index ? "" : fmt::format("refused, {}: {}\n", describe(index.error().error), index.error().why);
@@ -648,6 +650,8 @@ std::string ScriptedCluster::stabilize(const Command& command) {
 
 // ---- Commands that print state ----
 
+// `network` prints the queued messages. `status`, `log`, `progress`, `disk` and `applied` each print that
+// part of the state of the given nodes.
 std::string ScriptedCluster::show(const Command& command) {
   std::string printed;
   if (command.name == "network") {

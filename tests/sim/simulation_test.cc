@@ -34,7 +34,7 @@ std::vector<std::string_view> kinds_not_seen(std::vector<std::string_view> kinds
 }
 
 // Every kind of fault must occur at least once, or it was not tested. The test runs extra seeds until the
-// rare kinds have occurred.
+// rare kinds have occurred. Sanitizer builds skip this requirement (see seed_count.h).
 TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 4};

@@ -10,6 +10,7 @@ namespace {
 constexpr Duration kSnapshotArrivesWithin{60'000'000};
 constexpr raft::Index kEntriesForSeveralPieces{5'000};
 
+// Keeps a follower down until it needs a snapshot, and expects that it then installs one over faulty links.
 // Returns the number of pieces that the network has disturbed. With `keeps_writing`, the clients avoid the
 // lagging node, so that their writes continue and the sender paces its copy and its pieces.
 std::uint64_t catch_up_over_faulty_links(std::uint64_t seed, bool keeps_writing) {

@@ -54,8 +54,8 @@ class FullQueues : public ::testing::Test {
     cluster_.wait_until_caught_up();
     leader_ = cluster_.wait_for_leader();
   }
-  // While the followers' disks are stalled, no entry can be committed, but the leader still gets heartbeat
-  // responses.
+  // Stalls or releases the followers' disks. While they are stalled, no entry can be committed, but the
+  // leader still gets heartbeat responses.
   void stall_followers(bool is_stalled) {
     for (std::uint32_t id = 1; id <= cluster_.size(); ++id) {
       if (id != leader_) {

@@ -129,8 +129,7 @@ class ReplicaTest : public ::testing::Test {
     options.log.segment_size_bytes = 256UL * 1024;
     options.limits.max_peer_messages = kMaxPeerMessages;
     options.limits.no_leader_timeout = std::chrono::minutes(1);  // Tolerates a busy test machine.
-    // The core thread reads the wall clock at every tick. This is the only hook through which a test can
-    // block that thread.
+    // The core thread reads the wall clock at every tick. The test uses this hook to block that thread.
     options.wall_clock = [this] {
       core_gate_.pass();
       return unix_ms();

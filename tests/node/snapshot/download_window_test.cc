@@ -76,7 +76,7 @@ TEST(DownloadWindow, KeepsFastLinkBusyDespiteLongRoundTrip) {
   }
 }
 
-// Raft's messages wait behind the pieces that are queued for the link.
+// The link's queue must stay short, because Raft's messages wait behind the pieces in it.
 TEST(DownloadWindow, QueuesFewPiecesOnSlowLink) {
   for (const auto time_per_piece : {10ms, 100ms}) {
     const ModelledDownload download = download_over_link(1'000, time_per_piece, 80ms);
