@@ -1,6 +1,7 @@
 // The service worker. It caches the web app's own files, so that a reload works while the node is down or the
-// machine is offline. It tries the network first and falls back to the cache. It never intercepts API calls.
-// It also shows pushes as notifications, and handles clicks on notifications.
+// machine is offline. It serves the files under assets/ from the cache. For the other files, it tries the
+// network first and falls back to the cache. It never intercepts API calls. It also shows pushes as
+// notifications, and handles clicks on notifications.
 /// <reference lib="webworker" />
 import { showPush } from './push_notification';
 
@@ -65,7 +66,8 @@ async function fromNetwork(request: Request): Promise<Response> {
   }
 }
 
-// The web app has a single HTML document, which is cached under kRoot.
+// Serves the web app's single HTML document from the network, or else from the cache, where it is stored
+// under kRoot.
 async function serveDocument(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
   try {

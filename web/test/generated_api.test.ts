@@ -1,4 +1,4 @@
-// Checks that the API code has been generated.
+// Checks that the API code has been generated, and that its split into two modules keeps the names and types.
 import { expect, test } from 'vitest';
 
 import { AccountService, AsOfSchema, ClusterService, MessageService } from '../src/gen/parley/v1/api_pb';

@@ -28,7 +28,7 @@ for (const name of firstView) {
 const printRow = (label, sizes) =>
   console.log(`${label.padEnd(50)} ${sizes.map((size) => String(size).padStart(8)).join(' ')}`);
 
-// Returns the total size with gzip.
+// Prints the sizes of the files in `names`, and returns their total size with gzip.
 function printGroup(title, names) {
   printRow(title, ['bytes', 'gzip', 'brotli']);
   let totals = [0, 0, 0];

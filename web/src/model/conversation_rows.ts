@@ -64,8 +64,8 @@ export class ConversationRows {
   }
 
   // Returns the number of unread activity items in the room. Until the activity has loaded, the number comes
-  // from the room list. While the cluster's upgrade is unfinished, returns the number of unread mentions
-  // instead.
+  // from the room list. If the cluster's state format has no activity yet, returns the number of unread
+  // mentions instead.
   #activityCount(room: Room): number {
     const { activity, rooms } = this.context;
     if (!activity.isAvailable.value) return room.mentions;

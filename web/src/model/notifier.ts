@@ -171,8 +171,8 @@ export class Notifier {
     if (editedAt !== undefined) return isItem && item.orderId >= editedAt ? 'activity' : undefined;
     if (isItem || activity.unreadReplies(threadIdOf(message)) > 0) return 'activity';
     if (message.details?.threadOnly) return undefined;
-    // Also notify of a mention that has no activity item. There are no items while the cluster's upgrade is
-    // unfinished, and the items for @all in a large room are created later.
+    // Also notify of a mention that has no activity item. An old state format has no items, and the items for
+    // @all in a large room are created later.
     const mayLackItem = !activity.isAvailable.peek() || message.details?.mentionsAll;
     const isMention =
       mayLackItem && mentions(message, account, !row.room.muted) && row.unread + row.forMe > 0;

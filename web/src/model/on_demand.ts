@@ -1,5 +1,6 @@
-// Stand-ins for the parts of the model in rarely_used.ts, which keep those parts out of the first download.
-// Each stand-in is available at once, and forwards its calls when the code has arrived.
+// Stand-ins for the admin's calls, the user search and the cluster status, whose code is in rarely_used.ts
+// and so stays out of the first download. Each stand-in is available at once, and forwards its calls when the
+// code has arrived.
 import { computed, signal } from '@preact/signals';
 
 import type { Admin, PeopleSearch } from './contract/accounts';
@@ -19,7 +20,8 @@ export const kNotLoaded: Outcome<never> = {
   message: "This part of Parley couldn't be loaded. Check your connection, or reload the page.",
 };
 
-// Every method of `Admin` is asynchronous and returns an Outcome, so one function can forward them all.
+// Returns an `Admin` that forwards each call to the result of `load`. Every method of `Admin` is asynchronous
+// and returns an Outcome, so one function can forward them all.
 export function adminOnDemand(load: Load<Admin>): Admin {
   const forward =
     <K extends keyof Admin>(name: K) =>

@@ -1,5 +1,5 @@
-// Implements the `Access` interface: registration policy, links and sessions. Nothing is cached: each view
-// loads its data when it opens.
+// Implements the `Access` interface: registration policy, links and sessions. Only the chat's information and
+// the user's admin status are kept in memory. Each view loads any other data when it opens.
 import { create } from '@bufbuild/protobuf';
 import { computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 

@@ -31,8 +31,9 @@ export class SessionManager {
   constructor(
     private readonly keyValue: KeyValueStore,
     private readonly caller: FailoverCaller,
-    // Deletes an account's data from this browser. 'read' deletes the cached data and the unsent files.
-    // 'everything' is for a deleted account, and also deletes the drafts and the whole outbox.
+    // Deletes an account's data from this browser. 'read' deletes the cached data, the reply targets, the
+    // edits in progress and the unsent messages that have files. 'everything' is for a deleted account, and
+    // also deletes the drafts and the whole outbox.
     private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {
@@ -93,8 +94,8 @@ export class SessionManager {
     }
   }
 
-  // A login has no request id, so it is retried like a read. A retry may open an extra session, which is
-  // harmless.
+  // Logs in with a password, or returns a pending login if a second factor is needed. A login has no request
+  // id, so it is retried like a read. A retry may open an extra session, which is harmless.
   async logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>> {
     try {
       const response = await this.caller.read(AccountService.method.logIn, {
@@ -110,7 +111,7 @@ export class SessionManager {
     }
   }
 
-  // The browser forgets the session even if the call fails.
+  // Ends the session at the cluster. The browser forgets the session even if the call fails.
   async logOut(): Promise<Outcome> {
     let outcome: Outcome = done;
     const { token } = this.caller;

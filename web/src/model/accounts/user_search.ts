@@ -1,5 +1,5 @@
-// Searches for users by name. The API matches only globs. So the search requests all names that contain the
-// typed letters in order, and filters the results locally.
+// Searches for users by name. The API method ListAccounts matches only globs. So the search requests all
+// names that contain the typed letters in order, and filters the results locally.
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { ClusterReader } from '../common/cluster_reader';
 import { isGlob, kBotSuffix, lettersOf, spellingsOf } from '../common/names';

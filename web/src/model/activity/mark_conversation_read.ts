@@ -11,7 +11,8 @@ export interface UnreadItems {
   readonly threads: readonly { readonly threadId: bigint; readonly upTo: bigint }[];
 }
 
-// A room's read position does not affect its activity items, so the items are marked separately.
+// Marks a room's messages and its activity items as read. A room's read position does not affect its activity
+// items, so the items are marked separately.
 export async function markRoomRead(caller: FailoverCaller, roomId: bigint, items: UnreadItems) {
   const options = { token: caller.token };
   const { markActivityRead, markThreadRead } = ActivityService.method;

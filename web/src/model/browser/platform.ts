@@ -77,7 +77,8 @@ export function browserPlatform(): Platform {
   };
 }
 
-// The browser may forbid storage. The web app then keeps its data in memory until the tab closes.
+// Returns localStorage, or undefined if the browser forbids it. The web app then keeps its data in memory
+// until the tab closes.
 function browserStorage(): Storage | undefined {
   try {
     return localStorage;
@@ -112,8 +113,8 @@ function keyValueOf(storage: Storage | undefined): KeyValueStore {
   };
 }
 
-// Chromium fires freeze and resume when it suspends a hidden tab. Browsers fire pagehide and pageshow when
-// the user leaves the page and returns to it with the Back button.
+// Implements `Platform.onSleep`. Chromium fires freeze and resume when it suspends a hidden tab. Browsers
+// fire pagehide and pageshow when the user leaves the page and returns to it with the Back button.
 function onSleep(asleep: () => void, awake: () => void): () => void {
   const lifetime = new AbortController();
   const { signal } = lifetime;

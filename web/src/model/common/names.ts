@@ -53,8 +53,8 @@ export function spellingsOf(typed: string): readonly string[] {
   return [...new Set([...spelled, ...reversed].map(lettersOf))];
 }
 
-// Moves the entries for a direct conversation ("NAME") and its threads ("NAME/ID") to the account's new name. It
-// overwrites no entry.
+// Moves the entries for a direct conversation ("NAME") and its threads ("NAME/ID") to the account's new name.
+// An entry stays where it is if its new key is taken.
 export function renameKeys<T>(entries: Map<string, T>, oldName: string, newName: string): void {
   for (const [key, value] of [...entries]) {
     const newKey = newName + key.slice(oldName.length);

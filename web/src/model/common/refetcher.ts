@@ -1,5 +1,6 @@
 // Reloads data whose changes cannot be computed from events. Loads run one at a time, a burst of requests
-// causes one load, and a failed or outdated load is repeated.
+// causes one load, and a failed or outdated load is repeated. A refused load is repeated only if the reason
+// is an unfinished upgrade.
 import { CallError } from '../../api/errors';
 import { pause } from '../../api/failover_caller';
 import { isBeforeUpgrade } from './outcomes';

@@ -123,7 +123,7 @@ export class EventFeed implements WatchHandler {
     else if (this.state.peek().kind === 'live') this.#markReadOnly();
   }
 
-  // ---- Only in the leader tab ----
+  // ---- The watch and the connection state. Only the leader tab holds the watch and probes the nodes. ----
 
   #beginWatch(): void {
     const start = {
@@ -287,7 +287,7 @@ export class EventFeed implements WatchHandler {
     else this.tabs.post({ kind: 'hello' });
   }
 
-  // ---- In every tab ----
+  // ---- Messages from other tabs, and the delivery of events ----
 
   #onTabMessage(message: TabMessage): void {
     const isLeader = this.tabs.isLeader.peek();

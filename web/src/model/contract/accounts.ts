@@ -80,8 +80,10 @@ export interface ChatInfo {
 
 // Registration, invitation and reset links, and sessions.
 export interface Access {
-  registration(): Promise<Registration>; // For the login screen. Returns 'open' if the call fails.
-  chatInfo(): Promise<ChatInfo>; // Reports open registration if the call fails. Also updates `chatName`.
+  registration(): Promise<Registration>; // Calls chatInfo(), and returns only the registration policy.
+  // Loads the chat's information, and updates `chatName` and `chat`. If the call fails, returns the previous
+  // result, or reports open registration if there is none.
+  chatInfo(): Promise<ChatInfo>;
   // The chat's name, which is loaded by chatInfo() and at each login. May be empty.
   readonly chatName: ReadonlySignal<string>;
   readonly chat: ReadonlySignal<ChatInfo | undefined>; // The last result of chatInfo() that came from a node.

@@ -42,8 +42,8 @@ export interface ActivityList {
 }
 
 export interface Activity {
-  // False while the cluster's upgrade is unfinished. The cluster then has no activity, threads, groups, saved
-  // messages or preferences, so the views should not offer them.
+  // False while an unfinished upgrade keeps the cluster at a state format without activity. The cluster then
+  // has no activity, threads, groups, saved messages or preferences, so the views should not offer them.
   readonly isAvailable: ReadonlySignal<boolean>;
   readonly unreadCount: ReadonlySignal<number>;
   // The threads with unread replies in direct conversations, newest first. They are not activity items.

@@ -49,7 +49,8 @@ export interface ConversationRow {
 }
 
 // The state of the connection. Brief interruptions are not reported to the views.
-// - live: a heartbeat has confirmed that the cluster accepts writes.
+// - connecting: no stream has started yet.
+// - live: a node has confirmed that the cluster accepts writes.
 // - read_only: a node responds, but the cluster accepts no writes.
 // - reconnecting: no node responds.
 // - offline: the browser reports that it has no network.

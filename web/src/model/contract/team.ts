@@ -40,8 +40,8 @@ export interface Room extends RoomSettings {
   readonly muted: boolean;
   readonly mentions: number; // The number of the user's unread activity items in the room.
   readonly pictureId: bigint;
-  readonly isDefault?: boolean; // Every new account joins the room.
-  readonly retentionDays?: number; // Set only by Rooms.find(). Zero if messages are kept forever.
+  readonly isDefault?: boolean; // Every new account, except for bots, joins the room.
+  readonly retentionDays?: number; // Set only by Rooms.find() and openGroup(). Zero means forever.
   readonly group?: boolean;
   readonly groupAccountIds?: readonly bigint[]; // For a group, all of its accounts, including the user.
 }

@@ -1,5 +1,5 @@
 // Scales pictures down to small JPEGs, which are upright and have no metadata. The functions return undefined
-// if the browser cannot decode the picture.
+// if the browser cannot decode the picture, or if the JPEG does not fit into one chunk.
 import { kChunk_bytes } from '../common/file_types';
 import { backgroundFor } from './picture_content';
 

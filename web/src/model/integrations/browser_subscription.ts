@@ -49,7 +49,7 @@ export class BrowserSubscription {
     });
   }
 
-  // Returns whether there was a subscription.
+  // Ends the browser's subscription. Returns whether there was one.
   unsubscribe(): Promise<boolean> {
     return this.#withManager(async (manager) => {
       const existing = await manager.getSubscription();

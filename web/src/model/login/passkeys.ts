@@ -18,7 +18,8 @@ export function passkeyProblem(): string | undefined {
 const descriptorsOf = (ids: readonly Uint8Array[]): PublicKeyCredentialDescriptor[] =>
   ids.map((id) => ({ type: 'public-key', id: id.slice() }));
 
-// For privacy, browsers report a cancellation, a timeout and a missing passkey as the same error.
+// Converts the result of a WebAuthn request into an Outcome. For privacy, browsers report a cancellation, a
+// timeout and a missing passkey as the same error.
 async function outcomeOf<T>(
   request: Promise<Credential | null>,
   convert: (credential: PublicKeyCredential) => T,

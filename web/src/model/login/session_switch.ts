@@ -36,7 +36,8 @@ export async function discardSession(context: LoginContext, token: string): Prom
     .catch(toFailure);
 }
 
-// The new token is stored before the old session ends, so that no tab is logged out in between.
+// Switches all tabs to `session`, and logs out of the previous session. The new token is stored before the
+// old session ends, so that no tab is logged out in between.
 export async function switchSession(
   context: LoginContext,
   session: Pick<NewSession, 'account' | 'token'> | undefined,

@@ -59,7 +59,8 @@ export interface TimelineContext extends PeerContext, LoaderContext, ReadingCont
   readonly onClose: (timeline: ConversationTimeline) => void;
 }
 
-// The code that creates a timeline must call `refresh` once to start loading.
+// Implements the `Timeline` interface. The code that creates a timeline must call `refresh` once to start
+// loading.
 export class ConversationTimeline implements Timeline {
   readonly key;
   readonly conversationId;
@@ -196,8 +197,8 @@ export class ConversationTimeline implements Timeline {
     return rooms.membership(id)?.unreadCount ?? Math.max((unread().get(id) ?? 0) - inThreads, 0);
   }
 
-  // Returns the extra fields for the outbox entry of a message that is being sent. ThreadTimeline overrides this to add
-  // the fields that place the message in its thread. A conversation has none.
+  // Returns the extra fields for the outbox entry of a message that is being sent. OpenThread overrides this
+  // to add the fields that place the message in its thread. A conversation has none.
   protected takeThreadFields(): EntryExtras {
     return {};
   }

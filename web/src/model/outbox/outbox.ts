@@ -1,9 +1,9 @@
 // The outbox holds the messages that the user has sent but the cluster has not yet confirmed.
 //
-// An entry is saved before its first attempt, and is removed only when its outcome is known. The leader tab
-// sends the entries of all tabs, in order and one at a time. Every retry uses the request id of the first
-// attempt. So each message arrives exactly once and in order, despite reloads, lost responses and a change of
-// leader tab.
+// An entry is saved before its first attempt, and is removed when its message is committed or the user
+// discards it. The leader tab sends the entries of all tabs, in order and one at a time. A retry uses the
+// same request id, unless it is certain that no attempt with that id can take effect. So each message arrives
+// exactly once and in order, despite reloads, lost responses and a change of leader tab.
 //
 // A message with files is sent once its files are uploaded. An entry that could not be saved stays in memory,
 // and the tab that holds it sends it.

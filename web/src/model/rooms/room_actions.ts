@@ -16,8 +16,9 @@ const kChanges = {
 };
 const rooms = RoomService.method;
 
-// `allowMissing` makes the call succeed for an unknown room. Every #word in a message is looked up here, and many name
-// no room. Without the flag, the browser would log each such lookup as an error.
+// Finds a room by its id, or else by its current or a former name. `allowMissing` makes the call succeed for
+// an unknown room. Every #word in a message is looked up here, and many name no room. Without the flag, the
+// browser would log each such lookup as an error.
 async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): Promise<Outcome<Room>> {
   const found = await toOutcome(
     reader.read(rooms.getRoom, (stale) => ({

@@ -37,7 +37,8 @@ export interface OutboxEntry {
   readonly alsoToRoom?: boolean;
   readonly body: string;
   readonly files?: readonly OutboxFile[];
-  // Created and saved before the first attempt. Every retry, from any tab, uses the same id.
+  // Created and saved before the first attempt. Retries from all tabs use this id. It is replaced only if no
+  // attempt with it can take effect.
   readonly requestId?: string;
   // 'sending' means that the first attempt has started. 'asking' means that the outcome is unknown and the
   // message is being retried. 'failed' means that it was refused or given up.
