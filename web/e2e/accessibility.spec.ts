@@ -1,4 +1,5 @@
-// Runs axe-core on every view and dialog, on a phone in the light theme and on a desktop in the dark theme.
+// Runs axe-core on the main views and dialogs, on a phone in the light theme and on a desktop in the dark
+// theme.
 import { ActivityService } from '../src/gen/parley/v1/api_pb';
 import { audit } from './support/axe';
 import { expect, test } from './support/test';

@@ -1,4 +1,5 @@
-// Tests that the web app stays connected when nodes fail over and when the leader tab changes.
+// Tests that the web app stays connected when nodes fail over and when the leader tab changes, and what it
+// shows without a majority. Also tests the quick switcher's list.
 import { kPassword } from './support/api';
 import { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';

@@ -5,7 +5,7 @@ import type { Step, Trace } from './trace';
 export interface Scene {
   readonly comment: string;
   // Set only in a chapter that plays no simulated run. Such a scene has its own title, and shows a table of
-  // quorums in a cluster of `size` servers instead.
+  // all quorums of `size` servers instead.
   readonly quorum?: { readonly title: string; readonly size: number };
 }
 

@@ -86,7 +86,7 @@ export class Cluster {
       .map((node) => node.id);
   }
 
-  // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.
+  // Returns the origin at which browsers reach a node. `host` defaults to the host of all nodes.
   origin(id: number, host = this.host): string {
     const node = this.node(id);
     return `http://${host}:${String((this.balancer ?? node.proxy)?.port ?? node.http)}`;

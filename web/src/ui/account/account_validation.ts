@@ -1,5 +1,5 @@
-// Validates names and passwords, and holds the hints shown beside their fields. The server enforces the same
-// rules. These checks only give faster feedback.
+// Validates names and passwords, and holds the hints shown beside their fields. The server enforces these
+// rules too, so the checks here only give faster feedback.
 import { inLatinLetters } from '../../model/common/names';
 import { kPasswordMaxBytes, kPasswordMinBytes, sizeBytes } from '../text/text_limits';
 

@@ -1,4 +1,5 @@
-// The settings dialog: profile, appearance, notifications, files and account.
+// The settings dialog: profile, appearance, notifications, files, sessions, login methods, and deleting the
+// account.
 import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../../model/contract/app';
 import type { Outcome } from '../../model/contract/common';
@@ -208,8 +209,8 @@ function DeleteAccount() {
     <section class="section">
       <h3>Delete account</h3>
       <p>
-        This deletes every direct message you received, for both you and the sender. Recipients keep the messages you
-        sent. You can't undo this.
+        This deletes every direct message you received, for both you and the sender. Recipients keep the
+        messages you sent. You can't undo this.
       </p>
       {!isConfirming ? (
         <div class="dialog-actions">

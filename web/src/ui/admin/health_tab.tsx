@@ -25,7 +25,8 @@ interface HealthState {
   readonly problem?: string;
 }
 
-// Loads the health again and again. After a failure, the last result stays on screen beside the error.
+// Loads the cluster's health, and reloads it kRefresh_ms after each response. After a failure, the last
+// result stays on screen beside the error.
 function useHealth(admin: Admin): HealthState {
   const [state, setState] = useState<HealthState>({});
   useEffect(() => {

@@ -25,6 +25,7 @@ function useVisibleOption(index: number) {
   return option;
 }
 
+// Returns the suggestion list for the word at the cursor, and the handlers that operate the list.
 // `conversationId` selects the slash commands to suggest. Without it, none are suggested.
 export function useAutocomplete(
   room: Room | undefined,

@@ -31,8 +31,9 @@ async function accountMeantBy(
   return 'unknown';
 }
 
-// Finds out which of the names typed after an "@" would notify nobody, and why. `room` is undefined in a direct
-// conversation. `memberNames` lists everyone in the conversation.
+// Finds out which of the names typed after an "@" would notify nobody, and why. `room` is undefined in a
+// direct conversation. `memberNames` lists everyone in the conversation. Only the first kMostLookups of the
+// other names are looked up.
 export async function findUnreachedMentions(
   typedNames: readonly string[],
   room: Pick<Room, 'owner' | 'group'> | undefined,

@@ -16,7 +16,7 @@ interface ActionFormProps<T> {
   readonly children: ComponentChildren;
 }
 
-// A field with `first` takes the focus when the form appears and after an error.
+// A Field with the prop `first` takes the focus when the form appears and after an error.
 export function ActionForm<T>({
   action,
   isDangerous = false,

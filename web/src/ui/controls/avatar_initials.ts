@@ -22,7 +22,8 @@ export function initialsOf(name: string): string {
   return capital(first) + capital(second ?? '');
 }
 
-// Uses FNV-1a with a final mixing step, so that similar names get unrelated colors.
+// Returns the index of the name's avatar color. The hash is FNV-1a with a final mixing step, so that similar
+// names get unrelated colors.
 export function colorOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const character of name) {

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { ConfirmDialog, type ConfirmProps } from './dialog';
 import { SmallButton } from './form_controls';
 
-// `children` renders the dialog.
+// A button that opens the dialog which `children` renders.
 export function DialogButton({
   label,
   children,

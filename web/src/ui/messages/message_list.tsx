@@ -174,7 +174,7 @@ function UnsentCount({ messages }: { readonly messages: readonly ShownMessage[] 
   );
 }
 
-// Carries out the jumps that a search result, a link, a pin or a quote asks for.
+// Carries out the jumps that other views request, for example for a search result, a link or a quote.
 function useJumps(timeline: Timeline, viewport: ListViewport): void {
   const view = useView();
   const jumpTarget = jumpTargetOf(view, timeline);

@@ -105,7 +105,8 @@ interface NotificationsDialogProps {
   readonly close: () => void;
 }
 
-// The level Nothing includes everything that the mute switch does, so the switch is hidden at that level.
+// The menu with a conversation's notification level and a room's mute switch. The level "nothing" includes
+// everything that the mute switch does, so the switch is hidden at that level.
 export function NotificationsDialog({ id, row, near, close }: NotificationsDialogProps) {
   const toggleFavorite = useFavoriteToggle(id);
   return (

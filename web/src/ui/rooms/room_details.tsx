@@ -1,4 +1,4 @@
-// The room details dialog: the members, the user's own settings, and the owners' settings.
+// The room details dialog: the members, the user's own settings, and the settings for owners and admins.
 import { useEffect, useState } from 'preact/hooks';
 import { retentionLabel } from '../../model/common/retention';
 import type { Room, RoomSettings } from '../../model/contract/team';

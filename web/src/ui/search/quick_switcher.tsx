@@ -1,5 +1,5 @@
 // The quick switcher (Ctrl-K), which opens any conversation, room or user. It lists recent conversations
-// first, followed by all users.
+// first, followed by users, and by matching rooms that the user could join.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Person } from '../../model/contract/common';

@@ -1,4 +1,5 @@
-// One conversation in the sidebar. A room takes one line, and a direct conversation also shows its last message.
+// One conversation in the sidebar. A room takes one line, and a direct conversation or a group also shows its
+// last message.
 import { pathOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 import { Avatar, Name } from '../controls/avatar';

@@ -8,6 +8,8 @@
 //   #/message/89                   the permanent link to a message
 //   #/message/89/activity          the same from a notification, which marks its activity item as read
 // Any of them, except the last two, may end in "/cluster".
+// The fragments of invitation links, reset links and the device login are not routes. See parseAccountLink()
+// and kDeviceLogin.
 import { pathOf } from '../../model/common/names';
 
 export type Screen = 'activity' | 'conversations' | 'saved';

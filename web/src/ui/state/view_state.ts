@@ -39,7 +39,7 @@ export interface MessagePlace {
   readonly peer: Peer;
   readonly messageId: bigint;
   readonly threadId?: bigint | undefined; // Set it to show the message in this thread's panel.
-  readonly isActivity?: boolean; // The user chose the message in Activity.
+  readonly isActivity?: boolean; // The user chose the message in Activity or a notification.
 }
 
 export interface ShownProfile {
@@ -69,8 +69,8 @@ interface Transient {
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
   readonly threadJumpTarget: Signal<bigint | null>; // The reply that the open thread should jump to.
-  // True if the user chose the jump's target in Activity or with the "Next mention" button. The target's
-  // activity item is then marked as read once the message is on screen.
+  // True if the user chose the jump's target in Activity, through a notification, or with the "Next mention"
+  // button. The target's activity item is then marked as read once the message is on screen.
   readonly jumpIsActivity: Signal<boolean>;
   readonly activityFilter: Signal<ActivityFilter>;
   readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.

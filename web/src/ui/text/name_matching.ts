@@ -3,8 +3,8 @@
 import { isGlob, lettersOf, spellingsOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 
-// A pattern with `*`, `?` or `[...]` is a glob. Any other pattern matches part of a name, comparing only
-// letters and digits.
+// Returns a function that tests a name against `pattern`. A pattern with `*`, `?` or `[...]` is a glob. Any
+// other pattern matches part of a name, comparing only letters and digits.
 export function patternTest(pattern: string): (name: string) => boolean {
   if (!isGlob(pattern)) {
     const spellings = spellingsOf(pattern);
@@ -31,8 +31,8 @@ export function patternTest(pattern: string): (name: string) => boolean {
   }
 }
 
-// Names that start with the pattern come before names that only contain it. Otherwise the rows keep their
-// order.
+// Returns up to `limit` rows whose names match the pattern. Names that start with the pattern come before
+// names that only contain it. Otherwise the rows keep their order.
 export function matchingRows(
   rows: readonly ConversationRow[],
   pattern: string,
