@@ -13,12 +13,21 @@
 namespace parley::parleyd {
 namespace {
 
+bool is_ignored(int signal_number) {
+  struct sigaction action{};
+  return sigaction(signal_number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+// An ignored SIGHUP must stay out of the set, because Linux queues a blocked signal even if it is ignored,
+// and sigtimedwait() would return it.
 sigset_t stop_signals() {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
-  sigaddset(&signals, SIGHUP);
+  if (!is_ignored(SIGHUP)) {
+    sigaddset(&signals, SIGHUP);
+  }
   return signals;
 }
 
@@ -43,8 +52,9 @@ void prepare_process() {
     setrlimit(RLIMIT_NOFILE, &files);
   }
   signal(SIGPIPE, SIG_IGN);
-  // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C. Without one,
-  // SIGHUP comes from log rotation tools and must not stop the node.
+  // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C, unless
+  // nohup has set it to be ignored. Without a terminal, SIGHUP comes from log rotation tools and must not
+  // stop the node.
   if (!has_terminal()) {
     signal(SIGHUP, SIG_IGN);
   }
@@ -63,7 +73,6 @@ std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout) {
   }
   signal(SIGTERM, SIG_DFL);
   signal(SIGINT, SIG_DFL);
-  signal(SIGHUP, SIG_DFL);
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
   return number;
 }

@@ -11,8 +11,8 @@ namespace parley::parleyd {
 // thread starts.
 void prepare_process();
 
-// Waits for SIGTERM, SIGINT or SIGHUP, and returns the signal's number. A second signal then ends the process
-// at once. Returns nullopt if no signal arrives within `timeout`.
+// Waits for SIGTERM, SIGINT or a SIGHUP that is not ignored, and returns the signal's number. A second signal
+// then ends the process at once. Returns nullopt if no signal arrives within `timeout`.
 [[nodiscard]] std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout);
 
 // Replaces this process with a new run of the same program and arguments. Returns an exit code only if that

@@ -145,6 +145,27 @@ TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
   }
 }
 
+// SIGHUP is sent first and has the lower number, so a node that reacted to it would name it in its log.
+TEST(StartUp, NodeWithoutTerminalOrUnderNohupIgnoresHangup) {
+  Cluster single_node(1);
+  single_node.stop(1, SIGTERM);
+  for (const std::string wrapper : {"setsid", "nohup"}) {
+    const std::filesystem::path output = single_node.folder() / (wrapper + ".log");
+    Process node(
+        {"/usr/bin/" + wrapper, program("parleyd").string(), "--data",
+         (single_node.folder() / wrapper).string(), "--client", "127.0.0.1:" + std::to_string(free_port()),
+         "--peer", "127.0.0.1:" + std::to_string(free_port()), "--http",
+         "127.0.0.1:" + std::to_string(free_port())},
+        output);
+    ASSERT_TRUE(wait_until([&] { return text_of(output).contains("ready:"); })) << text_of(output);
+    node.send_signal(SIGHUP);
+    node.send_signal(SIGTERM);
+    ASSERT_TRUE(node.wait_for_exit(std::chrono::minutes(1))) << text_of(output);
+    EXPECT_EQ(node.wait_status(), 0);
+    EXPECT_THAT(text_of(output), HasSubstr("stopping: Terminated"));
+  }
+}
+
 TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
   Cluster single_node(1);
   const auto client = single_node.client();
