@@ -72,7 +72,8 @@ void finish(PendingWrite& write, chat::CommandResult result) {
   // same write, which may be at an earlier or a later position in the log.
   const bool concerns_only_this_attempt = result.verdict == chat::Verdict::request_id_ahead ||
                                           result.verdict == chat::Verdict::request_id_forgotten ||
-                                          result.verdict == chat::Verdict::rate_limited;
+                                          result.verdict == chat::Verdict::rate_limited ||
+                                          result.verdict == chat::Verdict::too_many_failed_logins;
   write.attempts.resolve_latest();
   if (write.attempts.may_have_happened() && concerns_only_this_attempt) {
     base::Error error = chat::to_error(result);

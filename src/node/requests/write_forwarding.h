@@ -123,10 +123,10 @@ class WriteRouter {
   SteadyTime next_expiry_check_;
 };
 
-// Completes a write with the result of applying it. Three refusals do not rule out that an earlier attempt of
-// the same write takes effect: a forgotten request id, a request id that is too far ahead, and a rate limit.
-// After such a refusal, the write's outcome is unknown if any earlier attempt is still unresolved, which
-// means that it may have reached a leader's log and has no result.
+// Completes a write with the result of applying it. Some refusals do not rule out that an earlier attempt of
+// the same write takes effect: a request id that is forgotten or too far ahead, a rate limit, and the limit
+// on failed logins. After such a refusal, the write's outcome is unknown if any earlier attempt is still
+// unresolved, which means that it may have reached a leader's log and has no result.
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
 // Completes a write with an error. The outcome is unknown if any attempt may have reached a leader's log and

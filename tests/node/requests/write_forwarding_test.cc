@@ -380,6 +380,21 @@ TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
   EXPECT_EQ((*answer)->error().reason, "RATE_LIMITED");
 }
 
+// The limit on failed logins can lapse before a delayed earlier attempt is executed, which then succeeds.
+TEST_F(WriteRouterTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappened) {
+  chat::CommandResult blocked = result(7);
+  blocked.verdict = chat::Verdict::too_many_failed_logins;
+  log_.follow(member(2), 5);
+  report_status();
+  const auto answer = submit();
+  log_.follow(member(3), 6);
+  report_status();
+  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = blocked});
+  ASSERT_TRUE(answer->has_value());
+  ASSERT_FALSE((*answer)->has_value());
+  EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
+}
+
 // A retry is refused because its request id is forgotten. The write's outcome must be reported as unknown:
 // the first attempt may have been executed, and its stored result may have been deleted since.
 TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
