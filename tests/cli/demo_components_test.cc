@@ -131,6 +131,15 @@ TEST(DemoScript, WaitsForStableClusterBetweenActions) {
   EXPECT_FALSE(Script::parse("lx", milliseconds(1)));
 }
 
+TEST(DemoScript, KeepsAPauseThatIsLongerThanTheWaitForStability) {
+  auto script = Script::parse("l", std::chrono::minutes(5));
+  ASSERT_TRUE(script);
+  const Time begin{std::chrono::seconds(100)};
+  EXPECT_FALSE(script->due_action(begin, true));
+  EXPECT_FALSE(script->due_action(begin + std::chrono::minutes(4), true));
+  EXPECT_EQ(script->due_action(begin + std::chrono::minutes(5), true), Action::kill_leader);
+}
+
 TEST(DemoScript, SkipsActionThatStaysImpossible) {
   auto script = Script::parse("aw", milliseconds(0));
   ASSERT_TRUE(script);

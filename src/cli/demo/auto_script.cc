@@ -5,8 +5,8 @@
 namespace parley::demo {
 namespace {
 
-// The script continues after this long even if the cluster has not become stable. The final verification then
-// reports the problem.
+// The script continues this long after its pause even if the cluster has not become stable. The final
+// verification then reports the problem.
 constexpr std::chrono::seconds kMaxWaitForStability{60};
 constexpr std::chrono::seconds kSkipAfter{10};
 
@@ -35,7 +35,7 @@ std::optional<Action> Script::due_action(Time now, bool is_stable) {
   const bool is_stable_long_enough =
       stable_since_ && now - *stable_since_ >= pause_ && now - *last_action_at_ >= pause_;
   if (next_index_ == actions_.size() ||
-      (!is_stable_long_enough && now - *last_action_at_ < kMaxWaitForStability)) {
+      (!is_stable_long_enough && now - *last_action_at_ < pause_ + kMaxWaitForStability)) {
     return std::nullopt;
   }
   due_since_ = due_since_.value_or(now);
