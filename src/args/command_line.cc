@@ -317,11 +317,18 @@ class CommandLineParser {
     }
   }
 
+  // Returns the command with `--` before its free text, such as "parley send NAME -- TEXT".
+  [[nodiscard]] std::string usage_with_separator() const {
+    std::string usage = full_command_name(path_);
+    for (const Argument& argument : path_.back()->arguments) {
+      usage += (argument.arity == Arity::text ? " -- " : " ") + argument.name;
+    }
+    return usage;
+  }
+
   [[nodiscard]] std::string free_text_hint() const {
-    return text_has_begun()
-               ? "; if it is part of the text, put -- before the text: " + full_command_name(path_) +
-                     " NAME -- TEXT"
-               : "";
+    return text_has_begun() ? "; if it is part of the text, put -- before the text: " + usage_with_separator()
+                            : "";
   }
 
   void parse_word(const std::string& word) {
@@ -379,7 +386,7 @@ class CommandLineParser {
       record_error(ErrorKind::unexpected_words,
                    "unexpected arguments:" + words +
                        (may_be_text_ ? "; if they are part of the text, put -- before the text: " +
-                                           full_command_name(path_) + " NAME -- TEXT"
+                                           usage_with_separator()
                                      : did_you_mean(option_name_of(surplus.front()), option_names())));
     }
     if (!command.subcommands.empty()) {

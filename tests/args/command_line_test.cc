@@ -119,6 +119,11 @@ TEST_F(CommandLine, OptionsMayPrecedeOrFollowFreeText) {
   }
 }
 
+TEST_F(CommandLine, HintAboutTextNamesTheCommandsOwnArguments) {
+  program_.subcommands.front().arguments.front().name = "ID";
+  EXPECT_THAT(parse_words({"send", "7", "hi", "--jsn"}).error, HasSubstr("parley send ID -- TEXT"));
+}
+
 // A word in the message that looks like an option must not be sent as text. The error explains how to send
 // such a word literally, after "--".
 TEST_F(CommandLine, RejectsLikelyMistypedOption) {
