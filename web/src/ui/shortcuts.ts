@@ -1,7 +1,7 @@
 // The keyboard shortcuts that work everywhere in the chat.
 import { isComposingInput, isLetter, isQuestionMark, isTextInput } from './controls/keyboard';
 import type { View } from './state/view_state';
-import { nextUnread } from './text/name_matching';
+import { nextUnread } from './sidebar/sections';
 
 function isTyping(target: EventTarget | null): boolean {
   return (

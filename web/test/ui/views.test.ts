@@ -5,7 +5,8 @@ import { quorumOf, roleName, summarizeCluster } from '../../src/ui/cluster/clust
 import { colorOf, initialsOf, kAvatarColors } from '../../src/ui/controls/avatar_initials';
 import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
 import { bannerText, tabTitle, waitingText } from '../../src/ui/text/labels';
-import { selectedIndex, matchingRows, nextUnread, patternTest } from '../../src/ui/text/name_matching';
+import { nextUnread } from '../../src/ui/sidebar/sections';
+import { selectedIndex, matchingRows, patternTest } from '../../src/ui/text/name_matching';
 import { clusterView } from '../look/scripted_app';
 
 const row = (peer: string, unread = 0): ConversationRow => ({
@@ -70,6 +71,11 @@ test('the next unread conversation is found in both directions, wrapping around'
   ).toEqual(['d', 'b', 'd', 'd', 'b']);
   expect(nextUnread([row('a'), row('b', 1)], 1, 1)).toBeNull();
   expect(nextUnread([], -1, 1)).toBeNull();
+});
+
+test('the next unread conversation is never one that is muted completely', () => {
+  const rows = [row('a'), { ...row('b', 1), level: 'nothing' as const }, row('c', 1)];
+  expect(nextUnread(rows, 0, 1)?.peer).toBe('c');
 });
 
 test('a route survives conversion to a URL fragment and back', () => {
@@ -159,7 +165,16 @@ test('the cluster summary includes learners, both catching up and down', () => {
   });
   expect(
     [leader, fourth, { ...fourth, voter: false }, { ...fourth, voter: false, healthy: true }].map(roleName),
-  ).toEqual(['Leader', 'Down', 'Down', 'Catching up']);
+  ).toEqual(['Leader', 'Down', 'Down', 'Learner']);
+});
+
+test('the cluster summary explains why the second of two nodes is not a voter', () => {
+  const nodes = clusterView()
+    .nodes.slice(0, 2)
+    .map((node) => ({ ...node, voter: node.id === 2 }));
+  expect(summarizeCluster({ ...clusterView(), nodes }).detail).toContain(
+    'Node 1 keeps a copy, and becomes a voter when a third node joins.',
+  );
 });
 
 test('the chart puts the newest second at the right edge and every bar inside its frame', () => {

@@ -48,6 +48,9 @@ function describeTolerance(spare: number): string {
 function describeLearners(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';
+  // Two voters would tolerate no failure, so the second node stays a learner even after it has caught up.
+  if (nodes.length === 2)
+    return ` Node ${ids.join('')} keeps a copy, and becomes a voter when a third node joins.`;
   return ids.length === 1
     ? ` Node ${ids.join('')} is catching up and is not a voter yet.`
     : ` Nodes ${ids.join(', ')} are catching up and are not voters yet.`;
@@ -94,8 +97,8 @@ export function roleName(node: ClusterNode): string {
     case 'candidate':
       return 'Candidate';
     case 'follower':
-      return node.voter ? 'Follower' : 'Catching up';
+      return node.voter ? 'Follower' : 'Learner';
     case 'unknown':
-      return node.voter ? 'Voter' : 'Catching up';
+      return node.voter ? 'Voter' : 'Learner';
   }
 }

@@ -19,6 +19,22 @@ export const isUnread = (row: ConversationRow): boolean =>
   row.level !== 'nothing' && (row.unread > 0 || row.forMe > 0);
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
 
+// Returns the next unread conversation in the given direction, wrapping around, or null if there is none.
+export function nextUnread(
+  rows: readonly ConversationRow[],
+  from: number,
+  step: 1 | -1,
+): ConversationRow | null {
+  for (let tried = 1; tried <= rows.length; tried += 1) {
+    const index =
+      ((((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length) + rows.length) %
+      rows.length;
+    const row = rows[index];
+    if (row !== undefined && index !== from && isUnread(row)) return row;
+  }
+  return null;
+}
+
 // Returns the conversations that Activity lists as unread, which are normally the direct and group conversations. In
 // each returned row, the unread count `forMe` leaves out the replies in threads, because Activity lists those
 // separately. During an unfinished upgrade there are no activity items, so the rooms with mentions are listed too.

@@ -49,22 +49,6 @@ export function matchingRows(
     .map(({ row }) => row);
 }
 
-// Returns the next unread conversation in the given direction, wrapping around, or null if there is none.
-export function nextUnread(
-  rows: readonly ConversationRow[],
-  from: number,
-  step: 1 | -1,
-): ConversationRow | null {
-  for (let tried = 1; tried <= rows.length; tried += 1) {
-    const index =
-      ((((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length) + rows.length) %
-      rows.length;
-    const row = rows[index];
-    if (row !== undefined && index !== from && (row.unread > 0 || row.room?.mentions)) return row;
-  }
-  return null;
-}
-
 export interface Selectable {
   readonly key: string;
   readonly peer: { readonly name: string };
