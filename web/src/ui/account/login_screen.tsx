@@ -133,8 +133,8 @@ export function LoginLayout({ children }: { readonly children: ComponentChildren
         <h2>Chat that keeps going.</h2>
         <QuorumFigure />
         <p>
-          Every message is stored on several servers before it counts as sent. If some of them fail, nothing
-          is lost and the conversation continues.
+          In a cluster, a message counts as sent once most of the servers have stored it. If a minority of
+          them fail, nothing is lost and the conversation continues.
         </p>
       </section>
       <main class="login-form">

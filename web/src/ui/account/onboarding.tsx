@@ -78,7 +78,7 @@ export function Onboarding() {
               'new_room',
             )
           : step('Join your team', 'Rooms are where your team talks.', 'Browse rooms', 'rooms')}
-        {step('Send a direct message', 'Only the two of you can see it.', 'Find people', 'switcher')}
+        {step('Send a direct message', "Other people in this chat can't see it.", 'Find people', 'switcher')}
       </ul>
       <InviteHint />
     </>

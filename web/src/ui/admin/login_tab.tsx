@@ -159,7 +159,7 @@ const kProviderFields = {
   },
   adminRule: {
     label: 'Admin rule',
-    hint: 'At each login through the provider, people with this claim become admins, and others stop being admins. For example groups=chat-admins (optional).',
+    hint: 'At each login through the provider, people with this claim become admins, and others stop being admins, except the last admin and the emergency admin. For example groups=chat-admins (optional).',
   },
   hours: {
     label: 'Single sign-on session length in hours',

@@ -132,7 +132,7 @@ function PersonRow({ admin, listed }: { readonly admin: Admin; readonly listed: 
           <div class="section entry-actions">
             <p>
               {isSelf
-                ? 'Manage your password and sessions in Settings. Only another admin can remove your admin role.'
+                ? 'Manage your password and sessions in Settings. To give up your admin role, ask another admin.'
                 : 'This account is a bot. Manage it in the Bots tab.'}
             </p>
             <div class="buttons">

@@ -105,7 +105,7 @@ export function MentionWarning(props: MentionWarningProps) {
         <p>{`Nobody is called ${listed(unknownNames, 'disjunction')}, so that ${nobody}.`}</p>
       )}
       {isAllRefused && (
-        <p>{`@all ${nobody}, because only this room's owners can use it. Try @here instead.`}</p>
+        <p>{`@all ${nobody}, because only this room's owners and admins can use it. Try @here instead.`}</p>
       )}
       {isOverLimit && <p>{`Only the first ${kMostMentions} names in a message notify.`}</p>}
     </div>

@@ -39,7 +39,7 @@ function FactorEntry({
         confirm={remove}
         text={
           isLast
-            ? 'Your password alone will be enough to log in, and your recovery codes will stop working.'
+            ? 'You will log in without a second factor, and your recovery codes will stop working. If this chat requires a second factor, add another one first.'
             : "You won't be able to log in with it anymore."
         }
       />

@@ -149,7 +149,7 @@ function ListStart({
           <bdi>{peer}</bdi>.{startAction}
         </>
       ) : isSelf(peer) ? (
-        'Only you can see what you write here.'
+        "Other people in this chat can't see what you write here."
       ) : (
         <>
           This is the beginning of your conversation with <bdi>{title}</bdi>.

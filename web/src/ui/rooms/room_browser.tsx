@@ -147,7 +147,7 @@ export function RoomFields({
       />
       <Switch
         label="Private"
-        hint="Only people added by an owner can see a private room. Anyone can join a public room."
+        hint="Only people who were added or invited can see a private room. Anyone can join a public room."
         on={room.byInvitation}
         change={(byInvitation) => change({ byInvitation })}
       />

@@ -60,7 +60,7 @@ function leavingText({ byInvitation, hidesPast, memberCount, group }: Room): str
   if (group) return 'You return to the group when one of its people starts the same group again.';
   if (byInvitation && memberCount === 1)
     return "You're the last member. No one will be able to read this room again.";
-  return `${byInvitation ? 'Only an owner can add you again.' : 'You can join again at any time.'}${hidesPast ? " You'll lose access to its earlier messages." : ''}`;
+  return `${byInvitation ? 'Only an owner or an admin in the room can add you again.' : 'You can join again at any time.'}${hidesPast ? " You'll lose access to its earlier messages." : ''}`;
 }
 
 function About({ room, leave }: { readonly room: Room; readonly leave: () => void }) {
