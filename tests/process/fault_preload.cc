@@ -63,7 +63,7 @@ int kernel_clock_gettime(clockid_t clock, timespec* time) {
   }
   return 0;
 #else
-  static auto* const function = next<int(clockid_t, timespec*)>("clock_gettime");
+  static auto* const function = next_symbol<int(clockid_t, timespec*)>("clock_gettime");
   return function(clock, time);
 #endif
 }
