@@ -33,11 +33,10 @@ PARLEY_LAB_JSON(Result, response)
 
 template <typename Body>
 [[nodiscard]] Message encode(const Body& body) {
+  constexpr bool kIsPeriodic = requires { requires Body::kIsPeriodic; };
   return {.type = std::string(typed_json::type_name<Body>()),
           .json = typed_json::format(body),
-          .is_periodic = requires {requires Body::kIsPeriodic;
-}
-};  // namespace parley::lab::rpc
+          .is_periodic = kIsPeriodic};
 }
 
 [[noreturn]] inline void reject_message_type() {
