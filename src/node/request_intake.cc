@@ -112,9 +112,8 @@ void RequestIntake::call_leader(CallToLeader call, ApiCallback done) {
     return;
   }
   if (!permit || !byte_permit) {
-    fail(
-        *pending, base::Code::resource_exhausted, "OVERLOADED",
-        "This node's state cannot be used, and too many calls are waiting for the leader. Try another node.");
+    fail(*pending, base::Code::resource_exhausted, "OVERLOADED",
+         "Too many calls are waiting for the leader. Try again, or use another node.");
     return;
   }
   pending->permit = std::move(*permit);

@@ -475,7 +475,7 @@ std::string describe_awaited_nodes(const Options& options) {
     for (const base::Address& address : options.join) {
       addresses += (addresses.empty() ? "" : ", ") + base::to_string(address);
     }
-    return "the cluster at " + addresses + " to take it in";
+    return "the cluster at " + addresses + " to add this node";
   }
   std::vector<ListedPeer> others = options.cluster;
   std::erase_if(others, [&](const ListedPeer& peer) { return peer.id == options.id; });

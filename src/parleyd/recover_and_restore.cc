@@ -21,8 +21,9 @@ namespace parley::parleyd {
 namespace {
 
 constexpr const char* kConfirmationAdvice =
-    "The new cluster counts as a rehearsal, so it makes no scheduled backups and sends no outgoing requests. "
-    "If it replaces the old cluster, run parley cluster confirm-restore after starting it.\n";
+    "The new cluster counts as a rehearsal, so it makes no scheduled backups, and contacts no service "
+    "except to read from a file store. If it replaces the old cluster, run parley cluster confirm-restore "
+    "after starting it.\n";
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;

@@ -26,8 +26,8 @@ namespace {
 //   - `compaction` may use all of it, because a compaction frees space.
 enum class BatchKind : std::uint8_t { entries, votes, compaction };
 
-// The limits on the space that is reserved at the end of a segment (see BatchKind). The minimum fits one
-// compaction record of the largest cluster, and a few votes.
+// The limits on the space that is reserved at the end of a segment (see BatchKind). The minimum applies only
+// to the tiny segments of tests. A production segment has at least 1 MiB, and so reserves at least 16 KiB.
 constexpr std::uint64_t kMinReserveBytes = 1024;
 constexpr std::uint64_t kMaxReserveBytes = 64UL * 1024;
 

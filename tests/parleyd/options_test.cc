@@ -282,7 +282,8 @@ TEST(Options, JoiningNodeHasNoBootstrapList) {
   EXPECT_EQ(options->join, (std::vector<base::Address>{{"127.0.0.1", 7701}, {"127.0.0.1", 7711}}));
   EXPECT_TRUE(options->cluster.empty());
   EXPECT_EQ(options->peer.port, 7731);
-  EXPECT_EQ(describe_awaited_nodes(*options), "the cluster at 127.0.0.1:7701, 127.0.0.1:7711 to take it in");
+  EXPECT_EQ(describe_awaited_nodes(*options),
+            "the cluster at 127.0.0.1:7701, 127.0.0.1:7711 to add this node");
 }
 
 TEST(Options, RejectsInvalidJoinAddresses) {

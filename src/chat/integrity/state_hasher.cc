@@ -84,8 +84,8 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
-  // Drop the pending requests to recompute the hash. The log entries that made these requests were rolled
-  // back. They will be applied again, and will then repeat the requests.
+  // Drop the pending requests to recompute the hash. A log entry that was rolled back repeats its request
+  // when it is applied again. For an entry that was committed already, this node reports no hash.
   requests_.clear();
   // The stored hash is valid only if it has this release's version and was stored at the applied position.
   // The positions differ if an older release, which does not update the hash, has applied entries since.

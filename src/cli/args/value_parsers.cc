@@ -89,7 +89,7 @@ ValueParser id_into(std::uint64_t& into) {
   return [&into](const std::string& value) -> ParseStatus {
     std::vector<std::uint64_t> ids;
     if (ParseStatus parsed = ids_into(ids)(value); !parsed || ids.size() != 1) {
-      return parsed ? std::unexpected("expected exactly one message id") : parsed;
+      return parsed ? std::unexpected("expected exactly one id") : parsed;
     }
     into = ids.front();
     return {};

@@ -438,7 +438,7 @@ void add_account_commands(Command& program) {
       reset, [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); });
 
   Command& remove = add_command(program, "delete-account",
-                                "Permanently delete your account and all messages that it received",
+                                "Permanently delete your account and all direct messages that it received",
                                 "parley delete-account");
   add_request_id_option(remove, *request_id);
   set_handler(remove, [request_id](CliContext& context) { return delete_account(context, *request_id); });

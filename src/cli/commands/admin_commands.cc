@@ -356,9 +356,9 @@ void add_chat_setup_commands(Command& admin, const AdminArgsPtr& args) {
   add_request_id_option(naming, args->request_id);
   set_handler(naming, with_rpc_helper(args, show_or_set_chat_name));
 
-  Command& defaults = add_command(admin, "default-room",
-                                  "Make every current and future account join a room, or list such rooms",
-                                  "parley admin default-room general");
+  Command& defaults =
+      add_command(admin, "default-room", "Make all current and future users join a room, or list such rooms",
+                  "parley admin default-room general");
   defaults.arguments = {{.name = "ROOM",
                          .arity = Arity::optional,
                          .help = "A public room (default: list the default rooms)",

@@ -52,7 +52,8 @@ void add_client_options(Command& command, const BenchOptionsPtr& into) {
   command.options.push_back(
       {.name = "--clients",
        .value_name = "N",
-       .help = "The number of clients, each running one operation at a time (default 64)",
+       .help =
+           "The number of clients, each running one operation at a time (default 64, or 4096 with --rate)",
        .parse = integer_into(into->clients, 1, kMaxClients)});
   command.options.push_back(rate_option(
       into,

@@ -282,7 +282,7 @@ void add_doctor_command(Command& cluster) {
   const auto data = std::make_shared<std::string>();
   Command& command = add_command(cluster, "doctor",
                                  "Check majority, ports, disks, files, clocks, certificates, versions, "
-                                 "admins and backups, and suggest fixes",
+                                 "admins, backups and deliveries, and suggest fixes",
                                  "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data),
                      {.name = "--config",

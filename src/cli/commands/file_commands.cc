@@ -177,15 +177,16 @@ void add_file_commands(Command& program) {
                         .arity = Arity::optional,
                         .help = "List only the conversation with this account, or this '#room'",
                         .parse = name_into(args->conversation)}};
-  listing.options = {{.name = "--mine",
-                      .value_name = {},
-                      .help = "List your own uploads, which count towards your storage limit",
-                      .parse = flag_into(args->lists_own_uploads)},
-                     {.name = "--limit",
-                      .value_name = "N",
-                      .help = "List the files of at most N messages (default: all)",
-                      .parse = count_into(args->limit)},
-                     stale_option(args->stale)};
+  listing.options = {
+      {.name = "--mine",
+       .value_name = {},
+       .help = "List your own uploads, which count towards your storage limit",
+       .parse = flag_into(args->lists_own_uploads)},
+      {.name = "--limit",
+       .value_name = "N",
+       .help = "List the files of at most N messages, or with --mine at most N files (default: all)",
+       .parse = count_into(args->limit)},
+      stale_option(args->stale)};
   set_handler(listing, with_rpc_helper(args, list_files));
 
   const Argument id{.name = "ID",

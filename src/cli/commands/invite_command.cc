@@ -52,15 +52,15 @@ void add_invite_command(Command& cluster) {
   Command& command =
       add_command(cluster, "invite", "Print the line with which another machine joins this cluster",
                   "parley cluster invite");
-  command.options = {
-      {.name = "--id",
-       .value_name = "N",
-       .help = "Give the new machine this node id, for example after parley cluster replace N",
-       .parse = integer_into(args->id, 1, base::kMaxNodeId)},
-      {.name = "--config",
-       .value_name = "FILE",
-       .help = "The settings file of the node on this machine (default /etc/parley/parleyd.toml)",
-       .parse = path_into(args->settings_file)}};
+  command.options = {{.name = "--id",
+                      .value_name = "N",
+                      .help = "Give the new machine this node id, for example after parley cluster replace N",
+                      .parse = integer_into(args->id, 1, base::kMaxNodeId)},
+                     {.name = "--config",
+                      .value_name = "FILE",
+                      .help = "The settings file of the node on this machine (default $PARLEYD_CONFIG, or "
+                              "/etc/parley/parleyd.toml)",
+                      .parse = path_into(args->settings_file)}};
   set_handler(command, [args](CliContext& context) { return print_join_line(context, *args); });
 }
 

@@ -497,7 +497,7 @@ void add_send_command(Command& program) {
        .may_follow_text = false},
       {.name = "--name",
        .value_name = "NAME",
-       .help = "The name to give the attached file",
+       .help = "The name to give the attached file; must come before the text",
        .parse = line_into(sending->file_name),
        .may_follow_text = false}};
   add_request_id_option(command, sending->request_id);
@@ -553,15 +553,15 @@ void add_message_ids_command(Command& program, const std::string& name, const st
 void add_message_commands(Command& program) {
   add_send_command(program);
   const auto listing = std::make_shared<ListOptions>();
-  Command& inbox = add_command(program, "inbox", "List the messages that you received, oldest first",
+  Command& inbox = add_command(program, "inbox", "List the direct messages that you received, oldest first",
                                "parley inbox --unread");
   add_list_options(inbox, *listing);
   set_handler(inbox, [listing](CliContext& context) { return list_messages(context, *listing); });
   add_history_command(program);
 
-  add_message_ids_command(program, "read", "Mark messages as read",
+  add_message_ids_command(program, "read", "Mark direct messages as read",
                           "Up to 1000 message ids, as shown by parley inbox", mark_read);
-  add_message_ids_command(program, "delete", "Delete messages for yourself only",
+  add_message_ids_command(program, "delete", "Delete direct messages for yourself only",
                           "Up to 1000 message ids, as shown by parley inbox and parley history",
                           delete_messages);
 

@@ -208,7 +208,7 @@ void add_backups_command(Command& cluster) {
                      {.name = "--config",
                       .value_name = "FILE",
                       .help = "The node's settings, which the options below override (default "
-                              "/etc/parley/parleyd.toml)",
+                              "$PARLEYD_CONFIG, or /etc/parley/parleyd.toml)",
                       .parse = path_into(args->config_file)}};
   const auto add_setting = [&](const std::string& key, const char* value_name, const char* help) {
     command.options.push_back({.name = "--" + key,

@@ -41,8 +41,8 @@ std::vector<std::string> warnings_about(const WrittenBackup& written, const Repo
   std::vector<std::string> warnings;
   if (const backup::Contents& contents = written.summary.contents; contents.missing_blobs > 0) {
     warnings.push_back(
-        fmt::format("the backup lacks {} of {} file chunks, because no reachable node had them; run parley "
-                    "cluster verify",
+        fmt::format("the backup lacks {} of {} file chunks, because they could not be read from any node "
+                    "or from a file store; run parley cluster verify",
                     contents.missing_blobs, contents.blobs));
   }
   if (const auto repaired = written.repaired_objects + (repository.descriptor_damage() ? 1 : 0);

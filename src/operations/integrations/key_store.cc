@@ -81,8 +81,9 @@ base::Result<bool> KeyStore::replace_if_unreadable() {
     return std::unexpected(created.error());
   }
   spdlog::warn(
-      "replaced the keys for push and outgoing webhooks, which could not be decrypted; browsers subscribe "
-      "again when the web app is next opened, and an admin must rotate the secret of every outgoing hook");
+      "replaced the keys for push, webhooks and logins, which could not be decrypted; browsers subscribe "
+      "again when the web app is next opened, but the secrets of outgoing hooks, authenticator apps and "
+      "single sign-on must be set up again");
   return true;
 }
 
@@ -96,7 +97,7 @@ std::chrono::milliseconds KeyStore::run_once(const std::stop_token& /*stop*/) {
   const base::Error& error = repaired.error();
   if (error.reason != kRecordChanged && error.code != base::Code::unavailable &&
       std::exchange(last_warning_, error.message) != error.message) {
-    spdlog::warn("cannot update the stored keys for push and outgoing webhooks, and will retry: {}",
+    spdlog::warn("cannot update the stored keys for push, webhooks and logins, and will retry: {}",
                  error.message);
   }
   return std::chrono::seconds(1);
@@ -237,7 +238,7 @@ base::Result<void> KeyStore::repair() {
   if (stored->is_from_copy) {
     auto written = write(*stored->keys, stored->version);
     if (written) {
-      spdlog::info("recovered the keys for push and outgoing webhooks with the backup key");
+      spdlog::info("recovered the keys for push, webhooks and logins with the backup key");
     }
     return written;
   }
@@ -249,7 +250,7 @@ base::Result<void> KeyStore::repair() {
     if (auto written = write(*stored->keys, stored->version); !written) {
       return written;
     }
-    spdlog::info("encrypted the keys for push and outgoing webhooks with the cluster key");
+    spdlog::info("encrypted the keys for push, webhooks and logins with the cluster key");
   }
   return update_copy(*stored->keys);
 }
