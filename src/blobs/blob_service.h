@@ -37,8 +37,8 @@ class BlobService {
   // Reads a blob from the local disk or, failing that, from another node. The returned bytes always match
   // `hash`.
   void get(const base::BlobHash& hash, Time deadline, GetDone done);
-  // Sends `request` to all members, including this node, and repeats it until they have finished their
-  // rounds. If the deadline comes first, `done` receives their progress so far.
+  // Sends `request` to all members, including this node, and repeats it until all reachable members have
+  // finished their scrubber rounds, or until the deadline. `done` then receives each member's latest report.
   void survey(const ScrubRequest& request, Time deadline, SurveyDone done);
   [[nodiscard]] Scrubber& scrubber() { return scrubber_; }
   // Returns the sorted hashes of the blobs that this node's disk has in a bucket. The list leaves out new

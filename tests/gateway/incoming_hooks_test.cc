@@ -264,7 +264,7 @@ class HookUrlWithOwnWorkers : public HookUrl {
     return exchange;
   }
 
-  // Occupies the worker for small jobs, and fills its queue, until release_worker() is called.
+  // Blocks the worker thread that runs small jobs, and fills its queue, until release_worker() is called.
   void fill_workers() {
     workers_->submit(kOtherClient, 1, [this] {
       is_worker_held_ = true;

@@ -27,8 +27,8 @@ class MessageSelection {
   // send times rise with ids. If a leader's clock was set back, the send times can cross `unix_ms` more than
   // once, and the result is the message before any one of those crossings.
   [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
-  // Returns the room's join notices strictly between the two positions. The result is empty unless the
-  // selection is a room's history.
+  // Returns the newest kMaxJoinsPerPage join notices strictly between the two positions, except those in a
+  // hidden past. The result is empty unless the selection is a room's history.
   [[nodiscard]] std::vector<JoinNotice> joins_between(MessageId after, MessageId before) const;
 
  private:

@@ -285,8 +285,8 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
   // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
-  // to the command's account or session. When a write fails its token or password check, the service calls
-  // this in the same read snapshot, so that a retry still gets its first result (rule 5).
+  // to the command's account or session. The service calls this when a write's session has ended, and before
+  // it checks a write's password, in the same read snapshot. A retry thus gets its first result (rule 5).
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one

@@ -32,8 +32,8 @@ class LaneCache {
   void clear();
 
  private:
-  // Enough for a page of the default size. A direct conversation typically has eight lanes in use.
-  static constexpr std::size_t kMaxIdsPerLane = 64;
+  static constexpr std::size_t kMaxIdsPerLane = 64;  // Enough for a page of the default size.
+  // Listing a direct conversation typically caches eight lanes, so this is enough for about 1,000 of them.
   static constexpr std::size_t kLanesPerGeneration = 8'192;
 
   struct Key {

@@ -43,7 +43,8 @@ ValueParser account_link_into(importer::AccountLinks& links) {
   };
 }
 
-// Connects to the local node. A plain dry run also works without a node, and then the result is null.
+// Connects to the local node. Returns null if no node is reachable and the import needs none, which is the
+// case for --dry-run without --data and --link.
 std::expected<std::unique_ptr<NodeDestination>, ExitCode> connect_for_import(const CliContext& context,
                                                                              const ImportArgs& args,
                                                                              Progress& progress) {

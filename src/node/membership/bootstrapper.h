@@ -60,8 +60,8 @@ class Bootstrapper {
   void on_stored(const raft::BootstrapRecord& record);
   [[nodiscard]] bool is_bootstrapped() const { return stored_.has_value(); }
   [[nodiscard]] std::size_t empty_peer_count() const { return empty_peers_.size(); }
-  // Returns the peers to which entry 1 should be offered now. A peer is returned once for each Hello that it
-  // sends.
+  // Returns and clears the queue of peers to which entry 1 should be offered. A peer that entry 1 names is
+  // queued whenever it sends a Hello without a cluster id.
   [[nodiscard]] std::vector<raft::Member> take_offers();
   // Queues an offer of entry 1 again, after it could not be sent because the outgoing link to `peer` was
   // down. The peer's Hello can arrive before that link is up, and the peer may never send another Hello.

@@ -19,7 +19,7 @@ class PurgeTimer {
       : interval_(interval), next_round_(started_at + interval / kFirstDelayDivisor) {}
 
   // Returns true once for each round. A process that has missed several rounds, for example because it was
-  // frozen, gets two in quick succession, because the log needs two rounds to delete an entry.
+  // frozen, gets two in quick succession: one ends the log's current segment, and the next deletes it.
   [[nodiscard]] bool take_due_round(SteadyTime now) {
     if (now < next_round_) {
       return false;

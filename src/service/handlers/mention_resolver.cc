@@ -60,10 +60,10 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // Mentions are resolved here only from state format 5 on. The service's cached format is lower than that,
-    // but may be out of date after a restart. Call require_format(), which reads the state and refreshes the
-    // cached format if that is below `teams`, the format that introduced rooms. Requiring `teams` rejects no
-    // valid call, because mentions exist only in rooms.
+    // Mentions are resolved here only from state format 5 on. The cached format is below 5, but after a
+    // restart it may be stale. If it is also below format 2 (`teams`, which introduced rooms),
+    // require_format() reads the state to refresh it. Requiring format 5 would reject valid calls in an older
+    // cluster. Requiring format 2 rejects no valid call, because mentions exist only in rooms.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });
