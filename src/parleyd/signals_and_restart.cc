@@ -10,24 +10,17 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/os/signal_set.h"
+
 namespace parley::parleyd {
 namespace {
 
-bool is_ignored(int signal_number) {
-  struct sigaction action{};
-  return sigaction(signal_number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
-}
-
-// An ignored SIGHUP must stay out of the set, because Linux queues a blocked signal even if it is ignored,
-// and sigtimedwait() would return it.
+// SIGINT stays in the set even if a shell has set it to be ignored, so that `kill -INT` stops a node that a
+// script has started in the background.
 sigset_t stop_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
+  sigset_t signals = base::without_ignored_signals({SIGHUP});
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
-  if (!is_ignored(SIGHUP)) {
-    sigaddset(&signals, SIGHUP);
-  }
   return signals;
 }
 
