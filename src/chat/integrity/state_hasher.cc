@@ -84,8 +84,8 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
-  // Drop the pending requests to recompute the hash. A log entry that was rolled back repeats its request
-  // when it is applied again. For an entry that was committed already, this node reports no hash.
+  // Drop the pending rehash requests. If the rollback undid the entry that made a request, applying that
+  // entry again repeats the request. Otherwise this node reports no hash for that state comparison.
   requests_.clear();
   // The stored hash is valid only if it has this release's version and was stored at the applied position.
   // The positions differ if an older release, which does not update the hash, has applied entries since.

@@ -65,8 +65,8 @@ Status BatchSender::await_first_attempt(Batch& batch) {
   return {};
 }
 
-// Proposes the batch's remaining commands until all are stored. All earlier messages must be stored already,
-// so a refusal of the batch's first command is final.
+// Proposes the batch's remaining commands until all are stored. Call this only once all earlier batches are
+// stored. A refusal of the first command then cannot be due to a missing earlier message, and is final.
 Status BatchSender::retry_until_stored(Batch& batch) {
   while (!batch.commands.empty()) {
     const auto results = context_.destination.propose(batch.commands);

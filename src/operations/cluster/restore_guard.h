@@ -1,4 +1,4 @@
-// RestoreGuard tells tasks whether their cluster is a rehearsal. A rehearsal must neither write nor delete
+// RestoreGuard reports whether this node's cluster is a rehearsal. A rehearsal must neither write nor delete
 // backups, and its only outgoing requests are reads from the file store. The reason is that the original
 // cluster may still be running with the same domain and the same backup location.
 //
