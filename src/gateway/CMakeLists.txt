@@ -36,8 +36,8 @@ parley_library(parley_gateway
     rpc/connect_protocol.cc rpc/dialect.cc rpc/event_encoder.cc rpc/grpc_protocol.cc rpc/grpc_reflection.cc
     rpc/message_codec.cc rpc/request_decoder.cc rpc/rpc_method.cc rpc/unary_call.cc
     server/client_connection.cc server/http1_connection.cc server/http2_connection.cc server/http2_stream.cc
-    server/https_redirect.cc server/join_token_handler.cc server/listener.cc server/redirect_port.cc
-    server/tls_acceptor.cc
+    server/https_redirect.cc server/join_token_handler.cc server/join_token_redeemer.cc server/listener.cc
+    server/redirect_port.cc server/tls_acceptor.cc
     web/download_headers.cc web/file_downloads.cc web/hook_responses.cc web/incoming_hooks.cc web/web_app_server.cc
     ${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium

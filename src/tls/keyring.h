@@ -3,8 +3,8 @@
 // operator supplies certificate files for clients, the keyring reloads them when they change. Background
 // tasks install the certificates for ACME, and replace the CA.
 //
-// Thread-safe. The non-const methods may block on disk I/O, so the network thread must not call them. Of the
-// const methods, only redeem_join_token() accesses the disk.
+// Thread-safe. The non-const methods and redeem_join_token() may block on disk I/O, so the network thread
+// must not call them.
 #pragma once
 
 #include <atomic>

@@ -38,7 +38,8 @@ register_watch_failover_test(watchers_resume_elsewhere process)
 register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 
 parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
-add_dependencies(tls_suite parley_exit_preload)
+parley_preload(stalled_unlink_preload)
+add_dependencies(tls_suite parley_exit_preload parley_stalled_unlink_preload)
 
 # Registers FOLDER/SUITE.py, which may import the fixtures of this folder. Any further arguments are targets that the
 # suite needs.

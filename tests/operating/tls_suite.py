@@ -8,7 +8,9 @@ import socket
 import ssl
 import struct
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 from fixtures import (BUILD, PASSWORD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send,
                       sending_in_background, wait_until)
@@ -178,6 +180,28 @@ class Tls(ProgramTest):
         self.assertEqual(list(self.folder.glob("third/*")), [])
         cluster.flags[2] = ["--tls", self.folder / "second"]
         cluster.start_node(2)
+
+    def test_node_serves_clients_while_a_join_token_waits_for_the_disk(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        with mock.patch.dict(os.environ, LD_PRELOAD=str(BUILD / "tests/libparley_stalled_unlink_preload.so")):
+            cluster.start()
+        token = register(cluster)
+        join_token = self.parley("cluster", "code", "tls")
+        token_file, = self.folder.glob("tls/code-*")
+        stall = token_file.with_suffix(".stall")
+        stall.touch()
+        with ThreadPoolExecutor() as pool:
+            joining = pool.submit(self.parley, "--timeout", TIMEOUT_S, "cluster", "join-tls", "second",
+                                  f"127.0.0.1:{cluster.peer[1]}", join_token)
+            try:
+                wait_until(token_file.with_suffix(".stalled").exists, "the node is deleting the token's file")
+                send(cluster, token, ["sent while the disk stalls"])
+                self.assertFalse(joining.done())
+            finally:
+                stall.unlink()
+            joining.result()
+        self.assertEqual((self.folder / "second/authority.crt").read_text(), (self.folder / "tls/authority.crt").read_text())
+        cluster.stop()
 
     def test_operators_certificate_is_reloaded_when_its_files_change(self) -> None:
         cluster = self.cluster(1, tls=True)

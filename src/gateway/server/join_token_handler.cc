@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include <array>
-#include <ctime>
 #include <utility>
 
 #include "tls/join_token.h"
@@ -11,14 +10,16 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::chrono::seconds kJoinResponseTimeout{60};  // Enough for the largest payload on a slow line.
+// How long redeeming a token and sending the response may take. This is enough for the largest payload on a
+// slow connection.
+constexpr std::chrono::seconds kJoinResponseTimeout{60};
 
 class JoinTokenHandler final : public ClientConnection,
                                public std::enable_shared_from_this<JoinTokenHandler> {
  public:
-  JoinTokenHandler(ConnectionContext& context, TlsAcceptor& tls_acceptor, const tls::Keyring& keyring,
+  JoinTokenHandler(ConnectionContext& context, TlsAcceptor& tls_acceptor, JoinTokenRedeemer& redeemer,
                    AcceptedSocket accepted)
-      : context_(context), tls_acceptor_(tls_acceptor), keyring_(keyring), accepted_(std::move(accepted)) {}
+      : context_(context), tls_acceptor_(tls_acceptor), redeemer_(redeemer), accepted_(std::move(accepted)) {}
 
   void close() override {
     if (std::exchange(accepted_.socket, nullptr)) {
@@ -51,8 +52,21 @@ class JoinTokenHandler final : public ClientConnection,
   }
 
   void redeem_token() {
+    deadline_ = std::chrono::steady_clock::now() + kJoinResponseTimeout;
+    auto on_result = [weak = weak_from_this()](tls::Result<std::string> response) {
+      if (const auto self = weak.lock(); self && self->accepted_.socket) {
+        self->respond(std::move(response));
+      }
+    };
+    if (!redeemer_.try_submit({.request = std::string(request_.data(), received_bytes_),
+                               .deadline = deadline_,
+                               .on_result = std::move(on_result)})) {
+      respond(std::unexpected("too many join tokens are waiting to be checked"));
+    }
+  }
+
+  void respond(tls::Result<std::string> response) {
     const std::string host = accepted_.socket->remote_host();
-    auto response = keyring_.redeem_join_token({request_.data(), received_bytes_}, std::time(nullptr));
     if (!response) {
       tls_acceptor_.log_rejection(host, response.error());
       close();
@@ -60,7 +74,6 @@ class JoinTokenHandler final : public ClientConnection,
     }
     spdlog::info("{} presented a valid join token; sending it the cluster's CA", host);
     response_ = *std::move(response);
-    deadline_ = std::chrono::steady_clock::now() + kJoinResponseTimeout;
     write_response();
   }
 
@@ -86,7 +99,7 @@ class JoinTokenHandler final : public ClientConnection,
 
   ConnectionContext& context_;
   TlsAcceptor& tls_acceptor_;
-  const tls::Keyring& keyring_;
+  JoinTokenRedeemer& redeemer_;
   AcceptedSocket accepted_;
   Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
   std::array<char, tls::kJoinTokenHalfBytes + tls::kJoinClaimBytes> request_{};
@@ -99,9 +112,9 @@ class JoinTokenHandler final : public ClientConnection,
 
 std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
                                                            TlsAcceptor& tls_acceptor,
-                                                           const tls::Keyring& keyring,
+                                                           JoinTokenRedeemer& redeemer,
                                                            AcceptedSocket accepted) {
-  auto handler = std::make_shared<JoinTokenHandler>(context, tls_acceptor, keyring, std::move(accepted));
+  auto handler = std::make_shared<JoinTokenHandler>(context, tls_acceptor, redeemer, std::move(accepted));
   handler->wait_for_secret();
   return handler;
 }

@@ -1,21 +1,22 @@
 // The node's side of redeeming a join token (see tls/join_token.h). A machine that connects to the peer port
 // without a certificate may send the token's secret. If the secret is valid, the node responds with the CA's
 // certificate and key, and with the token's payload. Otherwise the node closes the connection without a
-// response. Used only on the network thread.
+// response. JoinTokenRedeemer checks the secret on another thread. The handler itself is used only on the
+// network thread.
 #pragma once
 
 #include <memory>
 
 #include "gateway/server/client_connection.h"
+#include "gateway/server/join_token_redeemer.h"
 #include "gateway/server/tls_acceptor.h"
-#include "tls/keyring.h"
 
 namespace parley::gateway {
 
 // Starts reading the join token's secret from `accepted`, whose TLS handshake must be complete.
 [[nodiscard]] std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
                                                                          TlsAcceptor& tls_acceptor,
-                                                                         const tls::Keyring& keyring,
+                                                                         JoinTokenRedeemer& redeemer,
                                                                          AcceptedSocket accepted);
 
 }  // namespace parley::gateway

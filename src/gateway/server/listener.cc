@@ -26,6 +26,7 @@
 #include "gateway/server/http2_connection.h"
 #include "gateway/server/https_redirect.h"
 #include "gateway/server/join_token_handler.h"
+#include "gateway/server/join_token_redeemer.h"
 #include "gateway/server/tls_acceptor.h"
 
 namespace parley::gateway {
@@ -119,8 +120,9 @@ struct Listener::State {
   std::vector<char> scratch = std::vector<char>(kScratchBytes);
   ConnectionContext context;
   const Encryption encryption;
-  std::shared_ptr<TlsAcceptor> tls_acceptor;  // Null if TLS is not configured.
-  std::optional<HttpsRedirect> redirect;      // Set only for client ports with TLS.
+  std::shared_ptr<TlsAcceptor> tls_acceptor;             // Null if TLS is not configured.
+  std::optional<HttpsRedirect> redirect;                 // Set only for client ports with TLS.
+  std::optional<JoinTokenRedeemer> join_token_redeemer;  // Set only for the peer port with TLS.
   // The response budgets that set_response_budget() has replaced. They are kept alive here, because open
   // streams may still refer to them.
   std::vector<std::shared_ptr<service::ResponseBudget>> old_budgets;
@@ -170,7 +172,9 @@ Listener::State::State(EventLoop& the_loop, RequestHandler& handler, Options opt
                   on_plaintext(std::move(accepted), first_bytes);
                 }});
   }
-  if (encryption.keyring && !on_peer) {
+  if (encryption.keyring && on_peer) {
+    join_token_redeemer.emplace(loop, encryption.keyring);
+  } else if (encryption.keyring) {
     redirect.emplace(encryption.keyring, [this](const std::string& host) { log_plaintext_client(host); });
   }
 }
@@ -260,7 +264,7 @@ void Listener::State::on_tls_established(AcceptedSocket accepted) {
     switch_protocol(std::move(accepted), ConnectionProtocol::peer, {});
   } else {
     connections.insert_or_assign(
-        id, start_join_token_handler(context, *tls_acceptor, *encryption.keyring, std::move(accepted)));
+        id, start_join_token_handler(context, *tls_acceptor, *join_token_redeemer, std::move(accepted)));
   }
 }
 

@@ -1,0 +1,50 @@
+// JoinTokenRedeemer redeems join tokens on a thread of its own. Tokens are stored as files, and anyone who
+// can reach the peer port can make the node look for one. On the network thread, such a request could delay
+// consensus for as long as the disk takes to respond.
+//
+// Requests are handled one at a time, so two machines cannot both redeem the same token. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "base/threads/bounded_queue.h"
+#include "gateway/net/event_loop.h"
+#include "tls/keyring.h"
+
+namespace parley::gateway {
+
+class JoinTokenRedeemer {
+ public:
+  struct Job {
+    std::string request;  // The bytes that the joining machine sent (see tls/join_token.h).
+    // If the job has not started by this time, it is dropped without a call of `on_result`. The token then
+    // stays valid for the machine's next attempt.
+    std::chrono::steady_clock::time_point deadline;
+    // Called on the network thread, with the response for the machine or the reason for rejecting it.
+    std::move_only_function<void(tls::Result<std::string>)> on_result;
+  };
+
+  // `loop` must outlive this object.
+  JoinTokenRedeemer(EventLoop& loop, std::shared_ptr<const tls::Keyring> keyring);
+  // Drops the waiting jobs, and waits for the running one.
+  ~JoinTokenRedeemer();
+  JoinTokenRedeemer(const JoinTokenRedeemer&) = delete;
+  JoinTokenRedeemer& operator=(const JoinTokenRedeemer&) = delete;
+
+  // Queues the job without blocking. Returns false if too many jobs are waiting.
+  [[nodiscard]] bool try_submit(Job job);
+
+ private:
+  void run(const std::stop_token& stop);
+
+  EventLoop& loop_;
+  const std::shared_ptr<const tls::Keyring> keyring_;
+  base::BoundedQueue<Job, base::Consumers::multiple> queue_;
+  std::jthread thread_;
+};
+
+}  // namespace parley::gateway
