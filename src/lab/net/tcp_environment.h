@@ -18,6 +18,7 @@ class TcpEnvironment final : public Environment {
   TcpEnvironment(boost::asio::io_context& io, TcpSettings settings);
 
   void call(ServerId server, Message request, ReplyHandler on_reply) override;
+  [[nodiscard]] Duration call_timeout() const override { return settings_.call_timeout; }
   void send(ServerId server, Message message) override;
   void after(Duration delay, std::function<void()> action) override;
   [[nodiscard]] Duration now() const override;

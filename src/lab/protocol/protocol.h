@@ -31,8 +31,7 @@ namespace parley::lab {
 using ServerId = base::StrongId<struct ServerTag, std::uint32_t>;  // The first server has the id 1.
 using Duration = std::chrono::milliseconds;
 
-// A call fails if its reply has not arrived after this time. Over TCP, --call-timeout-ms can set another
-// timeout.
+// The default for Environment::call_timeout(). Over TCP, --call-timeout-ms can set another timeout.
 inline constexpr Duration kCallTimeout{200};
 
 struct Message {
@@ -60,6 +59,9 @@ class Environment {
   // round trip, as not delivered. A call across a partition fails after the call timeout, and its outcome is
   // unknown, unless the environment knows that it has not sent the request.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
+  // A call fails if its reply has not arrived after this time. A protocol that waits for the calls of another
+  // node should derive its waiting time from this value.
+  [[nodiscard]] virtual Duration call_timeout() const { return kCallTimeout; }
   // Sends a message that needs no reply, and that may be lost.
   virtual void send(ServerId server, Message message) = 0;
   virtual void after(Duration delay, std::function<void()> action) = 0;

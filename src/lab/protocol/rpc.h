@@ -82,11 +82,11 @@ template <typename Reply>
 using Replies = std::map<ServerId, Reply>;
 
 // Calls all `servers` in parallel. Invokes `on_replies` once: when every call has ended, or after `max_wait`
-// if that is earlier. `max_wait` has an effect only if it is below kCallTimeout. If `servers` is empty,
+// if that is earlier. `max_wait` has an effect only if it is below the call timeout. If `servers` is empty,
 // invokes `on_replies` before returning.
 template <typename Reply>
 void call_all(Environment& environment, const std::vector<ServerId>& servers, const auto& request,
-              std::function<void(const Replies<Reply>&)> on_replies, Duration max_wait = kCallTimeout) {
+              std::function<void(const Replies<Reply>&)> on_replies, Duration max_wait = Duration::max()) {
   struct Gathering {
     std::size_t open_calls = 0;
     std::function<void(const Replies<Reply>&)> on_replies;
@@ -105,7 +105,8 @@ void call_all(Environment& environment, const std::vector<ServerId>& servers, co
       if (--gathering->open_calls == 0) gathering->finish();
     });
   }
-  if (max_wait < kCallTimeout) environment.after(max_wait, [gathering] { gathering->finish(); });
+  if (max_wait < environment.call_timeout())
+    environment.after(max_wait, [gathering] { gathering->finish(); });
 }
 
 }  // namespace parley::lab::rpc

@@ -15,9 +15,6 @@ namespace parley::lab::bully {
 namespace {
 
 constexpr Duration kHeartbeatInterval{100};
-// How long a server waits for the Coordinator message that announces an election's winner. It must exceed two
-// call timeouts, because the winner may wait for two rounds of calls before it sends that message.
-constexpr Duration kCoordinatorTimeout = 3 * kCallTimeout;
 
 // One server's database: the chat's data, together with a log of the writes that produced that data.
 class CommitLog {
@@ -190,7 +187,9 @@ class BullyReplica final : public Replica {
       if (std::ranges::none_of(answers, [&](const auto& answer) { return answer.second.rank > own; })) {
         return collect_commits();
       }
-      environment_.after(kCoordinatorTimeout, unless_outdated([this] { start_election(); }));
+      // Wait for the Coordinator message that announces the winner. The wait must exceed two call timeouts,
+      // because the winner may wait for two rounds of calls before it sends that message.
+      environment_.after(3 * environment_.call_timeout(), unless_outdated([this] { start_election(); }));
     };
     rpc::call_all<Answer>(environment_, rivals_, Election{}, unless_outdated(on_answers));
   }

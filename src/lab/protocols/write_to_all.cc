@@ -13,8 +13,6 @@
 namespace parley::lab::write_to_all {
 namespace {
 
-// A server waits this long for the other replicas before it replies. Its caller gives up after kCallTimeout.
-constexpr Duration kReplicaWait = kCallTimeout / 2;
 // A caller that receives the reply Starting retries after this delay. A client stops retrying once
 // kStartingWait has passed.
 constexpr Duration kRetryDelay{50};
@@ -116,7 +114,7 @@ class WriteToAllReplica final : public Replica {
       }
       respond(rpc::encode(result));
     };
-    rpc::call_all<rpc::Ack>(environment_, receivers, write, on_acks, kReplicaWait);
+    rpc::call_all<rpc::Ack>(environment_, receivers, write, on_acks, replica_wait());
   }
 
   // During a state transfer, forwarded writes wait, because the snapshot would overwrite them.
@@ -146,7 +144,7 @@ class WriteToAllReplica final : public Replica {
       snapshot.replicas.push_back(self_);
       respond(rpc::encode(snapshot));
     };
-    rpc::call_all<ReplicaInfo>(environment_, receivers, AddReplica{call.replica}, on_replies, kReplicaWait);
+    rpc::call_all<ReplicaInfo>(environment_, receivers, AddReplica{call.replica}, on_replies, replica_wait());
   }
 
   void serve(const AddReplica& call, const Responder& respond) {
@@ -191,9 +189,13 @@ class WriteToAllReplica final : public Replica {
     // A Forward for one of the snapshot's messages may already be queued here, or may still be in transit.
     // Remember the messages for a while, so that such a Forward does not store its message a second time.
     unmatched_messages_ = snapshot.chat.messages;
-    environment_.after(kCallTimeout, [this] { unmatched_messages_ = {}; });
+    environment_.after(environment_.call_timeout(), [this] { unmatched_messages_ = {}; });
     become_live();
   }
+
+  // A server waits this long for the other replicas before it replies. Its caller gives up after a whole call
+  // timeout.
+  [[nodiscard]] Duration replica_wait() const { return environment_.call_timeout() / 2; }
 
   void become_live() {
     is_live_ = true;

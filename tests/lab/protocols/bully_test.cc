@@ -160,6 +160,15 @@ TEST(BullyByLatestCommit, ElectionsTriggerElectionsWhileTwoServersAreConnected) 
   EXPECT_EQ(count_elections(cluster.take_notes()), 0);
 }
 
+TEST(Bully, AServerWaitsLongerForTheWinnerIfTheCallTimeoutIsRaised) {
+  ScriptedCluster cluster("bully");
+  cluster.slow_down(Duration(100), Duration(2000));
+  cluster.partition({3});  // The winner, server 2, waits a whole call timeout for each reply from server 3.
+  cluster.run_for(Duration(20'000));
+  EXPECT_EQ(cluster.leader_of(1), 2U);
+  EXPECT_EQ(std::ranges::count(cluster.take_notes(), "1 starts an election"), 1);
+}
+
 TEST(BullyByLatestCommit, TheServerWithTheLatestCommitWins) {
   ScriptedCluster cluster("bully-latest-commit");
   cluster.crash(2);

@@ -27,12 +27,12 @@ struct ScriptedCluster::Node final : Environment {
                          handler = std::make_shared<ReplyHandler>(on_reply)](const CallResult& reply) {
       if (*handler && crashes == crashes_before) std::exchange(*handler, nullptr)(reply);
     };
-    after(kCallTimeout, [finish] { finish(std::unexpected(CallFailure::outcome_unknown)); });
+    after(call_timeout(), [finish] { finish(std::unexpected(CallFailure::outcome_unknown)); });
     const NodeNumber receiver = server.value();
     cluster.transmit(number, receiver, request, [=, this] {
       Replica* const target = cluster.node(receiver).replica.get();
       if (target == nullptr) {
-        return after(kScriptedDelay, [finish] { finish(std::unexpected(CallFailure::not_delivered)); });
+        return after(cluster.delay_, [finish] { finish(std::unexpected(CallFailure::not_delivered)); });
       }
       target->handle(request, [=, this](const Message& reply) {
         cluster.transmit(receiver, number, reply, [finish, reply] { finish(reply); });
@@ -53,6 +53,7 @@ struct ScriptedCluster::Node final : Environment {
     });
   }
 
+  [[nodiscard]] Duration call_timeout() const override { return cluster.call_timeout_; }
   [[nodiscard]] Duration now() const override { return cluster.now_; }
   [[nodiscard]] std::uint64_t random() override { return generator.next(); }
   void note(std::string_view phrase) override {
@@ -132,7 +133,7 @@ void ScriptedCluster::run_next() {
 void ScriptedCluster::transmit(NodeNumber from, NodeNumber to, const Message& message,
                                std::function<void()> on_arrival) {
   if (!message.is_periodic) traffic_.push_back(fmt::format("{}>{} {}", from, to, message.type));
-  if (!blocked_.contains({from, to})) actions_.emplace(now_ + kScriptedDelay, std::move(on_arrival));
+  if (!blocked_.contains({from, to})) actions_.emplace(now_ + delay_, std::move(on_arrival));
 }
 
 void ScriptedCluster::submit(NodeNumber client, Request request) {
@@ -145,9 +146,9 @@ void ScriptedCluster::submit(NodeNumber client, Request request) {
 }
 
 std::optional<Response> ScriptedCluster::await_response(NodeNumber client) {
-  const Duration deadline = now_ + Duration(2000);
+  const Duration deadline = now_ + 10 * call_timeout_;
   while (node(client).awaits_response) {
-    base::ensure(now_ < deadline && !actions_.empty(), "the client responds within two seconds");
+    base::ensure(now_ < deadline && !actions_.empty(), "the client responds within ten call timeouts");
     run_next();
   }
   return node(client).response;

@@ -1,4 +1,4 @@
-// ScriptedCluster runs a protocol's replicas and two clients in virtual time, with a fixed network delay.
+// ScriptedCluster runs a protocol's replicas and two clients in virtual time, with a uniform network delay.
 // Unlike the lab's simulator, it accepts every kind of request, raw messages, and servers that join later.
 #pragma once
 
@@ -45,6 +45,11 @@ class ScriptedCluster {
   void block(NodeNumber from, NodeNumber to) { blocked_.emplace(from, to); }
   void partition(const std::set<NodeNumber>& side);
   void heal() { blocked_.clear(); }
+  // Replaces kScriptedDelay and kCallTimeout for all later messages and calls.
+  void slow_down(Duration delay, Duration call_timeout) {
+    delay_ = delay;
+    call_timeout_ = call_timeout;
+  }
 
   void run_for(Duration duration);
   void settle() { run_for(Duration(2000)); }
@@ -80,6 +85,8 @@ class ScriptedCluster {
 
   const Protocol& protocol_;
   Duration now_{};
+  Duration delay_ = kScriptedDelay;
+  Duration call_timeout_ = kCallTimeout;
   std::map<NodeNumber, std::unique_ptr<Node>> nodes_;
   std::multimap<Duration, std::function<void()>> actions_;
   std::set<std::pair<NodeNumber, NodeNumber>> blocked_;

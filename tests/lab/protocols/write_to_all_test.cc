@@ -189,6 +189,15 @@ TEST(WriteToAll, TheClientGoesRoundRobinAndSkipsAServerThatMissedAHeartbeat) {
   EXPECT_EQ(called_servers(cluster, 3), (Texts{"2", "3", "1"}));
 }
 
+TEST(WriteToAll, AServerWaitsLongerForTheOtherReplicasIfTheCallTimeoutIsRaised) {
+  ScriptedCluster cluster("write-to-all");
+  cluster.slow_down(Duration(400), Duration(2000));
+  const Duration started = cluster.now();
+  EXPECT_TRUE(cluster.send(kAlice, "hello"));
+  // One round trip is between the client and its server, and one is between that server and the others.
+  EXPECT_EQ(cluster.now() - started, Duration(1600));
+}
+
 TEST(WriteToAll, TheClientDoesNotRepeatAWriteWhoseOutcomeIsUnknown) {
   ScriptedCluster cluster("write-to-all");
   cluster.block(2, kAlice);
