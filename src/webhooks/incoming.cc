@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include "base/limits.h"
-#include "base/text/terminal_escaping.h"
-#include "base/text/trim_and_split.h"
 #include "webhooks/payload.h"
 #include "webhooks/slack/attachments.h"
 #include "webhooks/slack/blocks.h"
@@ -48,13 +45,6 @@ Markdown convert_payload(const Json& payload, const IdResolver& resolver) {
   return std::move(writer).finish();
 }
 
-std::string sender_label_of(const Json& payload) {
-  const std::string name = text_member(payload, "username");
-  const std::string printable =
-      base::escape_line(base::utf8_prefix(base::trimmed(name), base::kMaxDisplayNameChars));
-  return base::is_blank(name) ? "" : std::string(base::utf8_prefix(printable, base::kMaxDisplayNameChars));
-}
-
 }  // namespace
 
 std::expected<Message, Refusal> read_message(std::string_view body, const IdResolver& resolver) {
@@ -66,7 +56,6 @@ std::expected<Message, Refusal> read_message(std::string_view body, const IdReso
     return std::unexpected(checked.error());
   }
   Message message{.body = convert_payload(*payload, resolver),
-                  .sender_label = sender_label_of(*payload),
                   .is_ephemeral = text_member(*payload, "response_type") == "ephemeral"};
   if (message.body.text.empty()) {
     return std::unexpected(Refusal{

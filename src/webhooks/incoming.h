@@ -14,15 +14,12 @@ namespace parley::webhooks {
 
 struct Message {
   Markdown body;  // Not empty, and within base::kMaxBodyBytes.
-  // The payload's `username` as one line of printable text, or empty. The sender chooses it freely, so show
-  // it only beside the hook's own name, and never as the author.
-  std::string sender_label;
   // The payload has `"response_type": "ephemeral"`: a bot means its reply only for the user who called it.
   bool is_ephemeral = false;
 };
 
-// Parses a JSON payload in Slack's webhook format, and converts it to a message. Ignores `channel`, the icon
-// fields and all unknown JSON members.
+// Parses a JSON payload in Slack's webhook format, and converts it to a message. Ignores `username`,
+// `channel`, the icon fields and all unknown JSON members.
 [[nodiscard]] std::expected<Message, Refusal> read_message(std::string_view body,
                                                            const IdResolver& resolver = {});
 

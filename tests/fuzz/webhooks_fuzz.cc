@@ -24,7 +24,6 @@ void fuzz_webhook(std::string_view bytes) {
   if (const auto message = webhooks::read_message(bytes)) {
     check_converted(message->body, base::kMaxBodyBytes);
     base::ensure(!message->body.text.empty(), "a message is not empty");
-    base::ensure(base::escape_line(message->sender_label) == message->sender_label, "a label is printable");
   } else {
     base::ensure(base::is_utf8(message.error().explanation), "an explanation is text");
   }
