@@ -208,6 +208,7 @@ class Watch::Impl {
     }
     v1::WatchRequest request;
     request.set_all_events(start_.all_events);
+    request.set_late_activity(start_.late_activity);
     request.set_typing(start_.typing);
     if (start_.after_position) {
       request.set_after_position(*start_.after_position);

@@ -46,6 +46,9 @@ struct WatchOptions {
   // If true, the watch also receives messages in rooms, and the further kinds of event that
   // WatchRequest.all_events lists in api.proto.
   bool all_events = false;
+  // If true, a watch with `all_events` also receives an event when the account's activity items change some
+  // time after the message or the edit that affected them.
+  bool late_activity = false;
   bool typing = false;  // If true, the watch also receives typing notices.
 };
 

@@ -16,7 +16,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "operating"))
-from fixtures import BUILD, PASSWORD, TIMEOUT_S, Cluster, request_id, wait_until  # noqa: E402
+from fixtures import BUILD, PASSWORD, TIMEOUT_S, Cluster, register, request_id, wait_until, write  # noqa: E402
 
 HOSTILE = "\x1b[2J\u202e"
 ESCAPED = r"\x1b[2J\u{202e}"
@@ -264,6 +264,16 @@ class TeamCommands(unittest.TestCase):
         bob.run("quiet-hours", f"{(hour - 2) % 24}-{(hour + 2) % 24}")
         ann.send(bob.name, "at night")
         self.assertEqual(notifications(), [])
+
+    def test_watch_notifies_when_an_edit_mentions_everyone_in_a_large_room(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        room_id, = (row["id"] for row in bob.rows("rooms") if row["name"] == room[1:])
+        for number in range(300):
+            write(self.node, "RoomService/JoinRoom", register(self.node, f"{ann.name}-member{number}"), roomId=room_id)
+        notifications = self.watch_notifications(bob)
+        ann.run("edit", ann.send(room, "lunch"), "lunch @all")
+        wait_until(bob.activity, "the cluster has created the activity item")
+        self.assertEqual(notifications(), ["lunch @all"])
 
 
 if __name__ == "__main__":

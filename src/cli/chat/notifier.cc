@@ -34,9 +34,9 @@ void Notifier::on_event(const v1::WatchResponse& event) {
   if (event.has_message()) {
     notify_if_wanted(event.message());
   } else if (event.message_changed().change() == v1::MESSAGE_CHANGE_EDITED) {
-    if (has_edit_added_mention(event.message_changed().message(), event.position())) {
-      notify_if_wanted(event.message_changed().message());
-    }
+    on_edit(event.message_changed().message(), event.position());
+  } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY) {
+    notify_of_added_mentions();
   } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_PREFERENCES) {
     are_preferences_current_ = false;
   } else if (event.has_seat_changed()) {
@@ -91,16 +91,40 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
   return settings;
 }
 
-// Returns true if the edit at `position` added a mention of this account. The event does not say whom the
-// earlier text mentioned, so this function looks for the activity item that such an edit creates.
-bool Notifier::has_edit_added_mention(const v1::Message& message, std::uint64_t position) {
+// An edit notifies only if it added a mention of this account. The event does not say whom the earlier text
+// mentioned, so the notifier looks for the activity item that such an edit creates. In a large room or a busy
+// cluster that item is created later, so the notifier remembers the edit until then.
+void Notifier::on_edit(const v1::Message& message, std::uint64_t position) {
+  // An edit that only keeps a mention never gets an item, so the oldest edits are forgotten beyond this
+  // number.
+  constexpr std::size_t kMaxUnconfirmedEdits = 100;
   if (message.room_id() == 0 || !is_addressed_to(message, account_id_)) {
-    return false;
+    return;
+  }
+  unconfirmed_edits_.insert(position);
+  if (unconfirmed_edits_.size() > kMaxUnconfirmedEdits) {
+    unconfirmed_edits_.erase(unconfirmed_edits_.begin());
+  }
+  notify_of_added_mentions();
+}
+
+// Notifies of each remembered edit that now has an activity item. Such an item's `order_id` is the position
+// of the edit.
+void Notifier::notify_of_added_mentions() {
+  if (unconfirmed_edits_.empty()) {
+    return;
   }
   v1::ListActivityRequest request;
   request.set_unread_only(true);
   const auto page = client_.read<v1::ListActivityResponse>(request, {.timeout = kSettingReadTimeout});
-  return page && std::ranges::count(page->items(), position, &v1::ActivityItem::order_id) != 0;
+  if (!page) {
+    return;
+  }
+  for (const v1::ActivityItem& item : page->items()) {
+    if (unconfirmed_edits_.erase(item.order_id()) != 0) {
+      notify_if_wanted(item.message());
+    }
+  }
 }
 
 void Notifier::refresh_preferences() {

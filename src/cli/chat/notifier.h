@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "cli/chat/notification_rules.h"
 #include "client/client.h"
@@ -18,7 +19,7 @@ class Notifier {
  public:
   Notifier(client::Client& client, std::uint64_t account_id) : client_(client), account_id_(account_id) {}
 
-  // Handles one event of the watch, which must have `all_events` set.
+  // Handles one event of the watch, which must have `all_events` and `late_activity` set.
   void on_event(const v1::WatchResponse& event);
   // Makes the notifier read the settings again. Call this after the watch has missed events.
   void forget_settings();
@@ -26,7 +27,8 @@ class Notifier {
  private:
   void notify_if_wanted(const v1::Message& message);
   [[nodiscard]] NotificationSettings settings_for(const v1::Message& message);
-  [[nodiscard]] bool has_edit_added_mention(const v1::Message& message, std::uint64_t position);
+  void on_edit(const v1::Message& message, std::uint64_t position);
+  void notify_of_added_mentions();
   void refresh_preferences();
   [[nodiscard]] std::optional<v1::Room> find_room(std::uint64_t room_id);
 
@@ -35,6 +37,9 @@ class Notifier {
   v1::GetPreferencesResponse preferences_;  // If a refresh fails, the last known preferences still apply.
   bool are_preferences_current_ = false;
   std::map<std::uint64_t, v1::Room> rooms_;
+  // The log positions of recent edits that may have added a mention of this account, but for which no
+  // activity item has been found yet.
+  std::set<std::uint64_t> unconfirmed_edits_;
 };
 
 }  // namespace parley::cli

@@ -57,15 +57,13 @@ class WatchPrinter final : public client::WatchHandler {
       if (is_done()) {
         return;
       }
-      if (context_.json()) {
-        print_line(to_json(event));
-      } else if (!event.has_heartbeat()) {
-        print_line(format_event(event));
+      // The events about late activity items are requested only for the notifier.
+      if (event.personal_change().kind() != v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY) {
+        print_event(event);
       }
       if (notifier_) {
         notifier_->on_event(event);
       }
-      shown_count_ += event.has_heartbeat() ? 0 : 1;
     });
   }
   void on_resync() override {
@@ -97,6 +95,15 @@ class WatchPrinter final : public client::WatchHandler {
   [[nodiscard]] const base::Error& last_error() const { return last_error_; }
 
  private:
+  void print_event(const v1::WatchResponse& event) {
+    if (context_.json()) {
+      print_line(to_json(event));
+    } else if (!event.has_heartbeat()) {
+      print_line(format_event(event));
+    }
+    shown_count_ += event.has_heartbeat() ? 0 : 1;
+  }
+
   // Prints a status message. It goes to standard error, because standard output carries only events.
   void print_status(std::string_view text, std::string_view json) const {
     if (context_.json()) {
@@ -126,7 +133,9 @@ std::optional<base::Error> print_events(CliContext& context, const WatchOptions&
   Mailbox mailbox;
   WatchPrinter printer(context, mailbox, options);
   const client::Watch stream(context.client(),
-                             {.after_position = options.after, .all_events = options.all || options.notifies},
+                             {.after_position = options.after,
+                              .all_events = options.all || options.notifies,
+                              .late_activity = options.notifies},
                              printer);
   const auto deadline = steady_clock::now() + context.timeout();
   while (!printer.fatal_error() && !printer.is_done()) {
