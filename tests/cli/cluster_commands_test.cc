@@ -70,7 +70,9 @@ TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   });
   const auto added = run({"add", "4", "192.0.2.4:7701"});
   EXPECT_EQ(added.exit_code, 0) << added.err;
-  EXPECT_EQ(added.out, "added node 4; it becomes a voter once it has caught up\n");
+  EXPECT_EQ(
+      added.out,
+      "added node 4; it becomes a voter once it has caught up and the cluster has at least three nodes\n");
   const auto removed = run({"remove", "4"});
   EXPECT_EQ(removed.exit_code, 0) << removed.err;
   EXPECT_EQ(removed.out, "removed node 4; 3 voters remain, of which 1 can fail\n");

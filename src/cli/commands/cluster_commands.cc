@@ -54,10 +54,13 @@ ExitCode add_node(CliContext& context, const ClusterArgs& args) {
   v1::AddNodeRequest request;
   request.set_node_id(static_cast<std::uint32_t>(args.id));
   request.set_peer_addr(args.address);
-  return run_admin_operation<v1::AddNodeResponse>(
-      context, args, fmt::format("adding node {}", args.id), request, [&args](const v1::AddNodeResponse&) {
-        return fmt::format("added node {}; it becomes a voter once it has caught up", args.id);
-      });
+  return run_admin_operation<v1::AddNodeResponse>(context, args, fmt::format("adding node {}", args.id),
+                                                  request, [&args](const v1::AddNodeResponse&) {
+                                                    return fmt::format(
+                                                        "added node {}; it becomes a voter once it has "
+                                                        "caught up and the cluster has at least three nodes",
+                                                        args.id);
+                                                  });
 }
 
 std::string describe_remaining_voters(const v1::RemoveNodeResponse& response) {

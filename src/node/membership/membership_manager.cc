@@ -346,8 +346,10 @@ void MembershipManager::process_join_requests(SteadyTime now) {
     }
     const auto answer = policy_.take_in(log_.core(), joiner.hello.self);
     if (answer && *answer && execute(**answer)) {
-      spdlog::info("adding node {} as a learner; it has no data, and becomes a voter after it catches up",
-                   id.value());
+      spdlog::info(
+          "adding node {} as a learner; it has no data, and becomes a voter once it has caught up and the "
+          "cluster has at least three nodes",
+          id.value());
     } else if (!answer && answer.error().why == raft::PolicyError::too_many_members &&
                !std::exchange(joiner.has_logged_cluster_full, true)) {
       spdlog::warn("refused to add node {}: the cluster already has the maximum number of nodes", id.value());
