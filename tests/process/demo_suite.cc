@@ -27,6 +27,7 @@ using ::testing::AllOf;
 using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::MatchesRegex;
 
 class DemoSuite : public ::testing::Test {
  protected:
@@ -121,6 +122,16 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
   EXPECT_THAT(again.out,
               AllOf(HasSubstr("\"lost\":0,\"doubled\":0"), ContainsRegex("\"acknowledged\":[1-9]")));
+}
+
+TEST_F(DemoSuite, NodeThatCannotStartIsNamedInAJsonError) {
+  std::ofstream(folder_.path() / "node-1") << "a file in place of the node's data folder";
+  const auto result = cli_.run({"--json", "demo", "--script", "l", "--data", folder()});
+  EXPECT_EQ(result.exit_code, 3);
+  EXPECT_THAT(
+      result.err,
+      MatchesRegex(
+          R"(\{"warning":\{"reason":"DATA_KEPT".*\}\}\s\{"code":.*node 1 exited unexpectedly.*"DEMO_FAILED".*\}\s)"));
 }
 
 TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {

@@ -130,7 +130,10 @@ ExitCode back_up_now(CliContext& context, const std::string& data_folder) {
                               : std::unexpected(started.error());
   progress.end();
   if (started && !status && call.stop.stop_requested()) {
-    print_diagnostic("stopped waiting; the backup continues, and parley cluster backups shows its result");
+    print_error(base::outcome_unknown(
+                    base::Code::cancelled, "INTERRUPTED",
+                    "stopped waiting; the backup continues, and parley cluster backups shows its result"),
+                context.json());
     return ExitCode::unavailable;
   }
   if (!status) {

@@ -191,8 +191,9 @@ TimelineEvent ActionRunner::restart_all(Time now) {
 
 std::vector<TimelineEvent> ActionRunner::tick(const Statuses& statuses, Time now) {
   std::vector<TimelineEvent> events;
-  for (std::string& text : cluster_.reap_exited()) {
-    events.push_back({.time = now, .text = "!! " + std::move(text), .mark = "died", .is_fault = true});
+  for (const std::string& text : cluster_.reap_exited()) {
+    events.push_back(
+        {.time = now, .text = std::string(kFailurePrefix) + text, .mark = "died", .is_fault = true});
   }
   for (VoterTracker::Change& change : voter_tracker_.update(members_of(statuses))) {
     events.push_back({.time = now, .text = std::move(change.text), .mark = std::move(change.mark)});
@@ -221,7 +222,8 @@ std::optional<TimelineEvent> ActionRunner::continue_restart(Time now) {
   }
   stopping_since_.reset();
   if (auto done = cluster_.start_all(); !done) {
-    return TimelineEvent{.time = now, .text = "!! " + done.error(), .mark = {}, .is_fault = true};
+    return TimelineEvent{
+        .time = now, .text = std::string(kFailurePrefix) + done.error(), .mark = {}, .is_fault = true};
   }
   return TimelineEvent{.time = now,
                        .text = fmt::format("started all {} nodes again", cluster_.size_in_words()),

@@ -9,6 +9,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/demo/ack_times.h"
@@ -33,6 +34,9 @@ enum class Action : std::uint8_t {
 // Returns the action that `key` triggers, or nullopt if it triggers none.
 [[nodiscard]] std::optional<Action> action_for_key(char key);
 [[nodiscard]] std::string name_of(Action action);
+
+// The text of a TimelineEvent begins with this prefix if the event is an unexpected failure, such as a crash.
+inline constexpr std::string_view kFailurePrefix = "!! ";
 
 // Something that happened to the demo's cluster, such as an action of the user or a change of the voters.
 struct TimelineEvent {

@@ -226,8 +226,13 @@ void Demo::perform(Action action) {
 }
 
 void Demo::add_event(TimelineEvent event) {
-  if (event.text.starts_with("!!")) {
+  if (event.text.starts_with(kFailurePrefix)) {
     failure_ = event.text;
+    if (phase_ == Phase::starting) {
+      // A new cluster forms only when all of its nodes run, so waiting would end in a timeout that hides the
+      // cause.
+      abort_demo("the cluster did not start: " + event.text.substr(kFailurePrefix.size()));
+    }
   }
   timeline_.add(std::move(event));
   if (!screen_ && !options_.json) {
@@ -487,14 +492,19 @@ ExitCode run_demo(const DemoOptions& options) {
   if (demo.verdict()) {
     print_verdict(options, demo, **cluster, *demo.verdict());
   }
-  if (!demo.failure().empty()) {
-    cli::print_diagnostic(demo.failure());
-  }
   if (code == ExitCode::refused) {
     folder->keep();
   }
   if (folder->is_kept()) {
-    cli::print_diagnostic("the nodes' data and logs are in " + folder->path().string());
+    const std::string notice = "the nodes' data and logs are in " + folder->path().string();
+    if (options.json) {
+      cli::print_warning("DATA_KEPT", notice, true);
+    } else {
+      cli::print_diagnostic(notice);
+    }
+  }
+  if (!demo.failure().empty()) {
+    cli::print_error(base::refused(base::Code::aborted, "DEMO_FAILED", demo.failure()), options.json);
   }
   return code;
 }
