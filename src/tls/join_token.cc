@@ -98,7 +98,7 @@ std::expected<JoinGrant, Failure> parse_join_response(std::string_view response,
   if (response.empty()) {
     return fetch_failure(
         "the node rejected this join token; a token is valid once, for one hour, and only at the node that "
-        "issued it; a CA rotation also ends it");
+        "issued it; a CA rotation also ends it; the node's log gives the reason");
   }
   const std::size_t marker = response.find(kPayloadMarker);
   const std::string pem(response.substr(0, marker));

@@ -185,22 +185,26 @@ class Tls(ProgramTest):
         cluster = self.cluster(1, tls=True)
         with mock.patch.dict(os.environ, LD_PRELOAD=str(BUILD / "tests/libparley_stalled_unlink_preload.so")):
             cluster.start()
-        token = register(cluster)
+        token, peer = register(cluster), f"127.0.0.1:{cluster.peer[1]}"
         join_token = self.parley("cluster", "code", "tls")
         token_file, = self.folder.glob("tls/code-*")
+        abandoned_token = self.parley("cluster", "code", "tls")
         stall = token_file.with_suffix(".stall")
         stall.touch()
         with ThreadPoolExecutor() as pool:
-            joining = pool.submit(self.parley, "--timeout", TIMEOUT_S, "cluster", "join-tls", "second",
-                                  f"127.0.0.1:{cluster.peer[1]}", join_token)
+            joining = pool.submit(self.parley, "--timeout", TIMEOUT_S, "cluster", "join-tls", "second", peer, join_token)
             try:
                 wait_until(token_file.with_suffix(".stalled").exists, "the node is deleting the token's file")
                 send(cluster, token, ["sent while the disk stalls"])
+                # This machine gives up while its request waits behind the first one.
+                self.parley("--timeout", 1, "cluster", "join-tls", "third", peer, abandoned_token, code=3)
+                send(cluster, token, ["sent after the machine has disconnected"])
                 self.assertFalse(joining.done())
             finally:
                 stall.unlink()
             joining.result()
         self.assertEqual((self.folder / "second/authority.crt").read_text(), (self.folder / "tls/authority.crt").read_text())
+        self.parley("cluster", "join-tls", "third", peer, abandoned_token)
         cluster.stop()
 
     def test_operators_certificate_is_reloaded_when_its_files_change(self) -> None:

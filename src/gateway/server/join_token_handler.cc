@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <array>
+#include <stop_token>
 #include <utility>
 
 #include "tls/join_token.h"
@@ -22,6 +23,7 @@ class JoinTokenHandler final : public ClientConnection,
       : context_(context), tls_acceptor_(tls_acceptor), redeemer_(redeemer), accepted_(std::move(accepted)) {}
 
   void close() override {
+    cancellation_.request_stop();
     if (std::exchange(accepted_.socket, nullptr)) {
       context_.remove_connection(accepted_.id);
     }
@@ -59,10 +61,28 @@ class JoinTokenHandler final : public ClientConnection,
       }
     };
     if (!redeemer_.try_submit({.request = std::string(request_.data(), received_bytes_),
-                               .deadline = deadline_,
+                               .cancellation = cancellation_.get_token(),
                                .on_result = std::move(on_result)})) {
       respond(std::unexpected("too many join tokens are waiting to be checked"));
+      return;
     }
+    close_when_machine_disconnects();
+  }
+
+  // Closing cancels the job, so a machine that has given up waiting does not lose its token.
+  void close_when_machine_disconnects() {
+    accepted_.socket->when_readable([weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (!self || !self->response_.empty()) {
+        return;
+      }
+      const auto got = self->accepted_.socket->read(self->context_.scratch.first(1));
+      if (got.has_ended) {
+        self->close();
+      } else if (got.bytes == 0) {  // A machine that sends more than its request is not watched any longer.
+        self->close_when_machine_disconnects();
+      }
+    });
   }
 
   void respond(tls::Result<std::string> response) {
@@ -104,6 +124,7 @@ class JoinTokenHandler final : public ClientConnection,
   Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
   std::array<char, tls::kJoinTokenHalfBytes + tls::kJoinClaimBytes> request_{};
   std::size_t received_bytes_ = 0;
+  std::stop_source cancellation_;
   std::string response_;
   std::size_t sent_bytes_ = 0;
 };

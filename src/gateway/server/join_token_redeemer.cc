@@ -30,7 +30,7 @@ void JoinTokenRedeemer::run(const std::stop_token& stop) {
   node::set_thread_name(queue_.name().c_str());
   for (auto jobs = queue_.pop_some(1); !jobs.empty() && !stop.stop_requested(); jobs = queue_.pop_some(1)) {
     Job& job = jobs.front();
-    if (std::chrono::steady_clock::now() >= job.deadline) {
+    if (job.cancellation.stop_requested()) {
       continue;
     }
     auto result = keyring_->redeem_join_token(job.request, std::time(nullptr));

@@ -5,9 +5,9 @@
 // Requests are handled one at a time, so two machines cannot both redeem the same token. Thread-safe.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 
@@ -21,9 +21,9 @@ class JoinTokenRedeemer {
  public:
   struct Job {
     std::string request;  // The bytes that the joining machine sent (see tls/join_token.h).
-    // If the job has not started by this time, it is dropped without a call of `on_result`. The token then
-    // stays valid for the machine's next attempt.
-    std::chrono::steady_clock::time_point deadline;
+    // If a stop is requested before the job starts, the job is dropped without a call of `on_result`. The
+    // token then stays valid for the machine's next attempt.
+    std::stop_token cancellation;
     // Called on the network thread, with the response for the machine or the reason for rejecting it.
     std::move_only_function<void(tls::Result<std::string>)> on_result;
   };
