@@ -9,6 +9,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 
 #include "base/os/signal_set.h"
 
@@ -44,6 +45,9 @@ void prepare_process() {
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
   }
+  // The C library reads /etc/localtime at its first conversion of a time, even to UTC. Do that now, so that
+  // the network thread does not wait for the disk when it formats its first Date header.
+  tzset();
   signal(SIGPIPE, SIG_IGN);
   // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C, unless
   // nohup has set it to be ignored. Without a terminal, SIGHUP comes from log rotation tools and must not
