@@ -13,10 +13,9 @@
 namespace parley::lab::write_to_all {
 namespace {
 
-// A caller that receives the reply Starting retries after this delay. A client stops retrying once
-// kStartingWait has passed.
+// A caller that receives the reply Starting retries after this delay. A client stops retrying after five call
+// timeouts.
 constexpr Duration kRetryDelay{50};
-constexpr Duration kStartingWait{1000};
 constexpr Duration kHeartbeatInterval{200};
 constexpr Duration kSkipTime{1000};
 
@@ -292,7 +291,8 @@ class WriteToAllClient final : public Client {
       } else if (const auto* result = std::get_if<rpc::Result>(&*reply)) {
         std::exchange(on_response_, nullptr)(result->response);
       } else {
-        if (environment_.now() - submitted_at_ < kStartingWait) candidates_.push_back(server);
+        if (environment_.now() - submitted_at_ < 5 * environment_.call_timeout())
+          candidates_.push_back(server);
         environment_.after(kRetryDelay, [this] { call_next_candidate(); });
       }
     });
