@@ -35,7 +35,8 @@ void Notifier::on_event(const v1::WatchResponse& event) {
     notify_if_wanted(event.message());
   } else if (event.message_changed().change() == v1::MESSAGE_CHANGE_EDITED) {
     on_edit(event.message_changed().message(), event.position());
-  } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY) {
+  } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY ||
+             (event.has_heartbeat() && must_recheck_edits_)) {
     notify_of_added_mentions();
   } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_PREFERENCES) {
     are_preferences_current_ = false;
@@ -52,6 +53,7 @@ void Notifier::on_event(const v1::WatchResponse& event) {
 void Notifier::forget_settings() {
   are_preferences_current_ = false;
   rooms_.clear();
+  must_recheck_edits_ = true;
 }
 
 void Notifier::notify_if_wanted(const v1::Message& message) {
@@ -117,6 +119,7 @@ void Notifier::notify_of_added_mentions() {
   v1::ListActivityRequest request;
   request.set_unread_only(true);
   const auto page = client_.read<v1::ListActivityResponse>(request, {.timeout = kSettingReadTimeout});
+  must_recheck_edits_ = !page;
   if (!page) {
     return;
   }

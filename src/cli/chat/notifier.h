@@ -40,6 +40,8 @@ class Notifier {
   // The log positions of recent edits that may have added a mention of this account, but for which no
   // activity item has been found yet.
   std::set<std::uint64_t> unconfirmed_edits_;
+  // Set after a failed read or missed events, so that the next heartbeat looks for those items again.
+  bool must_recheck_edits_ = false;
 };
 
 }  // namespace parley::cli

@@ -226,12 +226,12 @@ void Demo::perform(Action action) {
 }
 
 void Demo::add_event(TimelineEvent event) {
-  if (event.text.starts_with(kFailurePrefix)) {
-    failure_ = event.text;
+  if (event.text.starts_with(kFailurePrefix) && phase_ != Phase::finished) {
+    failure_ = event.text.substr(kFailurePrefix.size());
     if (phase_ == Phase::starting) {
-      // A new cluster forms only when all of its nodes run, so waiting would end in a timeout that hides the
-      // cause.
-      abort_demo("the cluster did not start: " + event.text.substr(kFailurePrefix.size()));
+      // The demo needs all of its nodes. A new cluster does not even form without them, and the resulting
+      // timeout would hide the cause.
+      abort_demo("the cluster did not start: " + failure_);
     }
   }
   timeline_.add(std::move(event));
