@@ -244,8 +244,8 @@ void add_delivery_metrics(MetricSamples& out, const service::DeliveryMetrics& de
   }
   for (const auto& [kind, counts] : kinds) {
     out.counter("parley_delivery_expired_total",
-                "Number of notifications and calls that this node dropped because they could not be "
-                "delivered within 24 hours.",
+                "Number of messages that this node dropped because their push or call could not be "
+                "delivered within 24 hours, counted once per receiver.",
                 static_cast<double>(counts.expired), "kind", kind);
   }
   for (const auto& [kind, counts] : kinds) {

@@ -22,8 +22,8 @@ namespace {
 template <class Body, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<Body, Kinds> || ...);
 
-// Responses and read requests are dropped unless their sender is in the configuration (docs/consensus.md,
-// C5).
+// These messages are dropped unless their sender is in the configuration (docs/consensus.md, C5). A
+// ReadIndexResponse is not among them, because it comes from a leader, which this node may not know yet.
 template <class Body>
 constexpr bool requires_member_sender =
     is_one_of<Body, PreVoteResponse, VoteResponse, AppendResponse, HeartbeatResponse, ReadIndexRequest>;
