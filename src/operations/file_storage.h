@@ -1,7 +1,7 @@
 // FileStorage connects a node with the file store (docs/operate/file-store.md). It owns the parts in
 // file_store/ and their threads, and directs each of the node's blob calls to the store, to the nodes' disks,
-// or to both. On a node without a file store in its settings, it only rereads the file storage record and
-// answers the other members' requests for a MemberReport.
+// or to both. On a node without a file store in its settings, it uses only the nodes' disks, but still
+// rereads the file storage record and answers the other members' requests for a MemberReport.
 //
 // Thread-safe, except that one thread must call start() and stop(). The replica must stop before this object
 // is destroyed.
@@ -43,7 +43,8 @@ class FileStorage final : private node::ExternalStore {
   // Waits for the threads. Call it after stopping the ClusterAccess.
   void stop();
 
-  // Returns no findings if neither the cluster nor this node uses a file store. Blocks for up to 2 seconds.
+  // Returns no findings if neither the cluster nor this node uses a file store. Blocks, and waits up to 2
+  // seconds for the other members' reports.
   [[nodiscard]] std::vector<health::Finding> findings();
   [[nodiscard]] service::OperationsMetrics::FileStore metrics() const;
 
@@ -63,7 +64,8 @@ class FileStorage final : private node::ExternalStore {
   // Checks which chunks the file store lacks (see StoreCheck), and adds the result to this node's report.
   void check_store(base::Position position, node::Deadline pause_at, blobs::ScrubReports reports,
                    blobs::SurveyDone done);
-  // Replaces an error of the store with one that a client may see, and schedules a check of the store.
+  // If `error` is a timeout or says that the store is unavailable, schedules a check of the store and returns
+  // an error that a client may see. Returns any other error unchanged.
   [[nodiscard]] base::Error to_client_error(base::Error error);
   [[nodiscard]] std::string answer_member(const std::string& request);
 

@@ -68,7 +68,7 @@ class Integrations final : public service::IntegrationsApi {
 
  private:
   [[nodiscard]] DeliveryContext context(ChatAccess& chat, outbound::ConcurrentSender& sender);
-  // Returns the response to another node's findings(), as a serialized GetHealthResponse.
+  // Returns the leader's response to a node's findings(), as a serialized GetHealthResponse.
   [[nodiscard]] base::Result<std::string> encode_own_findings();
 
   ClusterAccess& cluster_;

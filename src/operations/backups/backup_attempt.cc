@@ -59,8 +59,8 @@ backup_repository::Ownership ownership_of(const BackupRecord& record) {
   return {record.cluster_id, record.predecessors, record.since_unix_s};
 }
 
-// Prunes old backups and collects their garbage. Returns how many of the cluster's backups remain, or 0 if
-// that is not known.
+// Prunes old backups and collects their garbage. Returns how many backups of this cluster and its
+// predecessors remain, or 0 if that is not known.
 std::size_t prune_repository(const BackupAttempt& attempt, const Repository& repository,
                              const WrittenBackup& written, std::vector<std::string>& warnings) {
   const BackupRecord& record = attempt.claimed;
@@ -76,7 +76,7 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
                                    backup_repository::manifest_object_name(pruned->damaged.front())));
     return pruned->kept;
   }
-  // Garbage collection lists every object, so it is skipped unless there can be garbage: from a pruned
+  // Garbage collection lists every object, so it is skipped unless garbage is likely: from a pruned
   // backup, or from an earlier backup that failed, had a warning or abandoned its lock.
   if (pruned->deleted == 0 && record.failures == 0 && record.warning.empty() &&
       !written.has_found_abandoned_lock) {
@@ -93,9 +93,9 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
   return pruned->kept;
 }
 
-// Frees space after a backup did not fit, and returns text to append to the error. Pruning deletes something
-// only if the operator has lowered backup-keep. Garbage collection deletes the objects of the failed backup,
-// and those of backups that the operator has deleted.
+// Frees space after a backup did not fit, and returns text to append to the error. Pruning helps mainly if
+// the operator has lowered backup-keep. Garbage collection deletes the objects of the failed backup, and
+// those of backups that the operator has deleted.
 std::string reclaim_space(const BackupAttempt& attempt, const Repository& repository) {
   const auto pruned = backup_repository::prune_backups(repository, attempt.settings.keep,
                                                        ownership_of(attempt.claimed), std::nullopt);

@@ -9,8 +9,7 @@
 namespace parley::operations {
 namespace {
 
-// These limits on the lists and texts in a BackupRecord keep it far below the maximum size of a cluster
-// record.
+// These limits on the lists and texts in a BackupRecord keep it below the maximum size of a cluster record.
 constexpr std::size_t kMaxRecordedPredecessors = 32;
 constexpr std::size_t kMaxRecordedNodes = 9;
 constexpr std::size_t kMaxRecordedCharacters = 1'000;

@@ -18,15 +18,16 @@ namespace parley::operations {
 // adds the original cluster to `predecessors`, keeps `origin`, and resets all other fields.
 void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 
-// Returns when the next backup attempt is due, which is never later than one interval from now.
+// Returns when the next backup attempt is due, which is at most one interval and a minute from now.
 [[nodiscard]] std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interval_s,
                                                std::int64_t now_unix_s);
 
-// Returns how long this node waits before it claims a due backup. The delays put the nodes in this order:
+// Returns how long this node waits before it claims a due backup. The delays rank the nodes:
 // - First comes the node at which the operator requested the backup, or else the node that made the last one.
 //   If each node backs up to its own disk, successive backups thus go to the same repository, and can be
 //   incremental.
-// - Last come the nodes that have failed since the last good backup.
+// - A node that lacks blobs, or that has failed since the last good backup, moves back in this order, unless
+//   the operator requested the backup at that node.
 [[nodiscard]] std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& status,
                                          std::int64_t interval_s);
 

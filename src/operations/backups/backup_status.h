@@ -15,13 +15,14 @@ namespace parley::operations {
 struct BackupPlace {
   base::NodeId node;  // The node that last wrote to the repository.
   std::string location;
-  std::uint32_t backups = 0;  // How many of this cluster's backups the repository held after that write.
+  // How many backups of this cluster and its predecessors the repository held after that write.
+  std::uint32_t backups = 0;
   std::string newest_name;
   std::int64_t newest_unix_s = 0;
 };
 
 struct BackupStatus {
-  std::string location;  // Empty if no backups are scheduled.
+  std::string location;  // Empty if this node has no backup settings.
   std::uint64_t interval_s = 0;
   bool is_encrypted = false;
   std::int64_t scheduled_since_unix_s = 0;  // When this cluster first attempted a backup.

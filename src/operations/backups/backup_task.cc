@@ -160,7 +160,8 @@ class BackupTask::Scheduler {
 
   // Returns for how many seconds this node has seen the backup record unchanged at `version`. Each renewal of
   // the backup lease creates a new version, so a record that stays unchanged for long means that the lease
-  // has expired. Only this node's clock is used, so differences between the nodes' clocks do not matter.
+  // has expired. The renewal time in the record is not used, so the holder's clock need not agree with this
+  // node's.
   std::int64_t waited_on(base::Position version) {
     const std::int64_t now_unix_s = cluster_.now_unix_s();
     if (std::exchange(watched_version_, version) != version || now_unix_s < watched_since_unix_s_) {
@@ -204,7 +205,7 @@ class BackupTask::Scheduler {
     is_waiting_for_upgrade_ = false;
     const base::NodeId holder = stored.record.lease.holder;
     // The backup is abandoned if its lease has expired, or if this node is the holder. This node is not
-    // making a backup now, so a backup lease in its name is left over from before a restart.
+    // making a backup now, so a backup lease in its name is left over, for example from before a restart.
     if (holder == cluster_.status().self || waited_on(stored.version) > kBackupLease_s) {
       record_failure(stored.record, kAbandonedBackupError, cluster_.now_unix_s());
       if (store(stored)) {

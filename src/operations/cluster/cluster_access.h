@@ -7,8 +7,8 @@
 // both believe that they are responsible cannot both advance the work. Records are never deleted, and a
 // cluster holds at most 1,024 of them, so a task uses a fixed set of names.
 //
-// Thread-safe. The methods block, so they must not be called on a thread that serves clients or runs
-// consensus. They return an error at once when the node shuts down.
+// Thread-safe. The methods that return a Result block, so they must not be called on a thread that serves
+// clients or runs consensus. They return an error at once when the node shuts down.
 #pragma once
 
 #include <chrono>
@@ -59,7 +59,8 @@ class ClusterAccess {
   // unknown outcome, read the record to find out whether the write happened.
   [[nodiscard]] virtual base::Result<base::Position> write(const Record& record) = 0;
 
-  // Returns the highest id that any current or former member has had. The read is linearizable.
+  // Returns the highest id among the current members and the former members that announced their addresses.
+  // The announced addresses are read with a read barrier.
   [[nodiscard]] virtual base::Result<base::NodeId> highest_node_id() = 0;
 
   // Sends a request of at most 64 KiB to the handler that the member `to` has set for `topic`, and waits for
@@ -68,7 +69,7 @@ class ClusterAccess {
   [[nodiscard]] virtual base::Result<std::string> ask(base::NodeId to, std::string_view topic,
                                                       std::string request,
                                                       std::chrono::milliseconds timeout) = 0;
-  // Sets the function that answers other nodes' ask() calls for `topic`. Call this before the tasks start.
+  // Sets the function that answers ask() calls for `topic` on this node. Call this before the tasks start.
   virtual void set_handler(std::string topic, PeerRequestHandler handler) = 0;
 };
 

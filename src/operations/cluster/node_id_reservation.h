@@ -7,9 +7,9 @@
 
 namespace parley::operations {
 
-// Returns an id that is higher than the id of every current or former member, and than every id that an
-// earlier call returned at any node. An id that is reserved and never used is skipped for good. Thread-safe,
-// and blocks like the methods of ClusterAccess.
+// Returns an id that is higher than ClusterAccess::highest_node_id(), and than every id that an earlier call
+// returned at any node. An id that is reserved and never used is skipped for good. Thread-safe, and
+// blocks like the methods of ClusterAccess.
 [[nodiscard]] base::Result<base::NodeId> reserve_node_id(ClusterAccess& cluster);
 
 }  // namespace parley::operations

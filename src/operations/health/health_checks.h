@@ -1,5 +1,5 @@
-// HealthChecks computes the responses of GetHealth and CheckRestart. Thread-safe. The methods block for up to
-// about 2 seconds.
+// HealthChecks computes the responses of GetHealth and CheckRestart. Thread-safe. The methods block, and wait
+// up to about 2 seconds for the other nodes' reports.
 #pragma once
 
 #include <chrono>
@@ -33,8 +33,8 @@ class HealthChecks {
     v1::GetHealthResponse tasks;
   };
 
-  // Returns reports that are at most a second old. However many admins ask, the peers therefore get at most
-  // one request of each kind a second from this node.
+  // Collects the reports, or reuses those of a collection that ended less than a second ago. However many
+  // admins call GetHealth, those calls therefore cause at most one collection a second.
   [[nodiscard]] PeerReports recent_reports(const node::NodeStatus& status);
 
   ClusterAccess& cluster_;

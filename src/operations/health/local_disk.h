@@ -7,9 +7,9 @@
 
 namespace parley::operations {
 
-// Returns true if `mount_table` shows that `folder` is on a local file system. Returns false for a network
-// file system, for a type that may be remote (FUSE, autofs), and if the table cannot be read. `folder` must
-// be an absolute path. Symbolic links are not followed. Thread-safe.
+// Returns true if `mount_table` shows that `folder` is on a local file system. Returns false for the known
+// network file systems, for a type that may be remote (FUSE, autofs), and if the table cannot be read.
+// `folder` must be an absolute path. Symbolic links are not followed. Thread-safe.
 [[nodiscard]] bool is_on_local_disk(std::string_view folder,
                                     const std::string& mount_table = "/proc/self/mounts");
 

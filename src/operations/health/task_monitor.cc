@@ -21,8 +21,8 @@ TaskSample TaskMonitor::sample() {
   return newest_;
 }
 
-// Copies the progress of a CA rotation into the newest sample. The start time of a phase is the moment at
-// which this node first sees that phase, so the phase's duration does not depend on the other nodes' clocks.
+// Copies the progress of a CA rotation into the newest sample. The rotation record holds no times, so the
+// start time of a phase is the moment at which this node first sees that phase.
 void TaskMonitor::record_rotation(const RotationStatus& rotation) {
   if (rotation.phase == RotationPhase::none || rotation.phase == RotationPhase::finished) {
     newest_.rotation.reset();

@@ -1,5 +1,5 @@
-// TaskMonitor reads the state of the other tasks for health reports and metrics. As a task of its own, it
-// samples that state every few seconds, so that a scrape of /metrics never has to read the database.
+// TaskMonitor reads the state of the tasks in TaskSources for health reports and metrics. As a task of its
+// own, it samples that state every few seconds, so that a scrape of /metrics need not read the database.
 //
 // Thread-safe.
 #pragma once

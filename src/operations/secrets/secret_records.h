@@ -29,8 +29,9 @@ struct Secret {
   enum class State : std::uint8_t {
     absent,
     present,
-    // The record exists, but this node's cluster key cannot decrypt it. That happens after a backup was
-    // restored with another CA. The task that uses the secret decides whether to recover it or to replace it.
+    // The record exists, but this node's cluster key cannot decrypt it. That happens, for example, after a
+    // backup was restored with another CA. The task that uses the secret decides whether to recover it or to
+    // replace it.
     unreadable,
   };
   std::string name;
@@ -47,7 +48,7 @@ class SecretRecords {
 
   [[nodiscard]] base::Result<Secret> read(std::string_view name, node::ReadMode mode) const;
   // A compare-and-set, like ClusterAccess::write(). `secret.state` is ignored, and an empty value makes the
-  // secret absent. A CA rotation changes the version of every secret without changing its value.
+  // secret absent. A CA rotation changes the version of each readable secret, but not its value.
   [[nodiscard]] base::Result<base::Position> write(const Secret& secret) const;
 
   // Re-encrypts every readable secret with the cluster key that is derived from this node's current CA. Skips
