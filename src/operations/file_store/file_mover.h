@@ -2,9 +2,9 @@
 // deletes the store's unused objects (docs/protocol.md, rule 24). A move begins when the settings of all
 // members ask for it.
 //
-// Each run does one step, and stores its progress in the file storage record by compare-and-set. A step may
-// be repeated, and may still be running on a former leader, without harm. problem() and blockers() are
-// thread-safe.
+// Each run does one step. The phase and the progress of copying are stored in the file storage record by
+// compare-and-set. A step may be repeated, and may still be running on a former leader, without harm.
+// problem() and blockers() are thread-safe.
 #pragma once
 
 #include <chrono>
@@ -26,7 +26,8 @@ class FileMover final : public Task {
   // The time between two sweeps, in which the leader deletes the objects of deleted files.
   static constexpr std::chrono::seconds kSweepInterval = std::chrono::hours(1);
 
-  // A step copies at most `chunks_per_step` chunks, which bounds the work that a crash can undo.
+  // A move stores its progress after each batch of at most `chunks_per_step` chunks, which bounds the copying
+  // that must be repeated after a crash.
   FileMover(FileCluster& cluster, OpenStore open, std::size_t chunks_per_step = 128)
       : cluster_(cluster), open_(std::move(open)), chunks_per_step_(chunks_per_step), guard_(cluster) {}
 

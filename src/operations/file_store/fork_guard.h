@@ -34,8 +34,8 @@ class ForkGuard {
 
   explicit ForkGuard(FileCluster& cluster) : cluster_(cluster) {}
 
-  // Looks for foreign claims and makes a new claim, as far as either is due. The leader calls this about once
-  // a second while the cluster uses the store. `position` is that of a recent linearizable read.
+  // Looks for foreign claims and makes a new claim, as far as either is due. FileMover calls this in each of
+  // its steps while the cluster uses the store. `position` is that of a recent linearizable read.
   [[nodiscard]] base::Result<void> maintain(const ChunkStore& store, base::Position position);
 
   // Makes has_waited() begin again with a new claim.

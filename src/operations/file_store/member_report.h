@@ -19,7 +19,7 @@ namespace parley::operations {
 // and that it can list and write objects.
 inline constexpr std::string_view kFileStoreTopic = "file-store";
 
-// The reasons, apart from a running backup, for which the leader deletes no objects in the store.
+// Two conditions that keep the leader from deleting objects in the store, and that the operator should see.
 struct DeletionBlockers {
   bool has_found_fork = false;  // See ForkGuard.
   base::NodeId silent_member;   // A member that holds up a due deletion because it does not respond, or none.
@@ -30,13 +30,13 @@ struct MemberReport {
   std::optional<FilePlace> place;              // Empty if the node has no file store in its settings.
   std::optional<std::uint64_t> surplus_blobs;  // See node::BlobPlacement::surplus_blobs().
   bool is_making_backup = false;
-  std::string store_problem;  // Why the node cannot use the store. Empty if it can.
+  std::string store_problem;  // Why the node cannot use the store. Empty if no problem is known.
   std::string move_problem;   // Why the last step of the node's FileMover failed. Only the leader has one.
   DeletionBlockers blockers;  // Only the leader has any.
   bool operator==(const MemberReport&) const = default;
 };
 
-// A member that runs an older release has an error with the code UNIMPLEMENTED.
+// A member whose release does not support a file store has an error with the code UNIMPLEMENTED.
 using MemberReports = std::map<base::NodeId, base::Result<MemberReport>>;
 
 [[nodiscard]] std::string encode_member_report(const MemberReport& report);

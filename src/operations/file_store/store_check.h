@@ -1,6 +1,6 @@
-// StoreCheck finds the chunks that are missing from the file store, for `parley cluster verify`. It compares
-// the names and sizes of the objects with the state. It does not download the objects, because providers
-// charge for that. Not thread-safe. The methods block.
+// StoreCheck finds the chunks that neither the file store nor a node has, for `parley cluster verify`. It
+// compares the names and sizes of the objects with the state. It does not download the objects, because
+// providers charge for that. Not thread-safe. The methods block.
 #pragma once
 
 #include "operations/file_store/chunk_store.h"

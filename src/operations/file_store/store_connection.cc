@@ -11,7 +11,8 @@ namespace {
 constexpr std::chrono::seconds kProbeTimeout{5};
 constexpr std::chrono::minutes kProbeInterval{1};
 constexpr std::chrono::minutes kUploadProblemLifetime{10};
-// With this delay, the retries of a refused request take two seconds in all.
+// With this first delay, the pauses between the attempts of a request to an unreachable store add up to two
+// seconds.
 constexpr std::chrono::milliseconds kFirstStoreRetryDelay{50};
 
 node::Deadline probe_deadline() { return std::chrono::steady_clock::now() + kProbeTimeout; }

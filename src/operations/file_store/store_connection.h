@@ -41,7 +41,7 @@ class StoreConnection {
   // Records why the last upload failed, or empty text after a success. This is needed because probe() only
   // reads, and so would not notice that the S3 bucket is full.
   void set_upload_problem(std::string problem);
-  // Returns why the last probe or the last upload failed, or empty text.
+  // Returns why the last probe failed, or else why the last upload failed if that was recent, or empty text.
   [[nodiscard]] std::string problem() const;
 
  private:

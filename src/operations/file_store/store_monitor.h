@@ -1,6 +1,6 @@
 // StoreMonitor is a background task on every node that rereads the file storage record and checks that the
 // file store works. It caches the record for threads that must not block. The cached record may be out of
-// date, so it only decides whether to try the store or the nodes first, never what to delete. Thread-safe.
+// date, so it may decide where to send a request, but never what to delete. Thread-safe.
 #pragma once
 
 #include <chrono>

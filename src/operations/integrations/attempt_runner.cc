@@ -271,7 +271,7 @@ void AttemptRunner::on_reply_written(Running& running, const base::Result<chat::
     return;
   }
   const base::Error error = result ? chat::to_error(*result) : result.error();
-  // Repeating the call does not help if the reply is malformed, or if the state machine has refused it.
+  // Repeating the call does not help if the reply is malformed, or if the state machine's refusal is final.
   const bool is_final =
       error.outcome == base::Outcome::refused &&
       (result ? chat::is_final(result->verdict) : error.code == base::Code::invalid_argument);

@@ -30,7 +30,7 @@ class ChatAccess {
   // Reads from the state what each attempt must send. Returns one result for each attempt, in the same order.
   [[nodiscard]] virtual std::vector<base::Result<Due>> find_due(
       const std::vector<delivery::Attempt>& attempts) = 0;
-  // Returns the members whom @here mentions in a message from `author`, or none if the read fails.
+  // Returns the members whom @here mentions in a message from `author`, or nobody if the read fails.
   [[nodiscard]] virtual std::vector<chat::AccountId> online_members(chat::AccountId author,
                                                                     chat::ConversationId conversation) = 0;
 

@@ -16,7 +16,7 @@ namespace {
 constexpr std::chrono::milliseconds kDeliveryPoll{200};
 constexpr std::chrono::milliseconds kRehearsalPoll{1'000};
 // Each scan makes the apply thread commit its transaction early, which slows down sends. To keep scans rare,
-// this limit is so high that a single scan reaches the newest entry even in a busy chat.
+// this limit is so high that a single scan usually reaches the newest entry even in a busy chat.
 constexpr std::size_t kMaxMessagesPerLiveScan = 10'000;
 constexpr std::int64_t kScanRetry_ms = 1'000;
 constexpr std::int64_t kStatsInterval_ms = 500;

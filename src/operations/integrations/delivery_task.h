@@ -37,7 +37,8 @@ class DeliveryTask final : public Task {
   // Does the work that is due, and returns how long to wait for the next round.
   [[nodiscard]] std::chrono::milliseconds run_round(Term& term, const node::NodeStatus& status);
   void report_outcomes(Term& term) const;
-  // Runs the live scan and one catch-up scan, if they are due. Returns true if more scans are due at once.
+  // Runs the live scan and one catch-up scan, if they are due. Returns true if another scan may be due
+  // at once.
   [[nodiscard]] bool run_scans(Term& term, const node::NodeStatus& status);
   // Runs a scan and passes its result to the dispatcher. Returns nullopt if the scan failed.
   [[nodiscard]] std::optional<chat::ScanResult> scan(Term& term, const chat::ScanRequest& request);

@@ -7,7 +7,7 @@
 // signing secrets, and loses the secrets that the login key has encrypted. So keys that cannot be decrypted
 // are kept until the operator confirms that they are lost.
 //
-// As a task, the store repairs these records in the background. run_once() runs on the task's thread. The
+// As a task, KeyStore repairs these records in the background. run_once() runs on the task's thread. The
 // other methods are thread-safe, and block like those of ClusterAccess.
 #pragma once
 

@@ -18,12 +18,11 @@ namespace parley::operations {
 inline constexpr std::string_view kOutdatedSubscription =
     "the device subscribed with a key that has been replaced; it subscribes again when the web app is opened";
 
-// Returns true if the account's quiet hours include the given time. The hours apply in their own time zone,
-// or else in the device's, or else in UTC.
+// Returns true if the account's quiet hours include the given time. The hours apply in their own time zone.
+// If this node does not know that zone, they apply in the device's zone, or failing that in UTC.
 [[nodiscard]] bool is_quiet_time(const chat::DuePush& push, std::int64_t now_unix_s);
 
-// The title and the link follow those of the notifications that an open tab shows
-// (web/src/model/notifier.ts).
+// The title follows that of the notifications that an open tab shows (web/src/model/notifier.ts).
 [[nodiscard]] web_push::Notification notification_for(const chat::DuePush& push);
 [[nodiscard]] web_push::Notification test_notification_for(const chat::PushTarget& target);
 

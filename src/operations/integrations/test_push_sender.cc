@@ -25,7 +25,8 @@ base::Result<KeysPtr> keys_for_test_push(const DeliveryContext& context) {
   return context.keys.get(node::ReadMode::linearizable);
 }
 
-// Returns a timeout that ends before the call's deadline, so that the caller learns why the push failed.
+// Returns a timeout that ends before the call's deadline if enough time is left, so that the caller learns
+// why the push failed.
 std::chrono::milliseconds timeout_before(node::Deadline deadline) {
   constexpr std::chrono::milliseconds kTimeToRespond{500};
   const auto left =

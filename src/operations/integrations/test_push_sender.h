@@ -24,7 +24,7 @@ class TestPushSender {
   // This object must outlive the requests that it has started through `context.sender`.
   explicit TestPushSender(DeliveryContext context) : context_(std::move(context)) {}
 
-  // Blocks while it reads the state, and calls `reply` when the push service has responded.
+  // Blocks while it reads the state, but does not wait for the push service. Calls `reply` with the result.
   void send(const chat::PushSubscription& subscription, node::Deadline deadline, Reply reply);
 
  private:
