@@ -16,8 +16,8 @@ struct NumericBound {
 };
 
 // The allowed range of each numeric bound. The maximums keep every term and index within a byte, and every
-// log shorter than the core's window of appends in flight. They are no practical restriction, because a
-// search would run out of memory at much smaller values.
+// log shorter than the core's window of appends in flight. In practice, a search usually runs out of memory
+// at much smaller values.
 constexpr std::array kNumericBounds{
     NumericBound{"terms", &Bounds::terms, 1, kMaxTerms},
     NumericBound{"commands", &Bounds::commands, 0, 8},

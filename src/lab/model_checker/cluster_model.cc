@@ -162,7 +162,7 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
 
 // Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. Returns:
 // - `id`, if the message still matters;
-// - one fixed message per sender and receiver, if the message is from a past leader;
+// - one fixed message per sender and receiver, if the message is an append or heartbeat of a past term;
 // - nullopt, if the message can be dropped.
 std::optional<MessageId> ClusterModel::pruned(MessageId id, const NodeFacts& receiver,
                                               std::uint8_t term) const {
@@ -200,9 +200,9 @@ void ClusterModel::send(ClusterState& state, MessageSetId sent) {
   }
 }
 
-// Reduces the number of states to explore. If delivering `message` would leave the node unchanged, this sends
-// the node's responses at once, instead of exploring the delivery as a separate step. No behavior is lost:
-// such a delivery only adds messages, so every step that was possible before it is still possible afterwards.
+// Part of Reductions::subsumption. If delivering `message` would leave the node unchanged, this sends the
+// node's responses at once, instead of exploring the delivery as a separate step. No behavior is lost: such a
+// delivery only adds messages, so every step that was possible before it is still possible afterwards.
 // Without this, each subset of these deliveries would be a separate state.
 void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, MessageId message) {
   if (!reductions_.subsumption || nodes_.facts(state.nodes[node]).term < open_term(state)) return;

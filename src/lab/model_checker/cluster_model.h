@@ -2,7 +2,8 @@
 //
 // The network is the set of all messages that were ever sent. A message stays in its receiver's inbox after
 // delivery, and may be delivered at any time or never. That covers loss, delay, reordering and duplication.
-// It also means that a larger inbox allows every step that a smaller one allows.
+// It also means that a larger inbox allows every step that a smaller one allows. A message is removed only
+// when it can have no further effect (see message_pruning.h).
 #pragma once
 
 #include <array>
@@ -68,8 +69,8 @@ class ClusterModel {
   ClusterModel& operator=(const ClusterModel&) = delete;
 
   [[nodiscard]] ClusterState initial_state();
-  // Replaces the content of `successors` with the results of all possible steps. Returns the first step that
-  // violates a property instead, if there is one.
+  // Replaces the content of `successors` with the results of the possible steps, except those that a
+  // reduction skips. Stops at the first step that violates a property, if there is one, and returns it.
   [[nodiscard]] std::optional<FailedStep> expand(const ClusterState& state,
                                                  std::vector<Successor>& successors);
   [[nodiscard]] CanonicalState canonical(const ClusterState& state);
@@ -114,8 +115,9 @@ class ClusterModel {
   NodeTable nodes_;
   Interner<HistoryId, History> history_ids_;
   IdTable<HistoryId, StoredHistory> histories_;
-  // To reduce the number of states, all messages from a leader of a past term to one receiver are replaced by
-  // a single message (see past_leader_message()). This holds that message for each sender and receiver.
+  // To reduce the number of states, the appends and heartbeats from a leader of a past term to one receiver
+  // are replaced by a single message (see past_leader_message()). This array holds that message for each
+  // sender and receiver.
   PerNode<PerNode<MessageId>> past_leader_messages_{};
   std::optional<std::string> term_disorder_;
   // These buffers avoid an allocation in each step.

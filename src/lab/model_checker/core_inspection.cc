@@ -15,7 +15,7 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// Appends values to a key. Each encoding shows where it ends, so different sequences give different keys.
+// Appends values to a key. Each encoding shows where it ends, so adjacent values cannot run together.
 class KeyWriter {
  public:
   explicit KeyWriter(std::string& key) : key_(&key) {}
@@ -148,8 +148,8 @@ std::vector<raft::Entry> entries_of(const raft::Core& core) {
 std::uint64_t heartbeat_round(const raft::Core& core) { return core.machine().as_leader()->round; }
 
 // Encodes the node's state as a key, so that equal states can be recognized. The key leaves out the timers,
-// the fields that take_output() resets, and the fields for reads, fetches and snapshots, which the model
-// never uses.
+// the random generator, the fields that take_output() resets, and CoreState's fields for reads, fetches and
+// snapshots, which the model never uses.
 std::optional<NodeKey> key_of(const ModelNode& node) {
   const auto& [config, hard_state, handed_hard_state, membership, log, durability, commit, unapplied,
                fetching_for_self, self_fetch_not_before, self_fetch_waits_for_apply, role, now,

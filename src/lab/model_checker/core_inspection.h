@@ -1,6 +1,6 @@
 // Reads the internal state of a raft::Core, and reduces a node to a key: a byte string that is equal for two
-// nodes if they will behave alike. This is the only part of the model checker that includes the core's
-// private headers, and it changes nothing. All functions are pure.
+// nodes only if they will behave alike in the model. This is the only part of the model checker that includes
+// the core's private headers, and it changes nothing. All functions are pure.
 #pragma once
 
 #include <cstdint>

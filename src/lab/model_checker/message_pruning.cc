@@ -12,8 +12,8 @@ bool has_body(const raft::Message& message) {
 }
 
 // Returns true if `message` is a response that can no longer affect the receiver. `message` must have the
-// receiver's term. Within a term, a node is a candidate, and then perhaps the leader, only once, so it never
-// needs the responses for a role that it has left.
+// receiver's term, and that term must be safe from a crash. Within such a term, a node is a candidate, and
+// then perhaps the leader, only once, so it never needs the responses for a role that it has left.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
   if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {

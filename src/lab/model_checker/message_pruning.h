@@ -14,8 +14,8 @@ namespace parley::lab::model_checker {
 
 enum class Relevance : std::uint8_t {
   current,
-  // The message is from the leader of a past term. The receiver only responds with its own term, so all such
-  // messages between two nodes are interchangeable.
+  // The message is an append or a heartbeat from the leader of a past term. The receiver only responds with
+  // its own term, so all such messages from one sender to one receiver are interchangeable.
   from_past_leader,
   obsolete,
 };
@@ -25,7 +25,7 @@ enum class Relevance : std::uint8_t {
 [[nodiscard]] Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver,
                                      std::uint8_t open_term, const Bounds& bounds);
 
-// Returns the message that stands for all messages from a past leader to one receiver.
+// Returns the message that stands for the appends and heartbeats from a past leader to one receiver.
 [[nodiscard]] raft::Message past_leader_message(NodeIndex from, NodeIndex to);
 
 }  // namespace parley::lab::model_checker

@@ -56,8 +56,8 @@ class MessageTable {
   Symmetry symmetry_;
   Interner<MessageId, std::string> message_ids_;
   IdTable<MessageId, StoredMessage> messages_;
-  // The number of distinct messages to each node. It assigns a node's messages to the bits of the Bloom
-  // filter in turn.
+  // The number of distinct messages to each node. intern() uses it to assign a node's messages to the bits of
+  // the Bloom filter in turn.
   PerNode<std::uint32_t> message_counts_{};
   Interner<MessageSetId, std::vector<MessageId>> set_ids_;
   IdTable<MessageSetId, StoredSet> sets_;

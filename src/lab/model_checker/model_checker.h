@@ -68,8 +68,8 @@ struct Report {
   std::optional<Violation> violation;  // Empty if all properties hold in every state within the bounds.
 };
 
-// Runs the search within `bounds`, and returns its report. Returns an error message if the bounds are
-// invalid, or if the search exceeds its limit on states.
+// Runs the search within `bounds`, and returns its report. Returns an error message if the bounds or
+// Options::max_states are invalid, or if the search exceeds its limit on states.
 [[nodiscard]] std::expected<Report, std::string> check(const Bounds& bounds, const Options& options = {});
 
 // Returns the report as lines of text for a terminal, including the trace of a violation.

@@ -57,7 +57,8 @@ class ModelNode {
   ModelNode(const Bounds& bounds, NodeIndex index);
 
   // Returns the result of applying `event` to a copy of this node. Returns nullopt if the event cannot happen
-  // in this state, or would exceed the bounds.
+  // in this state, if another event covers it, or if it would exceed the bound on terms or heartbeats.
+  // ClusterModel enforces the bounds that count events in the whole run.
   [[nodiscard]] std::optional<NodeStep> step(const Event& event) const;
 
   [[nodiscard]] const raft::Core& core() const { return core_; }
@@ -66,7 +67,8 @@ class ModelNode {
 
  private:
   [[nodiscard]] bool is_possible(const Event& event) const;
-  // Returns false if the core refuses the event, or if another event covers it (see receive_after_lease()).
+  // Returns false if the core refuses a command or a membership change, or if another event covers this one
+  // (see receive_after_lease()).
   [[nodiscard]] bool apply(const Event& event);
   void expire_lease();
   void time_out();

@@ -1,8 +1,9 @@
 // NodeTable numbers the states of single nodes and memoizes their transitions. The real core therefore runs
-// once for each node state and input, however many cluster states contain that node state. Not thread-safe.
+// only for a new pair of node state and input, however many cluster states contain that node state. Not
+// thread-safe.
 //
-// The table also verifies that the core is symmetric. It computes each transition under every permutation of
-// the node ids, and compares the results. Symmetry reduction is sound as long as asymmetry() is empty.
+// The table also verifies that the core is symmetric. It computes each transition under every permutation in
+// the Symmetry, and compares the results. Symmetry reduction is sound as long as asymmetry() is empty.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -59,7 +60,8 @@ struct NodeFacts {
 };
 
 struct Transition {
-  // The node's state after the input. It is the same state if the input is impossible or has no effect.
+  // The node's state after the input. It is the same state if the input is impossible, is skipped (see
+  // key_of()), or does nothing but send or queue a response.
   NodeStateId next{};
   MessageSetId sent = MessageSetId::empty;
   ProblemId problem = ProblemId::none;

@@ -75,7 +75,7 @@ class BreadthFirstSearch {
     record_outcomes(state);
   }
 
-  // Records the state's outcome under every permutation of the node ids, so that the number of outcomes is
+  // Records the state's outcome under every permutation in the Symmetry, so that the number of outcomes is
   // the same with and without symmetry reduction.
   void record_outcomes(const ClusterState& state) {
     const NodeTable& nodes = model_.nodes();

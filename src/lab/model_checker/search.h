@@ -17,8 +17,8 @@ struct Interruption {
   std::string details;
 };
 
-// Explores every state of the model within `bounds`, which must be valid. The search skips equivalent states
-// only in the ways (reductions) that `options` enables.
+// Explores the states of the model within `bounds`, which must be valid, and stops at the first violation.
+// The search uses the techniques for skipping states (reductions) that `options` enables.
 [[nodiscard]] std::expected<Report, Interruption> search(const Bounds& bounds, const Options& options);
 
 }  // namespace parley::lab::model_checker

@@ -30,15 +30,15 @@ class VisitedStates {
   VisitedStates(const MessageTable& messages, bool use_subsumption);
 
   // Records a state that was reached from `parent` by `step`, and returns its new id. Returns nullopt if the
-  // state is known already, or if a known state subsumes it. For the initial state, `parent` is
+  // state is known already, or if a state in `lists_` subsumes it. For the initial state, `parent` is
   // StateId::none.
   [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
                                            const Step& step);
 
   // Call this before adding the states of the next depth.
   void start_next_depth() { first_at_depth_ = static_cast<StateId>(origins_.size()); }
-  // Returns true if a state at the same depth subsumes this one, which therefore needs no expansion. A deeper
-  // state does not count, because the paths through it are longer.
+  // Returns true if add() found that a later state at the same depth subsumes this one, which therefore needs
+  // no expansion. A deeper state does not count, because the paths through it are longer.
   [[nodiscard]] bool is_superseded(StateId id) const { return superseded_[std::to_underlying(id)]; }
 
   [[nodiscard]] std::vector<Step> path_to(StateId id) const;
