@@ -113,7 +113,7 @@ Response Dialect::unary_response(const RpcMethod& method, service::EncodedRespon
   } else if (protocol_ == Protocol::grpc_web) {
     response.body += grpc_web_trailers(grpc_ok_trailers());
   }
-  // The response budget was charged for the response's size in protobuf. JSON can be six times as large, so
+  // The response budget was charged for the response's size in protobuf. JSON can be many times as large, so
   // raise the charge to the real size. The response to a write is sent even if that exceeds the budget,
   // because the write has already happened.
   if (!response.charge.raise_to(response.body.size()) && !method.is_write) {

@@ -1,7 +1,7 @@
 // EventEncoder encodes the messages of response streams as HTTP chunks. It runs on the thread that feeds the
 // stream, which for chat events is not the network thread. The feeding thread passes one event to all its
-// watchers before the next event, so a small cache is enough to encode each distinct message once and to
-// share the bytes. Thread-safe.
+// watchers before the next event, so a small cache usually lets the watchers share one encoded copy of a
+// message. Thread-safe.
 #pragma once
 
 #include <cstddef>

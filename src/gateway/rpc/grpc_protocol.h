@@ -13,7 +13,7 @@
 
 namespace parley::gateway {
 
-// Returns the trailers that end a call: grpc-status and, unless the code is ok, the message and details.
+// Returns the trailers that end a call: grpc-status and, unless the code is ok, the message and any details.
 [[nodiscard]] Fields grpc_status_trailers(const base::Error& error);
 [[nodiscard]] Fields grpc_ok_trailers();
 

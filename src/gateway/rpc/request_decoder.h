@@ -30,7 +30,8 @@ struct DecodeJob {
   // The size of the request headers that `done` keeps in memory. The worker pool adds it to the job's memory
   // use.
   std::size_t header_bytes = 0;
-  // Called on the thread that decoded the message. The callback should parse the result on that thread too.
+  // Receives the decoded message on the worker's thread, and should parse it there too. If the pool rejects
+  // the job, the callback may run on the thread that submitted the job.
   std::move_only_function<void(base::Result<std::string>)> done;
 };
 

@@ -7,9 +7,9 @@
 
 namespace parley::gateway {
 
-// The service has already charged the API's responses to the response budget. This function covers the
-// gateway's own responses, which can be large too, because they may echo the client's request or describe the
-// node.
+// The service has already charged the responses of successful calls to the response budget. This function
+// covers errors and the gateway's own responses, which can be large too, because they may echo the client's
+// request or describe the node.
 void charge_response_body(Response& response, service::ResponseBudget& response_budget) {
   constexpr std::size_t kMaxUnchargedBytes = 8'192;
   if (response.charge.bytes() > 0 || response.body.size() <= kMaxUnchargedBytes) {

@@ -1,8 +1,8 @@
 // ClientConnection is the interface through which a Listener manages an accepted connection of any protocol.
 // ConnectionContext holds the state that all connections of one Listener share.
 //
-// A connection is kept alive by the Listener's map and by pending waits on its socket. Used only on the
-// network thread.
+// The Listener's map keeps a connection alive. An HTTP connection is also kept alive by pending waits on its
+// socket. Used only on the network thread.
 #pragma once
 
 #include <chrono>
@@ -30,7 +30,8 @@ class ClientConnection {
 
   virtual ~ClientConnection() = default;
   virtual void close() = 0;
-  // Stops accepting requests, and closes the connection once the requests in progress have been answered.
+  // Begins a graceful shutdown. An HTTP connection stops accepting requests, and answers those that are being
+  // handled before it closes. Other connections close at once.
   virtual void drain() = 0;
   // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
   // timeout, usually by closing the connection.
@@ -61,7 +62,7 @@ struct ConnectionContext {
   // Limits the memory held by responses that clients have not read yet.
   std::shared_ptr<service::ResponseBudget> response_budget;
   bool is_draining = false;             // True once the connections must accept no further requests.
-  std::size_t incoming_body_bytes = 0;  // The total size of the request bodies that are still being received.
+  std::size_t incoming_body_bytes = 0;  // The buffered bytes of the requests that are still being received.
   std::size_t open_streams = 0;
   // The number of responses that clients have not read yet. Only HTTP/2 connections count them.
   std::size_t unread_responses = 0;
@@ -74,8 +75,8 @@ struct ConnectionContext {
   std::string spare_output;
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
-  // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a
-  // client can announce a large Content-Length at no cost to itself.
+  // Returns false if all incoming bodies together exceed the limit, which is doubled for a small request.
+  // Only received bytes count, because a client can announce a large Content-Length at no cost to itself.
   [[nodiscard]] bool count_body(std::size_t& counted_bytes, std::size_t size_bytes) {
     incoming_body_bytes += size_bytes - counted_bytes;
     counted_bytes = size_bytes;
@@ -89,7 +90,7 @@ struct ConnectionContext {
 };
 
 // Charges a large response body to the budget for unread responses, unless the body is already charged. If
-// the budget is exhausted, replaces `response` with a short OVERLOADED error.
+// the body does not fit, replaces `response` with a short OVERLOADED error.
 void charge_response_body(Response& response, service::ResponseBudget& response_budget);
 
 }  // namespace parley::gateway

@@ -1,6 +1,6 @@
 // Http1Connection serves one HTTP/1.1 connection, one request at a time. docs/architecture.md shows its
-// states. Every client connection starts as an Http1Connection, which hands the socket over if the first
-// bytes belong to HTTP/2 or to the peer protocol.
+// states. After the TLS handshake, if there is one, a client connection starts as an Http1Connection, which
+// hands the socket over if the first bytes belong to HTTP/2 or to the peer protocol.
 //
 // An idle connection holds no buffer. Input is read into a buffer that all connections share, and output is
 // written immediately as far as the socket accepts it. The connection is kept alive by the Listener and by
@@ -64,8 +64,8 @@ class Http1Connection final : public ClientConnection,
   };
   struct Handling {};  // The handler is processing the request. No input is read.
   struct Writing {     // The response is being written.
-    // The time by which the client must have read the whole response. Progress does not extend it, so a
-    // client cannot keep the connection by reading a byte now and then.
+    // The time by which the whole response must have been written. Progress does not extend it, so a client
+    // cannot keep the connection by reading a byte now and then.
     Time deadline;
   };
   // A streaming response is being written. Input is still read, to notice when the client disconnects.

@@ -16,7 +16,8 @@ using Clock = std::chrono::steady_clock;
 // A connection stops collecting frames for one socket write once it has this many bytes.
 constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;
 // Input is passed to nghttp2 in pieces of this size, so that the connection can yield the network thread
-// between pieces. A request can be as short as ten bytes, so a single read may hold thousands of requests.
+// between pieces. A request can be as short as about a dozen bytes, so a single read may hold thousands of
+// requests.
 constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
 // The rate limit for RST_STREAM. A client may legitimately cancel thousands of calls at once, but a client

@@ -1,6 +1,6 @@
 // Http2Connection serves one HTTP/2 connection. nghttp2 parses and builds the frames. This class owns the
 // socket, the streams and the timeouts, and announces the HTTP/2 settings, including the limit on concurrent
-// streams. Output from the connection's queued tasks is combined into one write.
+// streams. Output from the connection's queued tasks is collected and written in batches.
 //
 // The connection is kept alive by the Listener and by pending waits on its socket. Used only on the network
 // thread.

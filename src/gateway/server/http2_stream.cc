@@ -19,8 +19,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // While the Listener has more unread responses than this, a client must read each response within
-// kOverloadedResponseTimeout. The threshold is above the limit for calls in flight, so it is exceeded only if
-// clients do not read their responses.
+// kOverloadedResponseTimeout. The threshold is above the limit for calls in flight, so that a burst of calls
+// whose clients keep reading does not normally reach it.
 constexpr std::size_t kUnreadResponsesThreshold = 30'000;
 constexpr auto kOverloadedResponseTimeout = std::chrono::seconds(2);
 constexpr std::size_t kHeaderOverheadBytes = 32;  // HTTP/2 adds this to the size of each header field.
@@ -205,7 +205,7 @@ bool Http2Stream::is_stalled_for(std::chrono::milliseconds timeout, Time now) co
 
 // Many clients reopen a flow-control window only after consuming half of it. A slow reader with a large
 // window therefore shows no progress for a long time, and gets one more write timeout for each MiB of its
-// window.
+// window, up to kMaxWindowMib.
 std::chrono::milliseconds Http2Stream::download_timeout() const {
   constexpr std::uint32_t kMaxWindowMib = 16;
   const std::uint32_t window_bytes =
@@ -258,7 +258,7 @@ bool Http2Stream::is_operator() const { return connection_ != nullptr && connect
 
 void Http2Stream::respond(Response response) {
   if (!is<Handling>() && !(is<Reading>() && has_headers_)) {
-    return;  // The client has disconnected.
+    return;  // The stream has closed, for example because the client cancelled it.
   }
   last_progress_at_ = Clock::now();
   state_ = Writing{last_progress_at_ + context_.limits.response_timeout};

@@ -1,6 +1,6 @@
-// HttpsRedirect answers a plaintext request at a port that requires TLS. It redirects a user who opened an
-// http:// address to the same address under https://. All other requests get the error TLS_ONLY. Used only on
-// the network thread.
+// HttpsRedirect answers a plaintext request at a client port that requires TLS. It redirects a user who
+// opened an http:// address to the same address under https://. All other requests get the error TLS_ONLY.
+// Used only on the network thread.
 #pragma once
 
 #include <functional>
@@ -15,14 +15,15 @@
 
 namespace parley::gateway {
 
-// Returns true if a plaintext request comes from a health check, an API client or a webhook's sender. Such a
-// request must get an error instead of a redirect: health checks treat a redirect as success, and an API
-// client that follows one would keep sending its token in plaintext.
+// Returns true if the path or an Authorization header shows that a plaintext request comes from a monitoring
+// tool, an API client or a webhook's sender. Such a request must get an error instead of a redirect: health
+// checks treat a redirect as success, and an API client that follows one would keep sending its token in
+// plaintext.
 [[nodiscard]] bool is_from_program(const Request& request);
 
 class HttpsRedirect final : public RequestHandler {
  public:
-  // `on_refused` receives the client's address for each request that is not redirected.
+  // `on_refused` receives the client's address for each request that handle() does not redirect.
   HttpsRedirect(std::shared_ptr<const tls::Keyring> keyring,
                 std::function<void(const std::string&)> on_refused)
       : keyring_(std::move(keyring)), on_refused_(std::move(on_refused)) {}

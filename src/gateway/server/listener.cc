@@ -40,7 +40,7 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kTimerTick = std::chrono::milliseconds(100);
 constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
 // Checking thousands of connections would block the thread for many milliseconds. A tick therefore checks
-// only a share of them, and a timeout can be noticed up to kTicksToCheckAll ticks late.
+// only a share of them, and a timeout can be noticed about kTicksToCheckAll ticks late.
 constexpr std::size_t kMinChecksPerTick = 500;
 constexpr std::size_t kTicksToCheckAll = 10;
 // How long the listener stops accepting connections after accept() has run out of resources.
@@ -50,13 +50,13 @@ constexpr auto kAcceptWarningInterval =
 constexpr int kMaxAcceptsPerWakeup = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
 // The file descriptors that client connections may not use, so that they remain for the log, the state and
-// peers.
+// peers. If RLIMIT_NOFILE is less than twice this number, half of it is reserved instead.
 constexpr std::size_t kReservedDescriptors = 512;
 // An RLIMIT_NOFILE below this value causes a warning.
 constexpr std::size_t kLowDescriptorLimit = 4'096;
 
-// Makes the kernel drop a connection within a minute after the other end stops responding, whether or not
-// data is waiting to be sent. Also disables Nagle's algorithm.
+// Makes the kernel drop a connection about a minute after the other end stops responding, whether or not data
+// is waiting to be sent. Also disables Nagle's algorithm.
 void configure_tcp_keepalive(int socket) {
   const auto set = [socket](int level, int name, int value) {
     (void)setsockopt(socket, level, name, &value, sizeof value);
@@ -290,9 +290,9 @@ void Listener::State::log_plaintext_client(const std::string& host) const {
   tls_acceptor->log_rejection(host, "it does not use TLS");
 }
 
-// Handles a failure of accept(). Errors that affect only one connection, such as a client that has already
-// left, are ignored. If descriptors, memory or buffers have run out, accepting pauses briefly. Otherwise the
-// pending connections would keep the listening socket readable, and the loop would spin.
+// Handles a failure of accept(). An interrupted call or an aborted connection is ignored. After other errors,
+// such as running out of descriptors, accepting pauses briefly. Otherwise the pending connections would keep
+// the listening socket readable, and the loop would spin.
 void Listener::State::on_accept_error(int error) {
   if (error == ECONNABORTED || error == EINTR || error == EPROTO) {
     return;
