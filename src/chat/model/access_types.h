@@ -1,5 +1,5 @@
 // Value types for access control: registration, links, sessions, the login rate limit and the audit log. The
-// enumerators' numbers are also used in the log and in the API, so they must not change.
+// enumerators' numbers are also used in the log, the state or the API, so they must not change.
 #pragma once
 
 #include <array>
@@ -25,10 +25,10 @@ struct Origin {
   // The client's IPv4 address or IPv6 /64 prefix. Failed logins from the same network are counted together.
   std::string network;
   std::string device;
-  // The newest state format that all members support, if that is newer than StateFormat::teams. The command
-  // that carries this Origin raises the state to this format right away. Raising it only when a feature first
-  // needs it could fail, because a member that is unreachable then cannot confirm that it supports the
-  // format.
+  // The newest state format that all nodes are known to support. Absent if that format is StateFormat::teams.
+  // Applying a command with this Origin raises the state to this format, even if the command does not need
+  // it. Waiting until a feature needs the format would be risky: a node might be unreachable by then, and
+  // could not confirm its support.
   std::optional<StateFormat> format;
   bool operator==(const Origin&) const = default;
 };

@@ -14,9 +14,9 @@ namespace parley::chat {
 // Whether `folded`, a result of fold_name(), is a valid account name.
 [[nodiscard]] bool is_valid_name(std::string_view folded);
 
-// Returns the first base::kMaxMentions names that follow an "@", in lower case. Ignores an "@" inside an
-// email address, a URL or backticks. The state machine calls this function, so changing its rules would
-// change the meaning of existing logs.
+// Returns the first base::kMaxMentions names that follow an "@", in lower case. Ignores an "@" inside
+// backticks, and an "@" directly after a name character or a "/", as in an email address or a URL. The state
+// machine calls this function, so changing its rules would change the meaning of existing logs.
 [[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);
 
 }  // namespace parley::chat

@@ -1,5 +1,5 @@
 // Value types for mentions, activity items, followed threads and notification preferences. The enumerators'
-// numbers are also used in the log and in the API, so they must not change.
+// numbers are also used in the log, the state or the API, so they must not change.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,8 @@ struct Mentions {
 };
 
 // The reason why an account has an activity item: a mention by name or with @here, a quote of its message
-// (`reply`), @all, or a reply in a followed thread. If several reasons apply, the lowest number is used.
+// (`reply`), @all, or a reply in a followed thread. If several of the first three reasons apply to one
+// message, the lowest number is used.
 enum class ActivityKind : std::uint8_t { mention = 1, reply = 2, all = 3, thread = 4 };
 
 struct ActivityItem {

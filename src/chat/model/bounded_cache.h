@@ -3,8 +3,8 @@
 //
 // The cache consists of two maps, called generations. New and recently used entries are in the young
 // generation. When its weight reaches `limit`, it replaces the old generation, whose entries are dropped. The
-// cache only holds copies of database rows, so its owner must clear it when a rollback makes the copies
-// invalid.
+// cache only holds data that comes from the database, so its owner must clear it when a rollback makes that
+// data invalid.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

@@ -1,5 +1,5 @@
-// Helpers for the chat's own little-endian encodings, which are used in stored results, stored events, page
-// tokens and request digests. Private to chat.
+// Helpers for the chat's own little-endian encodings, which are used in columns of the state, page tokens and
+// request digests. Private to chat.
 #pragma once
 
 #include <concepts>

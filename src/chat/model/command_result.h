@@ -12,10 +12,10 @@
 
 namespace parley::chat {
 
-// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes nothing
-// except its stored result. The exceptions are logins, which can record a wrong password, a wrong code or a
-// login ticket. to_error() converts a refusal to an API error. The numbers are stored in the state and sent
-// between nodes.
+// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes no data
+// of the chat, although it may leave a stored result. The exceptions are logins, which can record a wrong
+// password, a wrong code or a login ticket. to_error() converts a refusal to an API error. The numbers are
+// stored in the state and sent between nodes.
 //
 // If a verdict leaves no stored result, a retry with the same request id is decided anew.
 enum class Verdict : std::uint8_t {
@@ -43,8 +43,8 @@ enum class Verdict : std::uint8_t {
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.
   too_many_failed_logins = 10,
-  // Each of the following verdicts leaves a stored result, unless its comment says otherwise. to_error()
-  // gives their error messages.
+  // If the command has a request id, each of the following verdicts leaves a stored result, unless its
+  // comment says otherwise. to_error() gives their error messages.
   invitation_needed = 11,
   registration_closed = 12,
   no_such_link = 13,
@@ -140,6 +140,7 @@ struct CommandResult {
   Position position;      // The entry that decided the result. For a retry, this is the original entry.
   bool is_retry = false;  // Whether the result was rebuilt from a stored result.
   // The account that the command created, linked or logged in, or else the account that ran the command.
+  // Normally none for a refusal.
   AccountId account;
   std::string account_name;
   // When the account was created. Set by every command that opens a session.

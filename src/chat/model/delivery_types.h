@@ -68,7 +68,8 @@ struct AddressedNotice {
 // It always covers at least one send or edit.
 struct ScanLimits {
   std::size_t max_messages = 1'000;  // Counts sends and edits.
-  // The most (message, account) and (message, hook) pairs for which a scan tests whether the message is due.
+  // Counts the (message, account) and (message, hook) pairs for which a scan tests whether the message is
+  // due. A scan checks this limit only between messages, so its last message can exceed it.
   std::size_t max_pairs = 50'000;
   // The longest time between two sends of one scan. A notice expires as a whole, so its messages must be of
   // similar age.

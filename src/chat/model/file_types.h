@@ -31,8 +31,9 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
   return std::min(base::kChunkBytes, file.size_bytes - before_bytes);
 }
 
-// Whether browsers can display this media type without running any code. The state machine calls this
-// function, so changing the list would change the meaning of existing logs.
+// Whether `type` is one of the image formats that the chat treats as pictures. Browsers display these formats
+// without running any code. The state machine calls this function, so changing the list would change the
+// meaning of existing logs.
 [[nodiscard]] inline bool is_picture_type(std::string_view type) {
   return type == "image/png" || type == "image/jpeg" || type == "image/gif" || type == "image/webp" ||
          type == "image/avif";

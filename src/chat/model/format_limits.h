@@ -75,7 +75,8 @@ struct FormatLimits {
   std::uint64_t max_replay_positions = 1'000'000;
   // The most entries that are kept in each category of the audit log.
   std::int64_t max_audit_entries = 100'000;
-  // Beyond this number of items, each new item of an account replaces one of its older items.
+  // Beyond this number of items, a new item of an account replaces one of its older items, if any of them may
+  // be erased.
   std::size_t max_activity_items = 2'000;
   // When an account exceeds max_activity_items, this many of its newest unread items in each room are never
   // erased to make space.

@@ -2,8 +2,8 @@
 //
 // A message in a direct conversation belongs to exactly one lane, which is a combination of four bits: which
 // of the two accounts sent the message, whether it was read, and whether the sender or the recipient has
-// deleted it from their own view. Every list of messages is a merge by id of a few whole lanes. A query
-// therefore never has to skip rows, and unread messages need no separate index.
+// deleted it from their own view. An account's view of the conversation is a merge by id of a few whole
+// lanes. Listing it therefore skips no deleted rows, and unread messages need no separate index.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +50,8 @@ enum class ThreadReplies : std::uint8_t { included, hidden, only };
   return lanes;
 }
 
-// A message's conversation and lane. They are enough to decide which accounts can see the message.
+// A message's conversation and lane. They are enough to check who can see the message, without reading the
+// message's row.
 struct MessageLocation {
   MessageId id;
   ConversationId conversation;

@@ -103,7 +103,8 @@ struct EarlierText {
   std::int64_t written_at_unix_ms = 0;
 };
 
-// A message with its edit history and, in a room, the members who have read it.
+// A message with its edit history and, in a room, the members who have read it. The author and the members
+// who joined after the message do not count as readers.
 struct MessageWithHistory {
   Message message;
   std::vector<EarlierText> earlier_texts;

@@ -1,6 +1,6 @@
 // Session tokens (docs/api.md, Tokens). A token consists of 256 random bits and an 8-byte authentication tag,
 // encoded as base64url without padding. The tag's key is derived from the replicated state, so any node can
-// reject an invalid token without a database lookup or a call to the leader.
+// reject a forged token without a database lookup or a call to the leader.
 #pragma once
 
 #include <array>

@@ -11,8 +11,8 @@
 
 namespace parley::chat {
 
-// A failure of this node, such as an error of the disk or of SQLite. It stops this node from applying
-// entries, and never becomes the result of a command (rule 3).
+// A failure of this node, such as an error of the disk or of SQLite. If it occurs while an entry is applied,
+// this node stops applying entries. It never becomes the result of a command (rule 3).
 struct StateError {
   std::string what;
   bool is_disk_full = false;

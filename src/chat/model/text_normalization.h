@@ -18,16 +18,16 @@ namespace parley::chat {
 [[nodiscard]] base::Result<std::string> check_line(std::string_view text, std::string_view field,
                                                    std::size_t max_chars);
 // Validates a room name, removes any leading "#", and returns the name with the key by which names are
-// compared. The key ignores differences in case, Unicode composition, character width, spacing and invisible
-// characters.
+// compared. The key ignores differences in case, Unicode composition, character width and invisible
+// characters, and treats a run of spaces as one space.
 [[nodiscard]] base::Result<NormalizedName> check_room_name(std::string_view text);
 // Validates a display name, which may be empty, and returns it with its display_name_key().
 [[nodiscard]] base::Result<NormalizedName> check_display_name(std::string_view text);
 // Strips any leading folders, and replaces control characters, line breaks and bidirectional overrides with
-// "_".
+// "_". Refuses a name that is empty, too long, or only dots.
 [[nodiscard]] base::Result<std::string> check_file_name(std::string_view text);
-// Requires exactly one emoji. Normalizes its variation selector, so that different keyboards produce the same
-// bytes.
+// Requires exactly one emoji. If the emoji is a single character, normalizes its variation selector, so that
+// different keyboards produce the same bytes.
 [[nodiscard]] base::Result<std::string> check_emoji(std::string_view text);
 
 // Returns the letters, digits and pictographs of `text`, without case and accents. The state stores this

@@ -126,7 +126,7 @@ struct MessageDetails {
   bool is_retracted = false;
   bool is_pinned = false;
   std::vector<Reaction> reactions;
-  std::vector<AccountId> mentioned;  // The mentioned accounts. The id zero stands for @all.
+  std::vector<AccountId> mentioned;  // The mentioned accounts or, for @all, only the id zero.
   std::vector<File> files;
   MessageId thread_id;  // For a reply in a thread, the thread's first message.
   bool is_thread_only = false;
