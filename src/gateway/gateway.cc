@@ -16,9 +16,10 @@
 namespace parley::gateway {
 namespace {
 
-// The longest delay before gRPC health watchers are notified of a change.
+// How often the gateway checks whether gRPC health watchers must be notified of a change.
 constexpr auto kHealthPollInterval = std::chrono::milliseconds(250);
-// The budget for unread responses until serve() installs the service's budget.
+// The response budget until serve() installs the service's budget. The redirect port keeps a separate budget
+// of this size.
 constexpr std::size_t kStartupResponseBudgetBytes = 16UL * 1024 * 1024;
 
 // The redirect port serves only short requests without a body. Its low limits keep it from using up the

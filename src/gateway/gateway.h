@@ -3,7 +3,7 @@
 // Every address offers the same services, except for the redirect port.
 //
 // Connections are handled on the network thread. One other thread calls listen(), serve() and stop(). The
-// gateway must be destroyed before the service.
+// gateway must be stopped before the service is destroyed.
 #pragma once
 
 #include <chrono>
@@ -44,8 +44,9 @@ struct GatewayOptions {
 class Gateway {
  public:
   // Binds the addresses and starts accepting connections. Until serve() is called, health checks report that
-  // the node is not ready, and all other requests wait. `loop` must be running and must outlive the gateway.
-  // If `loop` is null, the gateway creates its own. The error says why binding failed.
+  // the node is not ready, and requests that need the node wait in a bounded queue. `loop` must be running
+  // and must outlive the gateway. If `loop` is null, the gateway creates its own. The error says why binding
+  // failed.
   [[nodiscard]] static std::expected<std::unique_ptr<Gateway>, std::string> listen(
       GatewayOptions options, std::shared_ptr<EventLoop> loop = nullptr);
   ~Gateway();

@@ -27,8 +27,8 @@ constexpr std::string_view kHealthPrefix = "/grpc.health.v1.Health/";
 constexpr std::array<std::string_view, 2> kReflectionPaths = {
     "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
     "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"};
-constexpr std::size_t kMaxStartupQueueRequests =
-    1'000;  // Requests that may be queued until the node starts serving.
+// Limits for the requests that are queued until the node starts serving.
+constexpr std::size_t kMaxStartupQueueRequests = 1'000;
 constexpr std::size_t kMaxStartupQueueBytes = 64UL * 1024 * 1024;
 // The estimated cost of rendering /metrics, in the WorkerPool's "work bytes" (see worker_pool.h). It is high
 // because rendering counts the open files, which takes milliseconds on a node with many connections.

@@ -1,6 +1,6 @@
 // Router dispatches each HTTP request to the API, the health checks, the metrics, an incoming hook, a file
-// download or the web app. It also applies the checks that these share: the Host and Origin headers, and the
-// HTTP method. Used only on the network thread, except where a method says otherwise.
+// download or the web app. It also checks the Host and Origin headers of the requests that need protection
+// from other web sites. Used only on the network thread, except where a method says otherwise.
 #pragma once
 
 #include <chrono>
@@ -32,7 +32,7 @@
 
 namespace parley::gateway {
 
-// The parts of the node to which the router dispatches. They must outlive the router.
+// The parts of the node to which the router dispatches. They must stay valid until the gateway has stopped.
 struct RouterTargets {
   service::Service& service;
   const node::ChatNode& node;
@@ -45,10 +45,11 @@ class Router final : public RequestHandler {
  public:
   Router(const GatewayOptions& options, std::shared_ptr<EventLoop> loop);
 
-  // Starts serving. Before this call only health checks are answered, and all other requests are queued.
+  // Starts serving. Before this call only health checks and gRPC reflection are served, and other requests
+  // wait in a bounded queue.
   void serve(const RouterTargets& targets);
   [[nodiscard]] GrpcHealth& health() { return *health_; }
-  // Responds to the health watches and to the posts that wait for a leader, so that connections can close.
+  // Ends the health watches and stops retrying posts to incoming hooks, so that connections can close.
   void begin_shutdown();
   // Stops the worker threads, so that none of them uses the service once this has returned. Must not be
   // called on the network thread.
@@ -91,7 +92,7 @@ class Router final : public RequestHandler {
   std::optional<RouterTargets> targets_;
   // Requests that are queued until serve().
   std::vector<std::pair<std::weak_ptr<Exchange>, Request>> startup_queue_;
-  // The total body size of all requests that have arrived before serve(), including rejected ones.
+  // The total body size of the requests passed to queue_until_serving(), including those that it rejected.
   std::size_t startup_queue_bytes_ = 0;
   const std::shared_ptr<GrpcHealth> health_;
   GrpcReflection reflection_;

@@ -1,5 +1,5 @@
-// Http1Parser incrementally parses one HTTP/1.1 request into a Request, and enforces the size limits. It is
-// the only user of Boost.Beast's parser. Not thread-safe.
+// Http1Parser incrementally parses one HTTP/1.1 request into a Request, and enforces the size limits. It
+// wraps Boost.Beast's parser. Not thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -23,7 +23,7 @@ using Fields = std::vector<std::pair<std::string_view, std::string>>;
 
 struct Request {
   Verb verb = Verb::other;
-  std::string path;   // Begins with '/' and excludes the query.
+  std::string path;   // Excludes the query.
   std::string query;  // Excludes the '?'.
   Headers headers;    // Names are in lower case.
   std::string body;

@@ -1,8 +1,8 @@
-// IdleStreamResetFilter removes from a client's HTTP/2 input every RST_STREAM frame for a stream that the
-// client never opened. gRPC's core library sends such a frame when a call is cancelled before its headers
-// were sent. RFC 9113 (section 6.4) makes that a connection error, which would end all other calls on the
-// connection. Http2Connection disables the filter unless the client's first SETTINGS frame shows that the
-// client uses that library. Used only on the network thread.
+// IdleStreamResetFilter removes from a client's HTTP/2 input the RST_STREAM frames for idle client streams,
+// whose ids are above the highest id that the client has opened. gRPC's core library sends such a frame when
+// a call is cancelled before its headers were sent. RFC 9113 (section 6.4) makes that a connection error,
+// which would end all other calls on the connection. Http2Connection disables the filter unless the client's
+// first SETTINGS frame shows that the client uses that library. Used only on the network thread.
 #pragma once
 
 #include <cstddef>
@@ -22,9 +22,9 @@ class IdleStreamResetFilter {
   void disable() { is_enabled_ = false; }
 
  private:
-  std::string partial_frame_;  // The start of a frame that is still too short to classify.
-  std::size_t frame_remaining_bytes_ =
-      24;                                // The rest of the current frame, or initially the 24-byte preface.
+  std::string partial_frame_;  // An incomplete frame header, or an incomplete RST_STREAM frame.
+  // The bytes of the current frame that have not arrived yet. Initially, those of the connection preface.
+  std::size_t frame_remaining_bytes_ = 24;
   std::uint32_t highest_stream_id_ = 0;  // The highest stream id that the client has opened.
   bool is_enabled_ = true;
 };

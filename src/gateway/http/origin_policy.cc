@@ -48,12 +48,12 @@ bool is_verified_same_origin(const Request& request) {
 }
 
 // Returns true if a GET or HEAD request is to be served although its Host is not one of the cluster's
-// addresses. Serving it is always safe, because it changes nothing and the web app's files are public. Such a
+// addresses. Serving it is safe, because it changes nothing and the web app's files are public. Such a
 // request is normally rejected only so that the operator notices early that --advertise-http is missing. In
 // two cases an unknown Host does not keep the web app from working, so there is nothing to point out:
-// - The browser uses TLS, which shows in the header Sec-Fetch-Site.
-// - A proxy has put its own name into Host. A proxy sends X-Forwarded-For or uses HTTP/1.0, and no browser
-// does either.
+// - The browser uses TLS or a loopback address, which shows in the header Sec-Fetch-Site.
+// - A proxy has put its own name into Host. Most proxies send X-Forwarded-For or use HTTP/1.0, and browsers
+//   do neither.
 bool may_skip_host_check(const Request& request) {
   return request.version == HttpVersion::http_1_0 || request.has_header("x-forwarded-for") ||
          request.has_header("sec-fetch-site");

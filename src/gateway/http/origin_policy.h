@@ -49,7 +49,8 @@ class OriginPolicy {
   std::string connect_sources_;
 };
 
-// Adds the CORS headers that let the web app of another node read the response. `origin` may be empty.
+// Adds the CORS headers that let the web app of another node read the response. If `origin` is empty, no
+// other origin is allowed to read it.
 void add_cors_headers(Response& response, const std::string& origin);
 
 }  // namespace parley::gateway

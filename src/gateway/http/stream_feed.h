@@ -22,7 +22,7 @@ class StreamFeed {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // The messages in the outbox are already framed as HTTP/1.1 chunks, whichever protocol the connection uses.
+  // A stream's encoded messages are framed as HTTP/1.1 chunks, whichever protocol the connection uses.
   // Unless `is_chunked` is true, the feed strips that framing.
   StreamFeed(StreamStart start, bool is_chunked, const GatewayLimits& limits,
              service::ResponseBudget& response_budget)
@@ -55,7 +55,7 @@ class StreamFeed {
   void on_drained() { cut_off_deadline_.reset(); }
 
   // Returns true if the client has run out of time to read the rest of a stream that has finished or was cut
-  // off. The connection then aborts the stream.
+  // off. The connection then aborts the stream, unless it is a download.
   [[nodiscard]] bool is_client_too_slow(Time now) const;
   // Returns true if the call's own deadline has passed. on_deadline() then ends the stream with
   // DEADLINE_EXCEEDED and clears the deadline.

@@ -9,7 +9,7 @@ namespace parley::gateway {
 
 struct Encryption {
   std::shared_ptr<const tls::Keyring> keyring;  // Null if TLS is not configured.
-  bool allows_plaintext = false;                // True while a cluster migrates to TLS.
+  bool allows_plaintext = false;                // The setting `insecure`. Also used to migrate to TLS.
 
   [[nodiscard]] bool requires_tls() const { return keyring && !allows_plaintext; }
 };

@@ -1,8 +1,8 @@
 // EventLoop is the network thread: Asio's event loop, which serves all connections and also runs consensus.
 //
-// So that no client can delay heartbeats, work for clients never runs directly in a socket's handler. It is
-// queued with post_for() and runs in short slices. Each iteration handles the ready sockets and timers, one
-// slice of requests, the consensus core, and one slice of streams.
+// So that no client can delay heartbeats, a client's requests are not processed directly in a socket's
+// handler. That work is queued with post_for() and runs in short slices. Each iteration handles the ready
+// sockets and timers, one slice of requests, the core loop, and one slice of streams.
 //
 // Calls that are in progress share ownership of the loop. Any thread may post, and tasks that are posted
 // together cost one wake-up.

@@ -1,5 +1,5 @@
 // The gateway's size limits and timeouts, which bound the resources that clients can use on a node.
-// docs/api.md lists them for API users.
+// docs/api.md lists the main ones for API users.
 #pragma once
 
 #include <chrono>
@@ -21,26 +21,30 @@ struct GatewayLimits {
   // fail with RESOURCE_EXHAUSTED.
   std::size_t max_worker_bytes = 128UL * 1024 * 1024;
   std::size_t max_worker_bytes_per_connection = 32UL * 1024 * 1024;
-  std::chrono::milliseconds header_timeout{10'000};  // From the first to the last byte of the headers.
-  std::chrono::milliseconds body_timeout{30'000};    // For receiving the whole body.
-  std::chrono::milliseconds idle_timeout{75'000};    // Between two requests.
-  // How long a write to the socket may stay blocked without any progress.
+  // The time for the headers of an HTTP/1.1 request. A new connection also has this long for its TLS
+  // handshake, and again for its first byte of HTTP.
+  std::chrono::milliseconds header_timeout{10'000};
+  std::chrono::milliseconds body_timeout{30'000};  // For the whole body. Over HTTP/2 it includes the headers.
+  std::chrono::milliseconds idle_timeout{75'000};  // Between two HTTP/1.1 requests.
+  // How long output may stay blocked without any progress, by the socket or by HTTP/2 flow control.
   std::chrono::milliseconds write_timeout{30'000};
-  // The time that a client has to read a whole response, or the rest of a stream that has ended.
+  // The time that a client has to read a whole response, or the rest of a stream that has ended. Downloads
+  // are exempt.
   std::chrono::milliseconds response_timeout{60'000};
   // When a stream is ended because its client reads too slowly, the client has this long to read the error.
   std::chrono::milliseconds cut_off_grace{5'000};
   // How long a closing connection stays open, so that the client can read the last response.
   std::chrono::milliseconds linger{2'000};
   // An HTTP/2 client that sends nothing for `ping_after` gets a PING. The connection is closed if the client
-  // still sends nothing within `ping_timeout`.
+  // still sends nothing within `ping_timeout`. A client that is reading a backlog of output gets longer.
   std::chrono::milliseconds ping_after{20'000};
   std::chrono::milliseconds ping_timeout{10'000};
   std::size_t max_connections = 20'000;      // Lowered automatically if RLIMIT_NOFILE is too small.
   std::uint32_t max_http2_streams = 10'000;  // Concurrent streams on one HTTP/2 connection.
-  // How many connections beyond `max_connections` get an error response before they are closed.
+  // How many connections beyond `max_connections` get an error response before they are closed. A port with
+  // TLS closes such connections without a response.
   std::size_t max_refused_connections = 64;
-  // Limits for the outbox of one stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.
+  // Limits for the outbox of one RPC stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.
   std::size_t max_queued_events = 1'024;
   std::size_t max_queued_size_bytes = 4UL * 1024 * 1024;
   std::size_t max_downloads = 200;  // Concurrent GET downloads. Each buffers a few chunks.

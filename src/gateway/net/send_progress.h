@@ -20,7 +20,7 @@ class SendProgress {
   explicit SendProgress(const GatewayLimits& limits) : interval_(limits.write_timeout / kSamplesPerTimeout) {}
 
   // Starts sampling the client's progress if the socket has a backlog of data that the client has not
-  // acknowledged. Sampling stops when the backlog has drained.
+  // acknowledged. Sampling stops when a sample finds no backlog.
   void start(const Socket& socket, Time now) {
     if (!next_sample_at_) {
       record(socket.delivery(), now);
@@ -29,7 +29,7 @@ class SendProgress {
 
   [[nodiscard]] bool is_due(Time now) const { return next_sample_at_ && *next_sample_at_ <= now; }
 
-  // Takes a sample, if the socket has a backlog of unsent data. Returns true if the client's TCP stack has
+  // Takes a sample if sampling is active (see start()). Returns true if the client's TCP stack has
   // acknowledged more bytes since the previous sample, which shows that the client is reading.
   [[nodiscard]] bool sample(const Socket& socket, Time now) {
     if (!next_sample_at_) {

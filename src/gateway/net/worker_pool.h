@@ -3,7 +3,7 @@
 // metrics.
 //
 // A job cannot be interrupted, and the most expensive request takes half a second. So jobs are sorted into
-// size classes, each with its own thread and FairQueue, and a job only ever waits for jobs of similar size.
+// size classes, each with its own thread and FairQueue, and a job waits only for jobs of its own class.
 // The threads of the larger classes have a lower scheduling priority than the node's other threads.
 //
 // The size of a job is estimated in "work bytes": one is about the time to parse one byte of protobuf.
@@ -24,7 +24,8 @@
 
 namespace parley::gateway {
 
-// Work up to this size stays on the network thread, where it costs less than switching threads would.
+// An RPC message is decoded or encoded without a worker if that takes at most this many work bytes, because
+// switching threads would cost more.
 inline constexpr std::size_t kMaxInlineWorkBytes = 2UL * 1024;
 
 class WorkerPool {
