@@ -103,7 +103,7 @@ std::optional<std::string> InboundPeerConnection::process_hello(const node::Hell
     return "the certificate does not belong to node " + std::to_string(hello.self.id.value());
   }
   // Refuse new nodes during a CA rotation. A node without a cluster id is new, unless it is a listed peer,
-  // which is a member that has lost its data.
+  // such as a member that has lost its data.
   if (const auto& keyring = context_.options.encryption.keyring;
       keyring && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
       keyring->refuses_joins(std::time(nullptr))) {

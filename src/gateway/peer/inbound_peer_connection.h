@@ -62,7 +62,7 @@ class InboundPeerConnection final : public PeerWire::Owner {
   const std::function<void()> on_closed_;
   std::shared_ptr<PeerWire> wire_;
   std::string peer_ca_;  // The fingerprint of the CA that signed the peer's certificate. Empty without TLS.
-  std::optional<node::PeerIdentity> sender_;  // The peer, as named by its first Hello. Nullopt until then.
+  std::optional<node::PeerIdentity> sender_;  // Nullopt until a Hello from the peer has been accepted.
 };
 
 }  // namespace parley::gateway

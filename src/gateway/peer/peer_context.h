@@ -42,7 +42,7 @@ struct PeerContext {
   // Returns true if this node has stopped trusting the CA with this fingerprint. The empty fingerprint of a
   // plaintext connection is never retired.
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
-  // These log a line unless the same line has been logged before.
+  // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
   void warn_once(const std::string& message) { log_once({.text = message}); }
   void log_once(const PeerLogLine& line);
   // Returns the log line for a Hello that this node has rejected.

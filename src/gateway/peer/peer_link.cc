@@ -15,8 +15,9 @@ namespace parley::gateway {
 
 namespace {
 
-// The limit for queued bulk messages, which are large blobs, forwarded calls and their responses. It keeps
-// Raft messages from waiting behind much bulk data. One bulk message is always allowed, whatever its size.
+// The limit for queued bulk messages, which are the blob messages, forwarded calls and responses that exceed
+// kBulkMessageBytes. The limit keeps Raft messages from waiting behind much bulk data. It does not apply to a
+// bulk message that is the only one in the queue.
 constexpr std::size_t kMaxQueuedBulkBytes = 2UL * 1024 * 1024;
 
 std::size_t bulk_bytes(const node::PeerMessage& message, std::size_t size_bytes) {
@@ -264,8 +265,8 @@ void PeerLink::on_connection_ended(bool was_established, bool timed_out, const s
   }
   if (!refusal.empty()) {
     if (id_.is_none()) {
-      // Log the rejection, because this link dials a --join address whose node id is not known. The node's
-      // status shows only the rejections from peers with a known node id.
+      // Log the rejection with the --join address that this link dials. The node's status can name a
+      // rejecting peer only by its node id, which is not known here.
       const std::string& address = addresses_[address_index_ % addresses_.size()];
       if (context_.hello.has_cluster_id()) {
         context_.warn_once(fmt::format("{} refused to admit this node: {}", address, refusal));

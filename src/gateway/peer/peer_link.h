@@ -82,7 +82,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Returns true unless the connection uses certificates that a CA rotation has outdated. In that case, it
   // begins to replace the connection. The old connection carries the messages until the new one is
   // established. Messages then wait in the queue until the peer has read the old connection to its end, so
-  // none is lost or reordered.
+  // none is lost or reordered. If either step fails or times out, the old connection is closed anyway.
   [[nodiscard]] bool renew_connection();
   // Closes the link permanently.
   void close();
@@ -126,8 +126,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::shared_ptr<OutboundPeerConnection> replacement_;  // Set only while `connection_` is being replaced.
   // The peer that was reported to on_link_up(). Nullopt while the link is down.
   std::optional<node::PeerIdentity> connected_peer_;
-  // The node whose Hello this link received last. A link to a --join address has no node id, and uses this to
-  // avoid dialling a node that is already connected through another link.
+  // The node whose Hello last passed admission on this link. A link to a --join address has no node id, and
+  // uses this to avoid dialling a node that is already connected through another link.
   base::NodeId last_responder_;
   // When the peer's Hello arrived on the current connection.
   std::optional<std::chrono::steady_clock::time_point> established_at_;

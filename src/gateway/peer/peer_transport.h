@@ -31,9 +31,9 @@ struct PeerTransportOptions {
   std::chrono::milliseconds handshake_timeout{2'000};
   std::chrono::milliseconds min_backoff{20};
   std::chrono::milliseconds max_backoff{250};
-  // A connection that has lasted this long counts as stable, and is redialled immediately when it closes. If
-  // the new connection closes before it is stable, the peer counts as lost and the backoff grows. A peer that
-  // keeps accepting and closing connections is thus treated as unreachable.
+  // When an established connection closes, the link redials once without backoff. The new connection counts
+  // as stable once it has lasted this long. If it closes earlier, the peer counts as lost and the backoff
+  // grows. A peer that keeps accepting and closing connections is thus treated as unreachable.
   std::chrono::milliseconds stable_after{1'000};
   // A peer that sends nothing for `keepalive_interval` gets a ping. If it still sends nothing within
   // `keepalive_timeout`, the connection is closed.
@@ -53,10 +53,10 @@ class PeerTransport : public node::Transport {
 
   [[nodiscard]] std::uint16_t port() const;
 
-  // Applies a change of the keyring's CAs to the open connections. Closes those whose other end has a
-  // certificate from a CA that is no longer trusted. Replaces each outgoing connection that uses outdated
-  // certificates with a new one, without losing a message. Returns true if no connection is left to replace;
-  // call it again until then. Waits for the network thread.
+  // Applies a change of the keyring's CAs to the open connections. Closes the inbound ones whose other end
+  // has a certificate from a CA that is no longer trusted. Replaces each outgoing connection that uses
+  // outdated certificates with a new one (see PeerLink::renew_connection()). Returns true if no connection is
+  // left to replace; call it again until then. Waits for the network thread.
   [[nodiscard]] bool renew_connections();
 
   void start(node::Hello hello, node::PeerHandler& handler) override;

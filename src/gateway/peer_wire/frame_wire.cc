@@ -150,8 +150,9 @@ void FrameWire::flush() {
   if (close_after_flush_ && socket_ && !socket_->shutdown_send()) {
     end({});
   } else if (std::exchange(was_full_, false)) {
-    // The owner reacts by sending more, which schedules another flush() in the same loop iteration. With a
-    // direct call, a long backlog and a fast receiver would keep the loop from serving any other socket.
+    // Notify the owner in a later task. The owner reacts by sending more, which schedules another flush() in
+    // the same loop iteration. With a direct call, a long backlog and a fast receiver would keep the loop
+    // from serving any other socket.
     loop_.post([self = shared_from_this()] {
       if (self->owner_ != nullptr) {
         self->owner_->on_writable();

@@ -110,7 +110,7 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   bool was_full_ = false;
   bool close_after_flush_ = false;
   bool allows_large_frames_ = false;
-  // True if other data than pings and pongs has arrived recently. on_keepalive_tick() then sends an
+  // True if a recent read returned more bytes than a ping and a pong. on_keepalive_tick() then sends an
   // unsolicited pong and clears this flag, in case the peer's ping is stuck behind that data.
   bool has_received_data_ = false;
 };

@@ -35,17 +35,17 @@ class PeerWire {
   };
 
   virtual ~PeerWire() = default;
-  // Queues a frame. All frames that are queued during one loop iteration are written together at its end.
+  // Queues a frame. Writing is deferred, so that the frames of one loop iteration can share a write.
   virtual void send(std::string frame) = 0;
   // Returns true if so much is queued that the owner should send no more until on_writable().
   [[nodiscard]] virtual bool is_full() const = 0;
-  // Raises the size limit for incoming frames to the normal maximum. Called once the peer's Hello is
-  // accepted.
+  // Raises the size limit for incoming frames to the normal maximum. The end that was dialled calls this once
+  // it has accepted the peer's Hello.
   virtual void allow_large_frames() = 0;
   // Returns false if the connection uses TLS and the other end's certificate does not name this node id.
   [[nodiscard]] virtual bool certificate_allows(base::NodeId /*node*/) const { return true; }
   // Sends `reason` to the other end and ends the connection soon. The owner receives no further frames, only
-  // on_end().
+  // on_end(). Only the end that was dialled calls this.
   virtual void refuse(const std::string& reason) = 0;
   // Sends the queued frames and then ends the connection. The owner must send no more frames. on_end()
   // follows when the other end has read everything. This is used to replace a connection whose TLS

@@ -1,4 +1,4 @@
-// Defines the work that the core loop and the request intake queue for the apply thread.
+// Defines the work that other threads queue for the apply thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Defines the events that other threads send to the core loop. All of them pass through one queue, the
-// CoreInbox, and are handled in order of arrival.
+// Defines the events that the rest of the node sends to the core loop. All of them pass through one queue,
+// the CoreInbox, and are handled in order of arrival.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +34,7 @@ struct LinkDown {
   raft::Member peer;
   LinkLoss cause = LinkLoss::closed_locally;
 };
-// The peer `by` rejected this node's Hello.
+// The peer `by` rejected this node's Hello. `by` is none if the peer was dialled by address only.
 struct HelloRefused {
   base::NodeId by;
   std::string reason;
@@ -47,13 +47,13 @@ struct EntriesFetched {
   raft::FetchRequest request;
   std::vector<raft::Entry> entries;
 };
-// Writes that are committed, but have no result because this node cannot apply entries. They are returned to
-// the core loop, which must retry them.
+// Writes that are committed, but have no result because this node could not apply their entries or installed
+// a snapshot in their place. They are returned to the core loop, which has them retried.
 struct ReturnedWrites {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;
 };
-// The applier has failed or recovered.
+// The applier has failed, has recovered, or has found damage in the state.
 struct ApplyHealthChanged {
   ApplyHealth health;
 };

@@ -1,6 +1,6 @@
 // CoreInbox is the bounded queue of events for the core loop. Only the first event in an empty queue wakes
-// the core thread, so there is one wake-up per loop iteration. Thread-safe: any thread may push, and the core
-// thread takes the events.
+// the core thread, so there is at most one wake-up per loop iteration. Thread-safe: any thread may push, and
+// the core thread takes the events.
 #pragma once
 
 #include <condition_variable>

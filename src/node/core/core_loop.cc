@@ -171,9 +171,9 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
   for (PeerMessage& message : received.messages) {
     on_message(received.from, message);
   }
-  // Any traffic from the leader shows that it is alive, and postpones the early election. The exception is a
-  // lone PeerGossip, the message in which followers periodically exchange addresses. A leader that has
-  // stepped down sends it like any follower, and must not look like a working leader because of it.
+  // Messages from the leader show that it is alive, and postpone the early election. The exception is a lone
+  // PeerGossip, the message in which followers periodically exchange addresses. A leader that has stepped
+  // down sends it like any follower, and must not look like a working leader because of it.
   if (received.messages.size() != 1 || !std::holds_alternative<PeerGossip>(received.messages.front())) {
     log_.on_peer_activity(received.from);
   }
@@ -182,7 +182,8 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
 void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   if (auto* raft_message = std::get_if<RaftMessage>(&message)) {
     if (!raft::is_member(peers_.members(), from)) {
-      // The peer has been removed from the cluster, but still uses a connection from before its removal.
+      // The peer may have been removed from the cluster, and may still be using a connection from before its
+      // removal.
       membership_manager_.on_non_member(from, now_);
     }
     on_raft(from, *raft_message);
@@ -245,7 +246,7 @@ void CoreLoop::handle(HelloReceived& received) {
   }
   // A peer that has this cluster's id but is not a member may have been removed, so pass it to the membership
   // manager, which informs such peers of their removal. Do this even for an admitted peer, because admission
-  // accepts every node with this cluster's id while no leader is known.
+  // also accepts non-members with this cluster's id, for example while no leader is known.
   if (bootstrap_.record() && received.hello.cluster_id == bootstrap_.record()->cluster_id &&
       !raft::is_member(peers_.members(), received.hello.self)) {
     membership_manager_.on_non_member(received.hello, now_);
@@ -268,8 +269,8 @@ void CoreLoop::handle(LinkUp& up) {
 void CoreLoop::handle(LinkDown& down) {
   peers_.on_link_down(down.peer);
   bootstrap_.on_link_down(down.peer);
-  // Start an early election only for LinkLoss::closed, which means that this node's own link closed and the
-  // immediate reconnect failed (rule 10).
+  // Start an early election only for LinkLoss::closed, which means that this node's own link closed and an
+  // immediate reconnect did not restore it (rule 10).
   if (down.cause == LinkLoss::closed) {
     log_.on_connection_lost(down.peer, membership_manager_.candidacies(), now_);
   }
@@ -439,9 +440,9 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Passes the majority's space level to the WriteRouter, which refuses writes while the disks are full. This
-// is called before each batch of writes too, so that no write is accepted after the node's status has begun
-// to report full disks.
+// Passes the majority's space level to the WriteRouter, which decides from it which writes to refuse. This is
+// called before each batch of writes too, so that the refusals begin as soon as the node's status reports
+// full disks.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

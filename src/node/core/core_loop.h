@@ -96,7 +96,7 @@ class CoreLoop final : private RaftPorts {
   void on_raft(const raft::Member& from, const RaftMessage& message);
   void on_health_changed();
 
-  // Each loop iteration runs these steps after it has handled its events.
+  // A loop iteration runs these steps, if they are due, after it has handled its events.
   void tick();
   void tick_snapshots_and_comparison();
   [[nodiscard]] bool may_compact() const;

@@ -35,8 +35,8 @@ struct CoreLoopOptions {
   std::string state_file;  // The name of the state file, as recorded in the log.
   std::vector<raft::DurablePosition> durable_positions;  // Recovered from the log (rule 14).
   // The addresses that the nodes have announced, read from the state at startup. The first NodeStatus that
-  // the loop publishes must include them, because the gateway accepts cross-origin requests only from web
-  // apps that were served at the HTTP addresses in that status.
+  // the loop publishes must include them, because the gateway uses the HTTP addresses in that status to
+  // accept cross-origin requests from web apps that other nodes have served.
   std::vector<chat::NodeAddresses> announced_addresses{};
   // The id of the first write or call that this node forwards to the leader, and of its first snapshot. It is
   // random in each process run, so that a reply meant for an earlier run matches no request.

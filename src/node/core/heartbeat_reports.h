@@ -25,8 +25,8 @@ class HeartbeatReports {
         membership_(membership),
         ports_(ports) {}
 
-  // If `out` is a heartbeat or a response to one, adds this node's report to it: the fields of RaftMessage
-  // that Raft itself does not use, such as the wall time and the space level.
+  // If `out` is a heartbeat or a response to one, adds this node's report to it, such as the wall time and
+  // the space level.
   void attach(RaftMessage& out, SteadyTime now);
   // Records the values that the sender has attached to `message`, such as its wall time. Raft must have
   // handled the message first, because the message may change who is the leader.

@@ -1,4 +1,4 @@
-// LocalHealth holds the conditions outside Raft that keep this node from leading. The core loop updates it,
+// LocalHealth holds two conditions outside Raft that keep this node from leading. The core loop updates it,
 // and the loop's components read it. Used only on the core thread.
 #pragma once
 

@@ -53,8 +53,8 @@ std::optional<EntryId> MaintenanceProposer::propose_next(SteadyTime now) {
 }
 
 // Whether the leader should raise the state format now, which it does once all members support the newest one
-// (rule 19). A state in the first format is left alone. It has no rooms or files to convert, and the next
-// command that concerns an account raises its format anyway.
+// (rule 19). A state in the first format is left alone. It has no rooms or files to convert, and a command
+// that needs a newer format raises the format anyway.
 bool MaintenanceProposer::can_raise_format() const {
   const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
   return format > chat::StateFormat::first && format < chat::kNewestStateFormat &&

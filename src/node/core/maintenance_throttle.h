@@ -1,10 +1,10 @@
 // MaintenanceThrottle decides when the leader may propose a maintenance command such as Sweep or Tick. It
 // allows such a command whenever no client write is waiting (rule 9). While client writes are waiting, it
 // still allows one a second, because deleted and expired data would otherwise never be removed under constant
-// load. The cost to clients is one command of at most 500 rows per second.
+// load. The cost to clients is one command of about 500 rows per second.
 //
 // While the work is urgent, such as adding new accounts to the default rooms or erasing content, it allows up
-// to 20 commands a second.
+// to 20 commands a second under load.
 //
 // Passive. Used only on the core thread.
 #pragma once

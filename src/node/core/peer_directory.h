@@ -32,9 +32,10 @@ class PeerDirectory {
   // Returns true if the Hello comes from a node that has no data and is meant to join this cluster, because
   // the node:
   // - was started with `--join`, or with a `--cluster` list that names this node or equals its list,
-  // - was added by an operator, or
+  // - is being added by an operator, or
   // - is a member that lost its log.
   // A node that is bootstrapping a different cluster and has dialled a wrong address does not qualify.
+  // Neither does a node that has a voter's id but not that voter's announced address.
   [[nodiscard]] bool is_join_request(const Hello& hello) const;
   void on_join_request(const Hello& hello, HelloSource source, SteadyTime now);
   // Records addresses that another member has relayed.
@@ -50,8 +51,8 @@ class PeerDirectory {
   [[nodiscard]] bool update_members();
   // Updates two lists: the peers that the transport dials, and the non-members that Admission accepts.
   void update_connections(bool is_bootstrapped);
-  // Periodically sends the members' addresses to the other followers. The leader neither sends nor receives
-  // them, because a node that reaches the leader learns all addresses from the log.
+  // Periodically sends the addresses of the connected members to the other followers. The leader neither
+  // sends nor receives them, because a node that reaches the leader learns all addresses from the log.
   void relay_addresses(const LogStatus& status, SteadyTime now);
 
   // Returns the configuration that was last passed to Admission, which checks Hellos against it. It can lag
@@ -60,7 +61,8 @@ class PeerDirectory {
   [[nodiscard]] const AddressBook& addresses() const { return addresses_; }
   // Returns the peers whose link is up.
   [[nodiscard]] const std::map<base::NodeId, raft::Member>& links() const { return links_; }
-  // Returns when the peer's last message arrived, or nullopt if none has arrived in this process run.
+  // Returns when the core loop last received a message from the peer, or nullopt if it has received none in
+  // this process run.
   [[nodiscard]] std::optional<SteadyTime> last_contact(base::NodeId id) const;
   [[nodiscard]] bool has_recent_contact(base::NodeId id, SteadyTime now) const;
 

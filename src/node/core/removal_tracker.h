@@ -32,7 +32,8 @@ class RemovalTracker {
   // cluster's bootstrap entry. Returns true if is_removed() or must_wipe_and_rejoin() has just become true.
   [[nodiscard]] bool on_message(const raft::Member& from, const RemovalMessage& message, bool has_cluster,
                                 SteadyTime now);
-  // If this node's log was rolled back, periodically reports that to all peers. Only the leader replies.
+  // If this node's log was rolled back, periodically reports that to the connected peers. Only the leader
+  // replies.
   void report_log_rollback(SteadyTime now);
 
   [[nodiscard]] bool is_removed() const { return is_removed_; }

@@ -1,6 +1,7 @@
 // WriteBatcher holds local and forwarded writes until GroupCommit releases them, and then passes them to the
-// WriteRouter in order of arrival. A follower forwards its writes in the same frame as its acknowledgement of
-// the previous batch, so they reach the leader in time for the next batch.
+// WriteRouter in order of arrival. A follower briefly holds its writes while it stores a batch. They then
+// usually leave in the same frame as its acknowledgement of that batch, and reach the leader in time for the
+// next batch.
 //
 // Passive. Used only on the core thread.
 #pragma once
