@@ -5,7 +5,8 @@
 //
 // Outcomes follow the same rule as in WriteRouter. A write whose reply was lost may have taken effect, so a
 // later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
-// only if it has a request id. Otherwise it fails with an unknown outcome. Reads are always retried.
+// only if it has a request id. Otherwise it fails with an unknown outcome. After a lost reply, a read is
+// retried, but an admin operation is not.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -28,8 +29,8 @@ struct CallLimits {
   std::chrono::milliseconds no_leader_timeout{2000};
   // The delay before retrying a call that the leader could not serve.
   std::chrono::milliseconds retry_delay{100};
-  // A call is sent again after this long without a reply, because the reply may have been lost. The interval
-  // is longer than a password check takes, including its time in the queue.
+  // An idempotent call is sent again after this long without a reply, because the reply may have been lost.
+  // The interval is meant to be longer than a password check takes, including its time in the queue.
   std::chrono::milliseconds resend_interval{6000};
 };
 

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kDirectHandlerThreads = 4;
 // The limit of the queue of received requests. It holds all the requests for which the nine members of the
 // largest cluster can be waiting at once, so it overflows only if it also contains requests whose senders
-// have timed out.
+// have stopped waiting.
 constexpr std::size_t kMaxQueuedDirectRequests = 9 * DirectRequests::kMaxWaitingRequests;
 constexpr std::chrono::milliseconds kLongestDirectTimeout = std::chrono::hours(1);
 

@@ -42,7 +42,8 @@ class DirectRequests final : private DirectReceiver {
   // Fails all waiting and later calls of ask(), and waits for the running handlers.
   void stop();
 
-  // Blocks until the response arrives. If the error's outcome is unknown, the handler may have run.
+  // Blocks until the response arrives, the link to `to` goes down, or `timeout` has passed. If the error's
+  // outcome is unknown, the handler may have run.
   [[nodiscard]] base::Result<std::string> ask(base::NodeId to, std::string_view topic, std::string body,
                                               std::chrono::milliseconds timeout);
 

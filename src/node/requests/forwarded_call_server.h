@@ -30,7 +30,8 @@ class ForwardedCallServer {
   ForwardedCallServer& operator=(const ForwardedCallServer&) = delete;
 
   void set_handler(std::weak_ptr<ApiHandler> handler);
-  // Queues the call. Returns false, and leaves `forward` unchanged, if too many calls are in progress.
+  // Queues the call. Returns false, and leaves `forward` unchanged, if the calls in progress have reached the
+  // limit on their number or size.
   [[nodiscard]] bool serve(const raft::Member& origin, ForwardCall& forward);
   // Stops the thread. Calls that are still queued are dispatched first, and fail at once because the node is
   // shutting down.

@@ -1,14 +1,14 @@
 // GroupCommit decides when the writes that have accumulated are released as one batch. However small a batch
-// is, it costs each node one sync, four wake-ups and four messages, so larger batches are cheaper per write.
+// is, it costs each node one sync and several wake-ups and messages, so larger batches are cheaper per write.
 //
 // Writes wait until the previous batch has finished. If there are many concurrent writers, the leader also
 // waits until almost half of them have a write waiting. The writers then form two groups that alternate:
 // while the batch of one group is being replicated, the other group receives its results and sends its next
-// writes. A single writer, or a few, never wait for other writers.
+// writes. While the estimated number of writers is small, the leader does not wait for further writes.
 //
 // The number of writers is estimated from how many writes arrive within kMaxBatchDelay. The estimate is
-// updated whenever a batch misses its target size. Once a second, the leader also waits for as many writes as
-// it can get, to find out whether the number has grown.
+// updated whenever a batch misses its target size. It expires after at most a second. If many writes are
+// waiting then, the leader waits for as many writes as it can get, to find out whether the number has grown.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -95,7 +95,7 @@ class WriteAttempts {
   bool is_latest_unresolved_ = false;
 };
 
-// A write from a client of this node.
+// A write from a client of this node, or from the node itself.
 struct PendingWrite {
   base::Payload command;
   Deadline deadline;

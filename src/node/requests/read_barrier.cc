@@ -76,8 +76,8 @@ void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
     last_requested_at_ = now - limits_.probe_interval;
   }
   has_leader_ = status.leader.has_value();
-  // Retry the reads whose barriers were requested from the previous leader, because those requests may never
-  // get a result.
+  // Retry all reads whose barriers are in flight, because a barrier that was requested from a previous leader
+  // may never get a result.
   for (auto& [id, request] : in_flight_) {
     move_reads(awaiting_retry_, request.reads);
   }

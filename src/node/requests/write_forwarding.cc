@@ -30,8 +30,8 @@ void refuse_attempt(PendingWrite& write, base::Error error) {
   write.done(std::unexpected(std::move(error)));
 }
 
-// Returns true for commands that delete data or set a retention period. Once Sweeps have removed the data,
-// later writes can reuse its space in the state.
+// Returns true for the commands that delete messages, files, rooms, accounts or bots, or that set a retention
+// period. Once Sweeps have removed the data, later writes can reuse its space in the state.
 bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
@@ -250,7 +250,7 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
       write->attempts.resolve_latest();
     }
     // Do not dispatch the write now. This node still regards the node that sent this reply as the leader, and
-    // would forward the write straight back to it. The next tick or change of leader dispatches the write.
+    // would forward the write straight back to it. The next dispatch_waiting() picks the write up.
     waiting_.push_back(std::move(write));
   }
 }

@@ -49,8 +49,9 @@ class WriteRouter {
   WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
               std::uint64_t first_forward_id, SteadyTime now);
 
-  // Accepts a write from a local client. It is also called to retry a write that was committed, but has no
-  // result because this node could not apply it (see ReturnedWrites).
+  // Accepts a write that originates at this node. It is also called to retry a write that was committed, but
+  // has no result because this node could not apply it or installed a snapshot that covers it (see
+  // ReturnedWrites).
   void submit(PendingWritePtr write, SteadyTime now);
   // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
   // leader or the log cannot accept the command now.

@@ -10,7 +10,7 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// The State must fit into one cluster record, so each of the two lists in FormerKeys (replaced ACME accounts
+// The State must fit into one cluster record, so each of the two lists in FormerKeys (exposed ACME accounts
 // and replaced certificates) keeps at most this many entries, the newest ones.
 constexpr std::size_t kMaxFormerKeys = 5;
 constexpr std::int64_t kDistrustRetry_s = 15 * 60;
@@ -47,7 +47,8 @@ bool revoke_certificate(StepContext& context, const StoredCertificate& certifica
     context.state.former.error.clear();
     return true;
   }
-  // Wait until the nodes have installed the new certificate, so that none presents a revoked one.
+  // Give the nodes up to kInstallTimeout_s to install the new certificate, so that they do not present a
+  // revoked one.
   if (!context.are_nodes_ready()) {
     return false;
   }

@@ -13,8 +13,9 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// How long an order may keep failing or make no progress before it is abandoned. This is also the longest
-// wait between two polls of the order's status.
+// How long an order that has not been finalized may make no progress before it is abandoned. It is also the
+// age after which a refusal ends an order that may have been finalized, and the longest wait between two
+// polls of an order's status. See poll_later(), download_certificate() and handle_unfetchable_order().
 constexpr std::int64_t kOrderPatience_s = 3'600;
 
 acme::Account account_of(const StepContext& context) {
@@ -233,8 +234,9 @@ void download_certificate(StepContext& context, const acme::Order& order) {
 }
 
 // Handles a failure to fetch the order: retries later, or drops the order if the server refuses it. An order
-// that may have been finalized is kept until it is an hour old, because the refusal may be temporary. If such
-// an order is dropped, it counts towards the rate limit, because its certificate may have been issued.
+// that may have been finalized is kept until it is an hour old, because any refusal except
+// "accountDoesNotExist" may be temporary. If such an order is dropped, it counts towards the rate limit,
+// because its certificate may have been issued.
 void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
   const bool may_be_issued = !context.state.order.key_pem.empty();
   const bool is_refused = error.is_refusal() || error.http_status == 404;

@@ -1,4 +1,4 @@
-// The steps that obtain a certificate. Each call makes at most one change to the State.
+// The steps that obtain a certificate. The task saves the State after each step that changes it.
 //
 // Two rules ensure that a renewal yields only one certificate, even if two nodes act at once:
 // - An order is finalized only after its URL and the certificate's key are stored in the State, and the
@@ -14,7 +14,8 @@ namespace parley::operations::public_certificate {
 // Forgets everything about the previous ACME server when the settings name a different one. Only the
 // certificate is kept, and stays in use until it is replaced.
 void switch_server(StepContext& context);
-// Creates the account's key, registers the account, or creates the order, whichever is next.
+// Creates the account's key, registers the account, updates its e-mail address, or creates the order,
+// whichever is next.
 void start_order(StepContext& context);
 // Asks the server for the order's status, and does what that status calls for.
 void advance_order(StepContext& context);

@@ -161,7 +161,7 @@ bool PublicCertificateTask::save(const State& state, const public_certificate::V
     return written.has_value();
   }
   // The State could not be saved, so its backoff cannot slow down the requests to the ACME server. Pause this
-  // node instead, twice as long after each failed save.
+  // node instead, twice as long after each failed save, up to a limit.
   constexpr unsigned kMaxDoublings = 8;
   const bool has_sent_requests = session_.directory.has_value() || !state.backoff.error.empty();
   pause(has_sent_requests ? std::int64_t{1} << std::min(failed_saves_++, kMaxDoublings) : 1);

@@ -64,8 +64,8 @@ class PublicCertificateTask final : public Task {
   outbound::Sender& sender_;
   public_certificate::Installer installer_;
 
-  // These fields only pace this node's requests. They are not replicated, because another node that becomes
-  // the leader can continue without them.
+  // These fields hold this node's ACME session, its pauses and its failures to save. They are not replicated,
+  // because another node that becomes the leader can continue without them.
   acme::Session session_;
   std::int64_t paused_unix_s_ = 0;
   std::int64_t pause_end_unix_s_ = 0;

@@ -24,8 +24,8 @@ bool is_from_the_future(std::int64_t recorded_unix_s, std::int64_t now_unix_s) {
   return recorded_unix_s > now_unix_s + kHour_s;
 }
 
-// Returns true if the wait until `end_unix_s` is over. No wait is longer than a day, so an end that is much
-// further ahead was recorded with a wrong clock, and counts as over too.
+// Returns true if the wait until `end_unix_s` is over. The callers' waits last at most a day, so an end that
+// is much further ahead was recorded with a wrong clock, and counts as over too.
 bool has_wait_ended(std::int64_t end_unix_s, std::int64_t now_unix_s) {
   return end_unix_s <= now_unix_s || is_from_the_future(end_unix_s - tls::kDay_s, now_unix_s);
 }
@@ -132,7 +132,7 @@ std::int64_t renewal_time(const State& state, const Situation& situation) {
   if (is_from_the_future(certificate.obtained_unix_s, situation.now_unix_s)) {
     return due_unix_s;
   }
-  // Never renew a certificate that was obtained very recently. If this cluster's clock is far ahead, every
+  // A certificate that was obtained very recently is not due yet. If this cluster's clock is far ahead, every
   // new certificate seems due at once, and the cluster would otherwise order one after another.
   const std::int64_t minimum_age_s = std::min(lifetime_s / 10, is_suggested ? kHour_s : 2 * tls::kDay_s);
   return std::max(due_unix_s, certificate.obtained_unix_s + minimum_age_s);

@@ -1,6 +1,6 @@
 // Decides what is due when: the time of a renewal, the waits after failures, and the rate limits. Apart from
 // the random choice in apply_renewal_window(), whose result is stored, these functions depend only on their
-// arguments, so every node reaches the same decision.
+// arguments, so nodes with the same settings reach the same decision.
 #pragma once
 
 #include <cstdint>

@@ -63,8 +63,8 @@ struct Backoff {
   std::int64_t retry_unix_s = 0;
   // The earliest time for a retry, if the ACME server has named one in a Retry-After header.
   std::int64_t server_retry_unix_s = 0;
-  // A hash of the settings at the last failure. If the operator changes them, the task ignores
-  // `retry_unix_s`.
+  // A hash of the e-mail address, the trusted CAs and the proxy at the last failure. If the operator changes
+  // one of these settings, the task ignores `retry_unix_s`.
   std::string settings_hash;
   std::string error;
   bool operator==(const Backoff&) const = default;

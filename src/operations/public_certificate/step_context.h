@@ -20,7 +20,7 @@ inline constexpr std::int64_t kInstallTimeout_s = 30;
 struct StepContext {
   State& state;
   base::Position version;  // The version of the record from which `state` was read.
-  // For how many seconds the task has been repeating this step without a change to `state`.
+  // For how many seconds this node has seen a step due without a change to `state`.
   std::int64_t stalled_s = 0;
   const Situation& situation;
   acme::Client& client;
@@ -33,7 +33,7 @@ struct StepContext {
   [[nodiscard]] const std::string& domain() const { return situation.settings.domain; }
   [[nodiscard]] NodeSurvey survey() const { return survey_nodes(cluster, domain(), stop); }
   // Returns true once all live nodes serve the challenge and the certificate from this `version` of the
-  // State, or once the step has waited kInstallTimeout_s for that.
+  // State, or once `stalled_s` has reached kInstallTimeout_s.
   [[nodiscard]] bool are_nodes_ready() const {
     return survey().have_installed(version) || stalled_s >= kInstallTimeout_s;
   }

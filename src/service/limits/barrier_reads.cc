@@ -7,10 +7,12 @@
 namespace parley::service {
 namespace {
 
-// Limits how many reads can wait, and so the size of the next batch. All queries of a batch run in one read
-// snapshot, which must not stay open for long.
+// Limits how many reads can wait for the next batch, which also retries the reads of a batch that timed out.
+// The limit keeps batches small, because all queries of a batch run in one read snapshot, which must not stay
+// open for long.
 constexpr std::size_t kMaxWaiting = 4'096;
-// Limits the duration of a batch, because the deadlines of waiting reads are checked only when a batch ends.
+// The longest timeout that a batch gets. It is short because the deadlines of waiting reads are checked only
+// when a batch ends.
 constexpr auto kMaxBatchTime = std::chrono::seconds(1);
 
 base::Error read_deadline_error() {
@@ -43,7 +45,7 @@ void BarrierReads::read(node::Deadline deadline, node::ReadCallback done) {
 }
 
 // Starts one linearizable read on behalf of all reads in `batch`. It uses the latest deadline among them, so
-// that one short deadline cannot fail them all.
+// that one short deadline cannot fail them all, but its timeout is at most kMaxBatchTime.
 void BarrierReads::start_batch(std::vector<PendingRead> batch) {
   const auto latest_deadline = std::ranges::max_element(batch, {}, &PendingRead::deadline)->deadline;
   const auto deadline = std::min(latest_deadline, clock_() + kMaxBatchTime);

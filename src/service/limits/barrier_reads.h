@@ -27,7 +27,7 @@ class BarrierReads : public std::enable_shared_from_this<BarrierReads> {
 
   // Behaves like a linearizable ChatNode::read(), except that waiting reads are run together as one batch,
   // with a single read barrier. Fails with RESOURCE_EXHAUSTED if too many reads are waiting. A read's
-  // deadline is checked only when the running batch ends, so a timeout can be reported up to a second late.
+  // deadline is checked only when the running batch ends, so a timeout can be reported about a second late.
   void read(node::Deadline deadline, node::ReadCallback done);
 
  private:

@@ -1,6 +1,7 @@
-// RecentCallers records the session and time of the latest single read or write at this node. The handler of
-// SendMessages uses it to check whether another session is active, whose calls a whole batch would delay. The
-// result is only a hint, because the two fields are not updated together. Thread-safe.
+// RecentCallers records the session and time of this node's latest call to read_as_session() or
+// write_as_session(). The handler of SendMessages uses it to check whether another session is active, whose
+// calls a whole batch would delay. The result is only a hint, because the two fields are not updated
+// together. Thread-safe.
 #pragma once
 
 #include <atomic>

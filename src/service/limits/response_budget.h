@@ -3,7 +3,8 @@
 // Responses to writes are also counted separately, and a write is refused only if that separate count reaches
 // the limit. Unread responses to reads and streams therefore cannot block other clients' writes.
 //
-// The total never exceeds the sum of these four amounts:
+// Apart from the output buffers of blocked HTTP/2 connections, which are always charged, the total is limited
+// to the sum of these four amounts:
 //
 // - The budget, `max_bytes`. A response to a read is discarded if it does not fit.
 // - A reserve of 256 MiB for streams. Until the reserve is used up, each stream may hold 20 KiB of queued

@@ -1,7 +1,7 @@
-// SessionJobQueue runs the work that precedes proposing a write, such as parsing mentions, on a thread of its
-// own. That work therefore never delays the network thread, which also runs consensus. The jobs of one
-// session run one after the other, in order of arrival, and sessions take turns. The queue needs no limit of
-// its own, because the node limits the number of calls in progress. Thread-safe.
+// SessionJobQueue runs the jobs that resolve a message's mentions before its write is proposed. It has a
+// thread of its own. The jobs therefore do not delay the network thread, which also runs consensus. The jobs
+// of one session run one after the other, in order of arrival, and sessions take turns. The queue needs no
+// limit of its own, because the node limits the number of calls in progress. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
 // TypingLimiter decides which typing notices this node passes on. It limits each account, and also the node
-// as a whole, so that the notices never compete with Raft for the links between nodes. Thread-safe.
+// as a whole, so that the notices cannot crowd out Raft's messages on the links between nodes. Thread-safe.
 #pragma once
 
 #include <chrono>
