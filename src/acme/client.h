@@ -1,6 +1,7 @@
 // Client sends the requests of the ACME protocol to one server. It fetches the server's directory when it
-// first needs it, and repeats a request whose nonce the server rejects. All other retries are up to the
-// caller. A Client is meant for a short series of requests. Its methods block. Not thread-safe.
+// first needs it, and repeats a request whose nonce the server rejects. Retrying after a network or server
+// failure is up to the caller. A Client is meant for a short series of requests. Its methods block. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -60,7 +61,7 @@ class Client {
   // Revokes a certificate because its key is compromised. The request is signed with that key, so it needs no
   // account. Succeeds if the certificate is revoked already.
   [[nodiscard]] Result<void> revoke(std::string_view certificate_der, const std::string& key_pem);
-  // Returns nullopt if the server does not offer renewal information.
+  // Returns nullopt if the server does not offer renewal information, or if `renewal_id` is empty.
   [[nodiscard]] Result<std::optional<RenewalWindow>> fetch_renewal_window(const std::string& renewal_id);
 
  private:

@@ -84,7 +84,7 @@ struct Authorization {
 struct RenewalWindow {
   std::int64_t start_unix_s = 0;
   std::int64_t end_unix_s = 0;
-  std::int64_t retry_after_s = 0;  // When to ask again, if the server said so.
+  std::int64_t retry_after_s = 0;  // How long to wait before asking again, if the server said so.
 };
 
 }  // namespace parley::acme

@@ -49,7 +49,7 @@ struct Argument {
   Arity arity = Arity::one;
   std::string help;
   ValueParser parse;          // Called once for each word.
-  std::string optional_with;  // The argument may be omitted if the option with this name is given.
+  std::string optional_with;  // The argument may be omitted if the option with this name is given a value.
 };
 
 // A program, or one of its subcommands.

@@ -215,8 +215,8 @@ class CommandLineParser {
     return names;
   }
 
-  // True if all remaining words are options or their values, which means that the free-text argument has
-  // ended.
+  // True if all remaining words are options that may follow free text, or their values. The free-text
+  // argument has then ended.
   [[nodiscard]] bool rest_is_options() const {
     for (std::size_t at = word_index_; at < words_.size(); ++at) {
       if (!looks_like_option(syntax_, words_[at])) {

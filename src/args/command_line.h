@@ -1,7 +1,7 @@
 // The command-line parser. It passes each value to its ValueParser unchanged: it never splits, unquotes or
 // drops anything.
 //
-// Options may appear anywhere, with two exceptions:
+// An option may appear anywhere after the name of the command that declares it, with two exceptions:
 // - A free-text argument (Arity::text) extends to its last word, so options must come before or after the
 //   text. An option between its words is part of the text.
 // - No word after "--" is an option. If the text has already begun, the "--" itself is also part of it.

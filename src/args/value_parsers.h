@@ -29,8 +29,8 @@ namespace parley::args {
 [[nodiscard]] ValueParser choice_into(std::string& into, std::vector<std::string> choices);
 // Appends each value to `into`.
 [[nodiscard]] ValueParser words_into(std::vector<std::string>& into);
-// Accepts a comma-separated list, and passes each trimmed item to `parse_item`. An empty list counts as one
-// empty item.
+// Accepts a comma-separated list, and passes each trimmed, nonempty item to `parse_item`. If the list has no
+// such item, `parse_item` receives one empty string.
 [[nodiscard]] ValueParser list_of(ValueParser parse_item);
 
 // Accepts a number that may have a fraction.

@@ -59,8 +59,8 @@ class Packer {
 
 class Unpacker {
  public:
-  // Receives the state in consecutive pieces, and then each blob in one piece. The blobs' offsets continue
-  // from `state_bytes`. The data is unverified until finish() has succeeded.
+  // Receives the state in consecutive pieces, and then each blob that is not missing, in one piece. The
+  // blobs' offsets continue from `state_bytes`. The data is unverified until finish() has succeeded.
   using Sink =
       std::function<Status(std::string_view bytes, std::uint64_t offset_bytes, const Contents& contents)>;
   explicit Unpacker(Sink sink);

@@ -12,7 +12,7 @@
 namespace parley::backup_repository {
 namespace {
 
-// Returns the name of the newest intact backup of each chat.
+// Returns for each chat the name of its newest backup whose manifest is intact.
 std::vector<std::string> newest_of_each_chat(const std::vector<ListedBackup>& backups) {
   std::set<base::ClusterId> origins;
   std::vector<std::string> names;

@@ -194,7 +194,7 @@ class BackupWriter {
   }
 
   // An index ends after an id whose last ten bits are zero, so it has 1,024 entries on average. Because the
-  // ends depend only on the ids, a new blob changes just one index, and backups share the others.
+  // ends depend only on the ids, a new blob normally changes just one index, and backups share the others.
   Result<void> add_to_index(const ObjectId& id) {
     constexpr std::size_t kMaxIndexEntries = 16'384;
     open_index_.push_back(id);
@@ -213,8 +213,9 @@ class BackupWriter {
     return write_unless_intact(id, contents, Compression::none);
   }
 
-  // If this backup did a full check, clears the request for one. Otherwise, if this backup found damage,
-  // requests a full check by the next backup, because one damaged object suggests that there are more.
+  // If this backup did a full check, clears the request for one. Otherwise, if this backup repaired an
+  // object, requests a full check by the next backup, because one damaged object suggests that there are
+  // more.
   Result<void> update_full_check_request() const {
     if (is_full_check_) {
       return repository_.clear_full_check_request();

@@ -1,10 +1,11 @@
 // Writes one backup to a repository. The manifest is written last, so an interrupted backup does not appear
 // in the repository, and the next backup reuses the objects that were written so far.
 //
-// Every new object is read back. The state's pieces and the indexes are also read if they are stored already,
-// because the backup is worthless without them. A stored blob is normally only looked up in a listing, which
-// reveals a missing or truncated object. A spot check reads a different 1/256 of the stored blobs in each
-// backup. A damaged object is written again, which also repairs the earlier backups that share it.
+// The manifest and every new data object are read back. The state's pieces and the indexes are also read if
+// they are stored already, because a restore depends on them. A stored blob is normally only looked up in a
+// listing, which reveals a missing or truncated object. In each backup, a spot check reads a different part
+// of the stored blobs, about 1/256 of their total size. A damaged object is written again, which also repairs
+// the earlier backups that share it.
 #pragma once
 
 #include <cstddef>
@@ -43,8 +44,8 @@ struct WrittenBackup {
   bool has_found_abandoned_lock = false;
 };
 
-// Writes one backup of `source` to `repository`. If neither of them has a blob, the blob is recorded as
-// missing, and the backup still succeeds.
+// Writes one backup of `source` to `repository`. If a blob must be written and `source` finds no intact
+// copy, the blob is counted as missing, and the backup still succeeds.
 [[nodiscard]] Result<WrittenBackup> write_backup(const Repository& repository, backup::Source& source,
                                                  const WriteOptions& options);
 

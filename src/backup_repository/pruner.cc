@@ -78,7 +78,8 @@ void keep_newest_of_predecessors(const std::vector<ListedBackup>& backups, const
 }
 
 // Returns true for a data object that no backup refers to, and for the temporary file that an interrupted
-// write leaves behind if the repository is a folder. Files that Parley has not written are never garbage.
+// write of a data object leaves behind if the repository is a folder. Files with other names are never
+// garbage.
 bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
   const std::size_t mark = name.find(kUnfinishedFileMark);
   const auto id = parse_object_name(std::string_view(name).substr(0, mark));

@@ -31,8 +31,9 @@ struct PruneResult {
 };
 
 // Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
-// caller has just written and verified, if any; nothing is deleted unless it is present. The backups' order
-// is that of their log positions. These backups are kept regardless of the policy:
+// caller has just written and verified, if any. If the repository does not list that backup, the call fails
+// and deletes nothing. The backups' order is that of their log positions. These backups are kept regardless
+// of the policy:
 // - the newest backup, and the backup `verified_name`;
 // - the newest backup that lacks no blob;
 // - the newest backup of each predecessor, for 30 days after `ownership.since_unix_s`.
@@ -42,8 +43,8 @@ struct PruneResult {
 
 // Deletes the data objects that no manifest needs, and returns their total size in bytes. These include the
 // objects of an interrupted backup, which the next backup would otherwise reuse. Fails with ErrorKind::busy
-// while another cluster writes a backup. Also fails if a manifest or an index is lost, because it is then
-// unknown which objects are in use.
+// while another cluster holds a repository lock. Also fails if a manifest or an index is lost, because it is
+// then unknown which objects are in use.
 [[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
                                                     std::size_t max_ids_in_memory = kMaxIdsInMemory);
 

@@ -53,7 +53,7 @@ class ReferenceCollector {
   const ReferenceQuery& query_;
   const IdRange range_;
   std::set<ObjectId> ids_;
-  std::set<ObjectId> read_indexes_;  // Backups share most indexes, and each is downloaded only once.
+  std::set<ObjectId> read_indexes_;  // Backups share most indexes, and a collector reads each only once.
 };
 
 }  // namespace

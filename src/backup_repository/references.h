@@ -1,5 +1,5 @@
 // Finds the data objects that backups refer to, in bounded memory. Garbage collection deletes all other
-// objects, and verification reads each of these objects once, however many backups share it.
+// data objects, and verification checks each of these objects once, however many backups share it.
 #pragma once
 
 #include <cstddef>

@@ -31,7 +31,7 @@ std::unexpected<Error> about_object(const ObjectStore& store, const std::string&
                                       error.kind == ErrorKind::damaged ? " is damaged" : "", error.message));
 }
 
-// Returns the names, newest first.
+// Returns the backups' names, sorted by the time in the name, latest first.
 Result<std::vector<std::string>> list_backup_names(ObjectStore& store, const std::stop_token& stop) {
   std::vector<std::string> names;
   const auto collect = [&names](const ListedObject& object) {

@@ -1,5 +1,5 @@
 // RepositoryLock keeps garbage collection from deleting objects that an unfinished backup relies on, also
-// when different clusters share a location. Any number of backups can hold a write lock at once, but a
+// when different clusters share a location. Any number of clusters can hold a write lock at once, but a
 // collection runs alone.
 //
 // A lock is an object. A process first creates its own lock and then lists the others, so of two processes

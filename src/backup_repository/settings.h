@@ -51,7 +51,7 @@ using SettingLookup = std::function<std::string(std::string_view key)>;
 
 struct RepositoryAccess {
   std::shared_ptr<ObjectStore> store;
-  std::string secret;  // The contents of the key file. Empty if backups are not encrypted.
+  std::string secret;  // The secret from the key file. Empty if backups are not encrypted.
 };
 
 // Reads the files that the settings name, without contacting the location. `sender` must outlive the result.

@@ -1,5 +1,5 @@
-// Verifies backups by reading every object that they refer to. An object that several backups share is read
-// once. Nothing here writes to the repository.
+// Verifies backups by reading every object that they refer to. An object that several backups share is
+// checked once. Nothing here writes to the repository.
 #pragma once
 
 #include <cstddef>

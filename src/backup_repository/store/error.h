@@ -14,7 +14,7 @@ enum class ErrorKind : std::uint8_t {
   damaged,       // An object's bytes differ from the bytes that were written.
   wrong_key,     // The key is wrong, is missing, or was given for an unencrypted repository.
   newer_format,  // A newer release wrote the repository.
-  busy,          // Another cluster holds a conflicting lock.
+  busy,          // Another cluster holds a conflicting lock, or is pruning.
   no_space,      // The store has too little free space for an object.
   stopped,       // The caller requested a stop.
 };

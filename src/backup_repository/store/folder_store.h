@@ -2,7 +2,7 @@
 // The first write creates the folder.
 //
 // The folder often shares a disk with a node's data folder. So that backups cannot make the node refuse
-// writes, put() fails with ErrorKind::no_space if a data object would use the disk's last free space. All
+// writes, put() fails with ErrorKind::no_space if a data object would leave too little free space. All
 // other objects are exempt, because they are small and garbage collection has to write a lock.
 #pragma once
 
@@ -17,8 +17,8 @@
 
 namespace parley::backup_repository {
 
-// A crash during put() leaves a file whose name is the object's name, this text and six random characters.
-// list() reports such files, so that garbage collection can delete them.
+// A crash during put() can leave a file whose name is the object's name, this text and six random characters.
+// list() reports such files, so that garbage collection can delete those of data objects.
 inline constexpr std::string_view kUnfinishedFileMark = ".part-";
 
 // Returns the size and the free space of the disk that holds `folder`, or nullopt if they are unknown.

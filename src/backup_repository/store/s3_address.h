@@ -22,7 +22,7 @@ struct S3Location {
 
 // Checks the region. If `text` is empty, takes the region from an endpoint whose host is s3.REGION.DOMAIN,
 // s3.dualstack.REGION.DOMAIN or s3-REGION.amazonaws.com, where REGION contains a hyphen and DOMAIN a dot.
-// Otherwise returns us-east-1, which servers without regions expect.
+// For any other endpoint, an empty `text` means us-east-1, which servers without regions expect.
 [[nodiscard]] std::expected<std::string, std::string> parse_s3_region(std::string_view text,
                                                                       std::string_view endpoint);
 
