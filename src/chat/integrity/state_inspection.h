@@ -25,7 +25,7 @@ enum class InspectionThreads : std::uint8_t { one, two };
 
 // Verifies the file and returns its cluster, position and state hash. Returns an error if the file has an
 // unsupported format, is not a Parley state, has a damaged structure, or has rows that do not match its
-// stored state hash. Also returns an error if `stop` is requested.
+// stored state hash (if that hash is up to date). Also returns an error if `stop` is requested.
 [[nodiscard]] StateResult<StateSummary> inspect_state(const StateOptions& options,
                                                       const std::stop_token& stop = {},
                                                       InspectionThreads threads = InspectionThreads::one);

@@ -8,8 +8,7 @@ namespace parley::chat {
 namespace {
 
 // How directly a message addresses an account, from least to most direct. (ActivityKind lists its values in
-// the opposite order.) An edit gives the account a new activity item if and only if the edit raises this
-// value.
+// the opposite order.) An edit gives the account a new activity item only if the edit raises this value.
 enum class Directness : std::uint8_t { none, everybody, quoted, mentioned };
 
 Directness directness_for(AccountId account, const StoredMentions& mentions, AccountId quoted) {

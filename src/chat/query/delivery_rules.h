@@ -49,7 +49,8 @@ class DeliveryRules {
   explicit DeliveryRules(Store& store) : store_(store) {}
 
   [[nodiscard]] const std::optional<Member>& find_member(RoomId room, AccountId account);
-  // Whether every message in the room notifies the member, except for thread-only replies.
+  // Whether the member's settings ask for notifications of all messages in the room, apart from thread-only
+  // replies.
   [[nodiscard]] bool wants_all_messages(const Member& member);
 
   // The next three functions do not check whether the account has a subscription.

@@ -23,9 +23,9 @@ Notice notice_of_send(const MessageFacts& message) {
           .newest = {message.location.id}};
 }
 
-// Holds the messages that one scan has found in one room, and builds the notices for the members who are
-// notified of all messages. Sharing this list makes the time roughly proportional to (messages + members)
-// instead of (messages * members).
+// Holds the messages that one scan has found in one room, except for thread-only replies, and builds the
+// notices for the members who are notified of all messages. Sharing this list makes the time roughly
+// proportional to (messages + members) instead of (messages * members).
 class RoomMessageList {
  public:
   // The messages must be added in order of id, and must outlive the list.
@@ -108,9 +108,9 @@ class NoticeCollector {
   [[nodiscard]] RoomScan& room_scan(RoomId room);
   [[nodiscard]] bool has_subscription(AccountId account);
   [[nodiscard]] const std::vector<Member>& subscribed_members(RoomId room);
-  // Returns the accounts that are members of the room and have a subscription, each of them once.
+  // Returns those of `accounts` that are members of the room and have a subscription, each of them once.
   [[nodiscard]] std::vector<Member> subscribed_among(RoomId room, std::vector<AccountId> accounts);
-  // Returns the subscribed members whom the message may address, and the followers of its thread.
+  // Returns the subscribed members whom the message may address, or who may follow its thread.
   [[nodiscard]] std::vector<Member> candidates_for(const MessageFacts& message);
 
   Store& store_;
@@ -125,8 +125,8 @@ class NoticeCollector {
   std::map<MessageId, std::vector<AccountId>> subscribed_followers_;
 
   std::map<RoomId, RoomScan> rooms_;
-  // The push notices, by account and subject. The notices for members who are notified of all of a room's
-  // messages are not here, because finish() builds those from `rooms_`.
+  // The push notices, by account and subject. The notices that finish() builds from a RoomMessageList, for
+  // the members in `wanting_all`, are not here.
   std::map<std::tuple<AccountId, ConversationId, MessageId, bool>, Notice> pushes_;
   std::vector<AddressedNotice> calls_;
 };
@@ -363,7 +363,8 @@ ScanResult scan_for_delivery(Store& store, const ScanRequest& request) {
   if (request.known_receivers_version != result.receivers_version) {
     result.receivers = list_receivers(store, kNoRowLimit);
   }
-  // No message is due to a receiver that was created later, so the scan can begin at the oldest receiver.
+  // No send or edit is due to a receiver that was created after it, so the scan can begin at the oldest
+  // receiver.
   if (const std::vector<Receiver> oldest = list_receivers(store, 1); !oldest.empty()) {
     const Position after = std::max(request.after, Position(oldest.front().id.value()));
     collect_notices(store, after, request.limits, result);

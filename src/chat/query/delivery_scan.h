@@ -7,7 +7,8 @@
 
 namespace parley::chat {
 
-// Returns the notices for the range of positions in `request`. The caller must have a read snapshot open.
+// Returns the notices for the range of positions in `request`. The scan can stop early, so the result's
+// `through` says how far it got. The caller must have a read snapshot open.
 [[nodiscard]] ScanResult scan_for_delivery(Store& store, const ScanRequest& request);
 
 }  // namespace parley::chat

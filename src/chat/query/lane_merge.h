@@ -1,5 +1,5 @@
 // LaneMerge merges lanes (see chat/model/lanes.h) into one sequence of message ids, in ascending or
-// descending order. It costs one index seek for each lane and one for each message taken. Private to
+// descending order. It costs at most one index seek for each lane and one for each message taken. Private to
 // src/chat.
 #pragma once
 

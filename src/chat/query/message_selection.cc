@@ -18,7 +18,8 @@ ThreadReplies thread_replies_of(const MessageQuery& query) {
 }
 
 // Returns a message that shows which conversation the thread belongs to. That is the first message, or else a
-// reply, because both accounts of a direct conversation may have deleted the first message.
+// reply, because the first message may have been erased, for example after both accounts of a direct
+// conversation deleted it.
 std::optional<MessageLocation> locate_thread(Store& store, MessageId thread) {
   return store.messages.location(thread).or_else([&] {
     const auto newest = store.threads.replies(thread, kMaxMessageId, true, 1);
@@ -184,8 +185,8 @@ std::vector<JoinNotice> MessageSelection::joins_between(MessageId after, Message
   if (room_.is_none() || lanes_.empty()) {
     return {};
   }
-  // In a room that hides its past, `only_above_` is the position at which the caller joined. Subtract 1 so
-  // that the notice of that join is included.
+  // In a room that hides its past, `only_above_` can be the position at which the caller joined. Subtract 1
+  // so that the notice of that join is included.
   const std::uint64_t hidden_up_to = std::max<std::uint64_t>(only_above_.value(), 1) - 1;
   return store_->joins.notices_between(room_, Position(std::max(after.value(), hidden_up_to)),
                                        Position(before.value()), kMaxJoinsPerPage);

@@ -16,7 +16,7 @@ class MessageWriter {
   // Returns the encoding of `message`. The Reader has cleared the message's request id, and passes it to
   // add() instead.
   //
-  // The Reader caches the result, and reuses it for every viewer who has not reacted to the message. So the
+  // The Reader may cache the result, and reuse it for any viewer who has not reacted to the message. So the
   // result must be the same for all those viewers, and for all writers that are used with one Reader.
   [[nodiscard]] virtual std::string encode(const Message& message, AccountId viewer) = 0;
   // Adds the next message to the page. `encoded` is a result of encode(). `request_id` is empty unless the

@@ -85,7 +85,9 @@ struct MessageQuery {
   bool only_thread_replies = false;  // Selects only the replies that `hide_thread_replies` leaves out.
 };
 struct MessagePage : Page<Message> {
-  std::vector<JoinNotice> joins;  // The joins in the range of positions that the page covers, oldest first.
+  // With `include_joins`, the newest kMaxJoinsPerPage join notices in the range of positions that the page
+  // covers, oldest first.
+  std::vector<JoinNotice> joins;
 };
 struct RoomOptions {
   // Whether each room's unread counts and last message leave out thread-only replies.
@@ -145,8 +147,8 @@ class Reader {
   // session() returns nullopt if the session is unknown or expired, or if its account is deleted. It also
   // accepts the hash of a bot's token, unless the bot is disabled.
   [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
-  // Both functions return nullopt if the account does not exist, or if it has no password because it is a
-  // bot, is an unclaimed imported account, or uses only single sign-on.
+  // Both functions return nullopt if the account is unknown or deleted, or if it has no password because it
+  // is a bot, is an unclaimed imported account, or uses only single sign-on.
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
   [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
@@ -162,7 +164,8 @@ class Reader {
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
 
-  // Returns a message with its edit history and, in a room, the members who have read it.
+  // Returns a message with its edit history and, in a room, the number of members who have read it and up to
+  // kMaxNamesShown of their names.
   [[nodiscard]] base::Result<MessageWithHistory> message(AccountId caller, MessageId id,
                                                          bool preview = false);
   // Returns the conversation of a message that the caller can see.
@@ -180,7 +183,8 @@ class Reader {
   [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
                                                        const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
-  // Returns the profiles whose name or display name contains `search_text`.
+  // Returns the profiles whose name or display name contains `search_text`, compared in the form of
+  // display_name_key(). Omits deleted accounts.
   [[nodiscard]] base::Result<Page<Profile>> search_profiles(std::string_view search_text,
                                                             const PageRequest& page);
 

@@ -94,7 +94,8 @@ std::optional<Message> visible_first_message(Store& store, AccountId caller, Mes
 }
 
 // Converts a row to the item that the Activity list shows. Returns nullopt if the account has left the room
-// since it got the item, or if the item is for a retracted message. A later Sweep deletes such items.
+// since it got the item, if the message is erased, or if the item is for a mention or quote in a retracted
+// message. A later Sweep deletes such items.
 std::optional<ActivityItem> to_activity_item(Store& store, const ActivityRow& row) {
   const auto membership = store.rooms.find_membership(row.room, row.account);
   if (!membership || membership->joined_at != row.joined_at) {

@@ -35,8 +35,8 @@ class PushCheck {
       return;
     }
     // The notice does not list its older messages. If all the listed messages are unread, assume that the
-    // older ones are too. If none of the listed messages is due any more, because they were deleted or the
-    // notification level has changed, an older message may still be due.
+    // older ones are too. If none of the listed messages is due any more, for example because they were
+    // deleted or the notification level has changed, an older message may still be due.
     if (unread == listed) {
       unlisted_count_ += notice.count - listed;
     } else if (unread == 0 && !has_read_any) {

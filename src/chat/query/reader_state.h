@@ -94,7 +94,7 @@ struct Reader::State {
   PreparedStatement begin_transaction{*db, "BEGIN"};
   std::shared_ptr<const ChangeJournal> journal;  // May be null.
   EncodedMessageCache encoded_messages;
-  // The position of the state from which the caches were filled. It is nullopt while they are invalid.
+  // The position of the state for which the caches are valid. It is nullopt while they are invalid.
   std::optional<Position> cached_at;
   UnreadCounter unread_in_rooms{kRoomLane};
   UnreadCounter unread_in_threads{kThreadLane};

@@ -1,6 +1,7 @@
 // WholeChatReader returns all accounts, conversations and messages of a state, for the export of the whole
-// chat. Unlike Reader, it checks no access rights. It returns no credentials, and no deleted messages or
-// files. It does return a file that is waiting to be deleted by a task.
+// chat. Unlike Reader, it checks no access rights. It returns no credentials, no direct messages that neither
+// account can see, and no content of retracted messages or deleted files. It does return a file that is
+// waiting to be deleted by a task.
 //
 // The reader holds one read snapshot for its whole lifetime, so give it a copy of the state and not the file
 // of a running node. It supports every state format. Only one thread may use a reader at a time.
@@ -65,7 +66,7 @@ class WholeChatReader {
   [[nodiscard]] StateResult<std::optional<FullConversation>> next_conversation(ConversationId after);
   [[nodiscard]] StateResult<std::optional<FullMessage>> next_message(MessageId after);
 
-  // Returns the chunks of a completely uploaded file, in order. An image's thumbnail is stored as an extra
+  // Returns the chunks of a completely uploaded file, in order. An image's preview is stored as an extra
   // chunk, which is left out.
   [[nodiscard]] StateResult<std::vector<FileChunk>> chunks(const File& file);
 

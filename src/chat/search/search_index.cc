@@ -207,8 +207,9 @@ Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bo
   return quote_of(store, merge.empty() ? MessageId() : merge.peek());
 }
 
-// Whether any account can still read the message. Having a row in the state is not enough: a direct message
-// becomes unreadable as soon as its recipient's account is deleted, but its row stays until a later Sweep.
+// Whether the message is in a room, or is a direct message that an account can still read. Having a row in
+// the state is not enough: a direct message becomes unreadable as soon as its recipient's account is deleted,
+// but its row stays until a later Sweep.
 bool is_readable(Store& store, const MessageLocation& place) {
   Event event;
   return is_room_lane(place.lane) || set_event_audience(event, store, place);

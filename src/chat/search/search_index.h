@@ -41,7 +41,7 @@ class SearchIndex {
 
   enum class Progress : std::uint8_t {
     behind,  // The state has messages or events that are not indexed yet.
-    // Everything is indexed, but background work remains: removing the messages of deleted accounts,
+    // The index is not behind, but background work remains: removing the messages of deleted accounts,
     // finishing the comparison that begin_recheck() started, or building the filters of term_filter.h.
     cleaning_up,
     complete,
@@ -55,7 +55,8 @@ class SearchIndex {
   // messages and file names from the index that were deleted without an event, for example by a Sweep.
   void begin_recheck();
 
-  // Whether the file still contains words that advance() has removed from the search results.
+  // Whether the file still contains words that advance() has removed from the search results. Returns false
+  // while the index is not open.
   [[nodiscard]] bool needs_purge() const;
   // When advance() removes a message from the search results, the message's words stay in the file. Each call
   // of this function erases such words from one shard (see search_shards.h) and from SQLite's WAL. Returns

@@ -21,7 +21,7 @@ struct SearchQuery {
     bool operator==(const Phrase&) const = default;
   };
   std::vector<Phrase> phrases;
-  std::string from;  // The sender's account name or display name; empty for any sender.
+  std::string from;  // The sender's account name or display name, or "me"; empty for any sender.
   std::string in;    // "#room" or "@name", where the sign is optional; empty for all conversations.
   std::optional<std::int64_t> before_unix_ms;
   std::optional<std::int64_t> since_unix_ms;
