@@ -85,8 +85,8 @@ class RoomTable {
   void set_default(RoomId room, bool is_default);
   // Returns the group of exactly these accounts, which must be in id order, or none.
   [[nodiscard]] RoomId find_group(const std::vector<AccountId>& accounts);
-  // Keeps the room's current key (its normalized name) as a former name, unless it equals `new_key`. Call
-  // this before update().
+  // Keeps the room's current key (its normalized name) as a former name, unless it equals `new_key`. A room
+  // keeps only its newest kMaxFormerNames former names. Call this before update().
   void keep_former_name(RoomId room, const std::string& new_key, Position position);
   // Returns the rooms that formerly had the normalized name `key`, starting with the room that was renamed
   // last.

@@ -43,6 +43,8 @@ class SessionTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<SessionRow> find(const SessionHash& hash);
+  // The next three functions consider only `expires_ms`, and ignore deadlines and the login policy.
+  //
   // Returns the account's sessions in order of expiry, earliest first.
   [[nodiscard]] std::vector<SessionRow> of_account(AccountId account);
   // Returns the `limit` sessions that expire first.

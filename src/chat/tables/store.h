@@ -159,7 +159,7 @@ struct Store {
   [[nodiscard]] std::optional<AccountRow> find(const AccountRef& target);
   // Like find(), but also returns a deleted account if `target` has its id.
   [[nodiscard]] std::optional<AccountRow> find_including_deleted(const AccountRef& target);
-  // Returns nullopt if the selected conversation does not exist.
+  // Returns nullopt if the selected conversation does not exist, or is a deleted room.
   [[nodiscard]] std::optional<ImportTarget> import_target(const ConversationSelector& selector);
   [[nodiscard]] LoginLimitStatus login_limit_status(LoginNameKey name, AccountId account,
                                                     const Origin& from) {

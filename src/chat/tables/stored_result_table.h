@@ -19,9 +19,9 @@
 
 namespace parley::chat {
 
-// The scope within which a request id is unique. This is normally the caller's account. It is the account
-// name for CreateAccount, the link for ResetPassword, the hook for PostHookMessage, and 0 for the operator
-// and for other commands without a principal, such as CompleteLogin and LogInWithSso.
+// The scope within which a request id is unique. This is normally the principal's account. It is the account
+// name for CreateAccount, the account for LogIn, the link for ResetPassword, the hook for PostHookMessage,
+// and 0 for the operator and for other commands without a principal, such as CompleteLogin and LogInWithSso.
 struct ResultOwner {
   std::int64_t key = 0;  // An account id, a hook id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
@@ -45,7 +45,7 @@ struct StoredResult {
 
 // Encodes the parts of `result` that cannot be recovered from the request.
 [[nodiscard]] std::string encode_result_details(const Command& command, const CommandResult& result);
-// Reconstructs the original result from the stored result and the repeated command.
+// Builds the result for a retry from the stored result and the repeated command.
 [[nodiscard]] CommandResult rebuild_result(const Command& command, const StoredResult& stored,
                                            AccountTable& accounts);
 

@@ -13,8 +13,8 @@ namespace parley::chat {
 // The numbers are stored in the state. Urgent tasks (see kFirstUrgentTask) run before all others. Apart from
 // that, tasks run in the order of these numbers.
 enum class TaskKind : std::uint8_t {
-  // Runs after an account was disabled or enabled, and ensures that each of that account's rooms has an owner
-  // who is not disabled.
+  // Runs after an account was disabled or enabled, and appoints an owner in those of the account's rooms that
+  // lack an active owner and have a suitable member.
   ensure_owners = 1,
   delete_unsent_files = 2,    // Deletes an account's files that no message or picture uses.
   delete_all_files = 3,       // Deletes all files of an account.
@@ -60,8 +60,10 @@ struct Task {
   TaskKind kind{};
   // The id of the account, file, room or message that the task works on, or 0 if it has none.
   std::uint64_t subject = 0;
-  std::uint64_t cursor = 0;  // The id of the last room, file, holder, account or message that was handled.
-  AccountId actor;           // The author of the task's events. None stands for the operator.
+  // Where the task continues, usually the id of the last room, file, holder, account or message that it has
+  // handled. For `announce_owner` it is the id of the new owner.
+  std::uint64_t cursor = 0;
+  AccountId actor;  // The author of the task's events. None stands for the operator.
 };
 
 class TaskTable {
@@ -75,8 +77,8 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
-  // Whether any queued task belongs to an erasure, a retention pass, or the deletion of a room or of sent
-  // files. That task need not be the next one.
+  // Whether any queued task is of a kind that is used for an erasure, a retention pass, or the deletion of a
+  // room or of sent files. That task need not be the next one.
   [[nodiscard]] bool is_erasing();
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);

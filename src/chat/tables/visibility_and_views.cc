@@ -131,8 +131,8 @@ class EventExpander {
                       store_.files.picture_of(holder(changed.room))},
           store_.rooms.member_list(changed.room));
     }
-    // Removed accounts are no longer in the member list. They get their own event, which has only the room's
-    // id.
+    // Removed accounts are no longer in the member list. They get their own event, which omits the room's
+    // name, topic and settings.
     if (changed.change == MemberChange::remove) {
       add(changed.accounts, RoomChanged{{.id = changed.room},
                                         changed.change,

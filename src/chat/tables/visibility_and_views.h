@@ -55,7 +55,8 @@ void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 [[nodiscard]] Quote quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
-// Addresses `event` to the accounts that can see the message. Returns false if no account can see it.
+// Addresses `event` to the members of the message's room or, for a direct message, to the accounts that can
+// see it. Returns false only for a direct message that no account can see.
 [[nodiscard]] bool set_event_audience(Event& event, Store& store, const MessageLocation& location);
 // Converts a stored event record to one or more events. No account is in the audience of more than one of
 // them. If `only` is set, events that are not for that account may be omitted.

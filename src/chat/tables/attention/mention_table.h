@@ -20,7 +20,7 @@ struct StoredMentions {
   std::vector<AccountId> named;
   bool all = false;
   // The following fields are used from state format 5 on.
-  // The members that @here mentioned. Present if the text contains @here.
+  // The members that @here mentioned. Absent if the message has no @here mention.
   std::optional<std::vector<AccountId>> here;
   Position all_added_at;  // The position of the edit that added @all, or none if no edit added it.
 

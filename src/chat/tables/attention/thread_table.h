@@ -69,8 +69,8 @@ class ThreadTable {
   [[nodiscard]] MessageId first_message_for(MessageId message);
   // Adds the reply, and updates the summary. Returns whether this is the thread's first reply.
   bool add_reply(MessageId thread, MessageId reply, AccountId sender);
-  // Erases the thread data that belongs to a message, after the message itself has been erased.
-  // Returns the number of rows that were erased.
+  // Erases the thread summary and the reply row that belong to a message, after the message itself has been
+  // erased. Returns the number of rows that were erased.
   std::size_t erase_message(MessageId message);
 
   // Removes a reply from its thread. Call summarize_after_erasure() after the last such call of a command.

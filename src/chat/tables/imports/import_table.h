@@ -1,6 +1,6 @@
-// ImportTable holds the import key of everything that was imported, and a lock for each conversation that an
-// import has written to. A key stays when its message or account is deleted, so that a later import does not
-// bring the deleted content back.
+// ImportTable holds the import keys, and a lock for each conversation that an import has written to. A key
+// stays when its message or account is deleted, so that a later import does not bring the deleted content
+// back.
 //
 // The tables exist from state format 8 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once

@@ -65,7 +65,7 @@ class DeliveryQueries {
 
   // The next three functions return only accounts that have a subscription, in order of account id.
   [[nodiscard]] std::vector<Member> subscribed_members(RoomId room);
-  // Returns the members who have chosen the level `all`. The cost does not depend on the room's size.
+  // Returns the members who have chosen the level `all`. Does not read the room's other members.
   [[nodiscard]] std::vector<Member> subscribed_members_with_level_all(RoomId room);
   // Includes followers who have left the room since they began to follow.
   [[nodiscard]] std::vector<AccountId> subscribed_followers(MessageId thread);

@@ -32,7 +32,7 @@ class HookTable {
   // Replaces any hook with the same id.
   void put(const Hook& hook);
   // Deletes the hook, but not its idempotency keys, because there may be too many to delete in one command.
-  // The keys are deleted after they expire.
+  // Later calls of insert_key() delete those keys once they have expired.
   void erase(HookId id);
 
   // Returns the request digest of the hook's post with this key, or nullopt if the key is unused or expired.

@@ -14,7 +14,9 @@
 namespace parley::chat {
 
 struct WrongCodes {
-  std::int64_t count = 0;             // The number of wrong codes since the last successful login.
+  // The number of wrong codes since the count was last reset, for example by a login with a second factor or
+  // by a new password.
+  std::int64_t count = 0;
   std::int64_t blocked_until_ms = 0;  // In cluster time.
 };
 

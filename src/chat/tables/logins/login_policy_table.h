@@ -1,7 +1,7 @@
 // LoginPolicyTable holds the login policy, and decides when sessions must end even though they are in use. A
 // session's *forced end* is the earlier of two times: the end of the policy's maximum lifetime, and the
-// session's own deadline, if it has one. A Sweep deletes a session at its forced end, so ordinary calls need
-// not check that time.
+// session's own deadline, if it has one. A Sweep deletes a session once its forced end has passed, so
+// ordinary calls need not check that time.
 //
 // The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
