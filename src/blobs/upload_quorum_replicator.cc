@@ -8,8 +8,8 @@
 namespace parley::blobs {
 namespace {
 
-// The limit for the blob data that may be on its way to a peer. The log's messages use the same connection,
-// and so never wait behind more than this.
+// The limit for the uploaded data that may be on its way to a peer. It is small, because the log's messages
+// use the same connection and have to wait behind that data.
 constexpr std::size_t kConnectionWindowBytes = 2 * base::kChunkBytes;
 // The limit for the blob data that a peer has not yet reported as stored, including the data on its way.
 constexpr std::size_t kDiskWindowBytes = 16 * base::kChunkBytes;

@@ -10,7 +10,7 @@
 namespace parley::blobs {
 namespace {
 
-// The queue reaches this limit only if the disk is much slower than the disks of the other nodes.
+// The queue can reach this limit if the disk is much slower than the disks of the other nodes.
 constexpr std::uint64_t kMaxPendingBytes = 64UL * 1024 * 1024;
 // Starting a journal file takes several syncs, which pays off only if at least this many blobs are pending.
 constexpr std::size_t kMinPendingForJournal = 4;

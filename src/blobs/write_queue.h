@@ -2,9 +2,9 @@
 // disk works. It writes a blob in one of two ways:
 //
 // - Directly, with one sync of the blob's file and one of its bucket. Several such writes run at a time.
-// - Through a Journal, if the blob is small and new, and several blobs are waiting. The blobs that arrive
-//   during one append form the next batch. There are two journals, so that one can accept blobs during the
-//   checkpoint of the other. If neither can, the blobs are written directly.
+// - Through a Journal, if the blob is small and new, and several blobs are pending or a journal is already in
+//   use. The blobs that arrive during one append form the next batch. There are two journals, so that one can
+//   accept blobs during the checkpoint of the other. If neither can, the blobs are written directly.
 //
 // Passive. Used only on the blob thread.
 #pragma once

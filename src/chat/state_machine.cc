@@ -32,11 +32,11 @@ namespace {
 constexpr std::size_t kWriterCacheRows = 100'000;
 // A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
-// Once SQLite's WAL is this many times larger than the checkpoint threshold, no further entry is applied
-// until the WAL has been checkpointed and emptied. This bounds the WAL's size.
+// Once SQLite's WAL is this many times larger than the checkpoint threshold, the apply thread pauses to
+// checkpoint and empty the WAL. This limits the WAL's size, unless a read outlasts kLongReaderWait_ms.
 constexpr int kBlockingCheckpointFactor = 4;
-// Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again after the
-// WAL has grown by (checkpoint threshold / kCheckpointRetryDivisor) bytes.
+// Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again once more
+// than (checkpoint threshold / kCheckpointRetryDivisor) bytes of the WAL remain to be copied.
 constexpr int kCheckpointRetryDivisor = 4;
 // How long a checkpoint waits for the reads in progress. SQLite cannot restart a WAL that is being read, so
 // without a wait, overlapping reads could prevent the restart forever. The short wait is enough for ordinary

@@ -116,8 +116,8 @@ class StateMachine {
   // Whether any connection has read a page with a wrong checksum from the state file.
   [[nodiscard]] bool is_damaged() const;
 
-  // Returns the state hash as of applied(), in constant time. Returns nullopt if an older release wrote the
-  // file and the hash has not been recomputed yet.
+  // Returns the state hash as of applied(), in constant time. Returns nullopt while the hash is unknown, for
+  // example if an older release wrote the file and the hash has not been recomputed yet.
   [[nodiscard]] std::optional<StateHash> hash() const;
   // Continues to recompute the state hash from the rows, while entries continue to be applied between calls.
   // Reads at most `max_rows` rows, at about 0.5 µs each. The status `differs` means that something other than

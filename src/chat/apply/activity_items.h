@@ -1,6 +1,6 @@
-// ActivityItems creates, changes and erases activity items. It keeps each account within its limit of items.
-// It also accounts for the item budget, which limits how many items the commands of all clients may change in
-// one second. Private to chat, and used only on the apply thread.
+// ActivityItems creates, changes and erases activity items. It erases old items of an account that has too
+// many. It also accounts for the item budget, which limits how many items the commands of all clients may
+// change in one second. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,9 @@ class ActivityItems {
   [[nodiscard]] std::optional<ActivityRow> find(const MembershipKey& member, MessageId message,
                                                 bool is_thread);
   // Gives the member an unread item in place of any existing item for the message or thread. If the account
-  // then has too many items, erases its oldest read item, or else an unread item of the same room. A busy
-  // room therefore never displaces another room's unread items.
+  // then has too many items, erases its oldest read item. If there is no read item, erases its oldest unread
+  // item in the same room, provided that it has more than `unread_items_kept_per_room` there. A busy room
+  // therefore never displaces another room's unread items.
   void put_unread(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
   // Like put_unread(), but the item is read, so it never displaces an unread item.
   void put_read(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
@@ -32,9 +33,10 @@ class ActivityItems {
 
   // Returns the largest count for which try_charge() would succeed.
   [[nodiscard]] std::size_t allowance();
-  // Charges `count` items to this second's item budget. Returns false if they do not fit, and the caller must
-  // then defer the change. A failure uses up the rest of the budget, so that later commands in the same
-  // second can defer their changes without reading many rows.
+  // Charges `count` items to this second's item budget. A count of at most `max_items_outside_budget` is free
+  // and always succeeds. Returns false if the items do not fit, and the caller must then defer the change. A
+  // failure uses up the rest of the budget, so that later commands in the same second can defer their changes
+  // without reading many rows.
   [[nodiscard]] bool try_charge(std::size_t count);
 
  private:

@@ -232,8 +232,8 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
   if (command.standing == Standing::admin && store_.is_bot(account->id)) {
     return refuse(Verdict::not_for_bots);
   }
-  // Admins cannot change their own status, so the chat always keeps at least the caller as an admin. If two
-  // admins demote each other, the second command fails may_administer() above.
+  // Admins cannot change their own status, so an admin who runs this command remains one. If two admins
+  // demote each other, the second command fails may_administer() above.
   if (account->id == actor_of(command)) {
     return refuse(Verdict::targets_own_account);
   }

@@ -93,7 +93,7 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
     // success if that session belongs to this account, and never give the token to a second account.
     return existing->account == account.id ? result : refuse(Verdict::password_rejected);
   }
-  // If the account is at its limit of sessions, end the sessions that would expire first.
+  // If the account is at its limit of sessions, end those that were opened or renewed longest ago.
   const auto sessions = store_.sessions.of_account(account.id);
   for (std::size_t i = 0; i + base::kMaxSessionsPerAccount <= sessions.size(); ++i) {
     erase_session(sessions[i]);
@@ -191,8 +191,8 @@ CommandResult CommandExecutor::apply(const DeleteAccount& command) {
   return done(account->id);
 }
 
-// The deletion takes effect at once, because all queries omit the messages that a deleted account received.
-// Later Sweep commands delete the rows.
+// The deletion takes effect at once, because queries omit the direct messages that a deleted account
+// received. Later Sweep commands delete the rows.
 void CommandExecutor::delete_account(AccountId account, AccountId actor, AuditAction action) {
   store_.accounts.mark_deleted(account);
   store_.failed_logins.erase_known_addresses(account);

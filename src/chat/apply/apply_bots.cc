@@ -9,8 +9,8 @@
 namespace parley::chat {
 namespace {
 
-// The commands that a bot may run. Every other command is refused, so a command that is added later stays
-// closed to bots until it is listed here.
+// The commands that a bot may run. Every other command with a request id is refused, so such a command that
+// is added later stays closed to bots until it is listed here.
 using CommandsForBots =
     boost::mp11::mp_list<SendMessage, ChangeMessage, MarkRead, DeleteMessages, SetMemberState,
                          MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage, CreateFile,

@@ -31,8 +31,8 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   }
   const AccountId actor = actor_of(command);
   if (command.file.is_none()) {
-    // Queue a task that deletes the account's files, from the highest file id downwards. Its cursor starts at
-    // this command's position, so files that are created later are kept.
+    // Queue a task that deletes all of the account's files or only the unsent ones, from the highest file id
+    // downwards. Its cursor starts at this command's position, so files that are created later are kept.
     store_.tasks.put(
         {.kind = command.includes_sent ? TaskKind::delete_all_files : TaskKind::delete_unsent_files,
          .subject = owner->id.value(),
@@ -47,8 +47,8 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   return done(actor);
 }
 
-// Marks the file as deleted, and removes its name from all its messages within this command. Only the events
-// about these changes may be left to a task. The work is bounded (rule 9), because a file has at most
+// Marks the file as deleted, and updates all messages that use it within this command. Only the events about
+// these changes may be left to a task. The work is bounded (rule 9), because a file has at most
 // base::kMaxFileUses holders.
 void CommandExecutor::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
   if (row.uses == 0) {

@@ -40,7 +40,7 @@ Verdict CommandExecutor::create_imported_account(const ImportAccount& command) {
     return Verdict::too_many_bots;
   }
   const AccountId id(position_.value());
-  // The password version stays none, so nobody can log in until a reset link has set a password.
+  // The password version stays none, so a login with a password fails until a reset link has set one.
   store_.accounts.insert(
       {.id = id, .name = command.name, .alive = true, .created_at_unix_ms = wall_unix_ms()}, "");
   store_.profiles.put(id, {command.display_name.shown, command.display_name.key, command.about});

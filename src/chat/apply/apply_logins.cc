@@ -106,7 +106,8 @@ Verdict CommandExecutor::use_second_factor(AccountId account, const CompleteLogi
   const std::vector<StoredFactor> factors = store_.factors.of_account(account);
   const auto used = std::ranges::find(factors, command.factor, &StoredFactor::id);
   if (used != factors.end() && used->factor.kind == FactorKind::passkey) {
-    // A signature count that does not rise indicates a cloned key. Synced passkeys always report 0.
+    // A signature count that does not rise indicates a cloned key. A passkey without a counter, such as a
+    // typical synced passkey, always reports 0.
     if (used->factor.counter != 0 && command.counter <= used->factor.counter) {
       return Verdict::passkey_rejected;
     }

@@ -70,7 +70,8 @@ CommandResult CommandExecutor::apply(const JoinOrLeave& command) {
   if (membership.has_value() == command.joins) {
     return done(self.front());
   }
-  // An import adds a room's members last. Anyone who joined before that would become the room's owner.
+  // An import adds a room's members last. The first account to join before that would become the room's
+  // owner.
   if (command.joins && store_.imports.is_locked(command.room)) {
     return refuse(Verdict::being_imported);
   }
@@ -225,8 +226,8 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
   }
   if (const auto updated_room = store_.rooms.find(room);
       updated_room->member_count == 0 && updated_room->by_invitation) {
-    // An empty private room can never be joined again. Clear the normalized name by which the room is looked
-    // up, so that another room can take the name.
+    // An empty private room can never be joined again, unless it is a group that OpenGroup reopens. Clear the
+    // normalized name by which the room is looked up, so that another room can take the name.
     store_.rooms.update(*updated_room, "");
   }
 }

@@ -1,5 +1,5 @@
-// Applies the maintenance commands, above all Sweep, which deletes expired rows and cleans up after deleted
-// accounts.
+// Applies the maintenance commands, above all Sweep, which deletes expired rows, cleans up after deleted
+// accounts, and carries out tasks and deferred changes.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -38,9 +38,9 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 // work to the next Sweep (rule 9). Deferred changes run last, because clients can queue them fast enough to
 // starve all other work. They get a minimum share of the budget even if the other work has used it up.
 //
-// From format 6 on, deferred changes record an event, and each log position can have only one event. If the
-// other work has produced an event, the deferred changes therefore wait, and get the whole next Sweep for
-// themselves.
+// From format 6 on, deferred changes record an event, and a watcher can receive only one event for each log
+// position. If the other work has produced an event, the deferred changes therefore wait, and get the whole
+// next Sweep for themselves.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
