@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli), as used by iSCSI and ext4, is the checksum of Parley's on-disk formats. It detects
-// accidental corruption, but not deliberate tampering.
+// CRC-32C (Castagnoli), as used by iSCSI and ext4, is the checksum of on-disk formats such as the log. It
+// detects accidental corruption, but not deliberate tampering.
 #pragma once
 
 #include <cstdint>

@@ -77,7 +77,7 @@ inline constexpr std::size_t kMaxPageBytes = 1'048'576;
 inline constexpr std::size_t kMaxRequestBytes = 1'048'576;
 inline constexpr std::int64_t kDefaultDeadline_ms = 10'000;
 inline constexpr std::int64_t kMaxDeadline_ms = 60'000;
-// A node that has had no leader for this long fails requests at once with UNAVAILABLE.
+// A node that has had no leader for this long fails writes and linearizable reads at once with UNAVAILABLE.
 inline constexpr std::int64_t kNoLeaderTimeout_ms = 2'000;
 
 // Stored results of writes, which are kept to answer retries

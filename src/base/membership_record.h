@@ -1,5 +1,5 @@
-// The membership record is a small text file outside the data folder that lists the cluster to which this
-// machine belongs. The record outlives a wiped or unmounted data disk, and keeps the machine from
+// The membership record is a small text file outside the data folder that lists the nodes of the cluster to
+// which this machine belongs. The record outlives a wiped or unmounted data disk, and keeps the machine from
 // bootstrapping a second cluster. The functions here block the calling thread.
 //
 // Each line is ID=HOST:PORT for a member, or HOST:PORT for a node whose id is unknown. A line that starts

@@ -1,6 +1,5 @@
-// Payload is an immutable, reference-counted byte string. It lets the disk writer, every peer connection and
-// the applier use a log entry's bytes without copying them. Threads can share the bytes, because they never
-// change.
+// Payload is an immutable, reference-counted byte string. It lets the disk writer, the messages to peers and
+// the applier share one copy of a log entry's bytes. Threads can share the bytes, because they never change.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Builds the error for a request that exceeds kMaxRequestBytes. The client library, which does not send such
-// a request, and all of a node's transports use this function, so that they report the same error.
+// a request, and a node's HTTP/1 and HTTP/2 servers use this function, so that they report the same error.
 #pragma once
 
 #include <cstddef>

@@ -33,7 +33,8 @@ class BlobFiles {
   [[nodiscard]] std::string bucket_path(unsigned bucket) const;
   [[nodiscard]] std::string path_of(const base::BlobHash& hash) const;
 
-  // Returns nullopt if the blob is missing, and an empty payload if its file does not match its hash.
+  // Returns nullopt if the blob's file is missing or cannot be opened. Returns an empty payload if the file
+  // cannot be read or does not match the hash.
   [[nodiscard]] std::optional<base::Payload> read(const base::BlobHash& hash) const;
   // Returns once the blob is on stable storage. The blob's folders are created and synced first, unless
   // `is_bucket_durable` is true. Concurrent calls must be for different buckets.

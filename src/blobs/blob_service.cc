@@ -9,7 +9,8 @@ namespace {
 constexpr std::chrono::milliseconds kTick{50};  // The step interval while a put, fetch or survey is running.
 constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 // How long a catch-up waits for the peers' scrubber rounds. The wait restarts whenever a peer that lacks
-// blobs reports progress. A peer whose disk hangs therefore delays this node's readiness for this long.
+// blobs reports progress. A peer whose disk hangs reports no progress, and delays this node's readiness until
+// the wait ends.
 constexpr std::chrono::seconds kPeerRoundTimeout{10};
 constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshRequests = 64;
@@ -78,8 +79,7 @@ ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId c
   }
   ScrubReport report = scrubber_.report_of(known->round);
   if (!report.is_finished) {
-    report.missing =
-        scrubber_.missing_count();  // Includes the blobs that the previous round could not fetch.
+    report.missing = scrubber_.missing_count();  // At least as many as the previous round could not repair.
     report.is_catching_up = catch_up_.stay_behind_until(known->round);
   }
   return report;

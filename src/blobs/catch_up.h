@@ -1,14 +1,13 @@
 // CatchUp decides whether this node is too far behind with blobs to report ready (docs/protocol.md, rule 22).
 // A catch-up has two phases:
 //
-// 1. This node runs a scrubber round, in which it fetches each missing blob or learns that no connected node
-//    has it.
+// 1. This node runs a scrubber round, in which it tries to fetch the blobs that it lacks.
 // 2. This node asks its peers to run a round too, so that they fetch any blobs of which it has the only copy.
 //    That must happen before it reports ready, because an operator who sees all nodes ready may wipe this
 //    node next.
 //
-// Blobs that no node has, or for which the disk has no space, do not prolong a catch-up. Used only on the
-// blob thread.
+// Blobs that no node has, or for which the disk has no space, do not keep a catch-up from ending. Used only
+// on the blob thread.
 #pragma once
 
 #include <cstdint>

@@ -37,9 +37,10 @@ class Environment {
   [[nodiscard]] virtual CorrelationId next_correlation_id() = 0;
   // Returns false if the message could not be sent. A message that was sent can still be lost.
   virtual bool send(base::NodeId to, Message message) = 0;
-  // Starts a linearizable read of the blobs that the state references, from `first_bucket` on. The result
-  // must be passed to Scrubber::on_referenced_blobs() exactly once. If the cluster has a file store, the
-  // result may leave out the blobs that are secured there, so that the scrubber deletes their local copies.
+  // Starts a linearizable read of the blobs that the state references, in a range of buckets that begins at
+  // `first_bucket`. The result must be passed to Scrubber::on_referenced_blobs() exactly once. If the cluster
+  // has a file store, the result may leave out the blobs that are secured there, so that the scrubber deletes
+  // their local copies.
   virtual void read_referenced_blobs(unsigned first_bucket) = 0;
   // Logs a warning for the operator.
   virtual void warn(const std::string& warning) = 0;

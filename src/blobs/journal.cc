@@ -158,7 +158,7 @@ wal::DiskResult<void> Journal::replay() {
   std::string_view records = *content;
   while (const auto blob = take_record(records)) {
     if (!is_intact(*blob)) {
-      continue;  // A crash has interrupted this record's batch, which was therefore never acknowledged.
+      continue;  // For example, a crash interrupted this record's batch before it was acknowledged.
     }
     hashes_.push_back(blob->hash);
     if (auto written = restore(*blob); !written) {

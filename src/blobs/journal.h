@@ -31,7 +31,7 @@ class Journal {
         number_(number),
         path_(blob_files.folder() + "/" + kJournalPrefix + std::to_string(number)) {}
 
-  // False if the journal is full or an operation has failed. A successful checkpoint makes it true again.
+  // False for a new or full journal, and after a failure. A successful checkpoint makes it true.
   [[nodiscard]] bool accepts_blobs() const;
   // Whether a checkpoint would have nothing to do.
   [[nodiscard]] bool is_empty() const { return !needs_replay_ && !file_; }
@@ -50,7 +50,7 @@ class Journal {
   const BlobFiles& blob_files_;
   const unsigned number_;
   const std::string path_;
-  std::unique_ptr<wal::File> file_;  // Null while there is no journal file.
+  std::unique_ptr<wal::File> file_;  // Null while no journal file is open.
   std::uint64_t size_bytes_ = 0;
   std::vector<base::BlobHash> hashes_;  // The blobs in the journal file.
   // True at the start and after any failure, when it is unknown what the disk holds.

@@ -39,7 +39,8 @@ struct FetchResponse {
 
 // Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that identifies
 // the check, so that the request can be repeated: unless `is_fresh` is set, the node starts no new round if
-// it has already started one for this position or a later one.
+// it has already started one for a request with the same `verifies_contents` and this position or a later
+// one.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.

@@ -40,8 +40,8 @@ void Scrubber::schedule_round() {
   if (next_verification_at_ == Time::max()) {
     next_verification_at_ = env_.now() + kBucketVerificationInterval;
     next_verified_bucket_ =
-        // Begin with a different bucket after each start of the node, so that all buckets get verified even
-        // if the node restarts often.
+        // Begin with a random bucket after each start of the node, so that all buckets get verified even if
+        // the node restarts often.
         env_.next_correlation_id().value() % base::kBucketCount;
   }
 }

@@ -56,18 +56,18 @@ class Scrubber {
 
   // Receives the result of Environment::read_referenced_blobs(), which is nullopt if the read failed.
   void on_referenced_blobs(const std::optional<base::ReferencedBlobs>& referenced);
-  // Does the next small part of the running round. It reads or removes at most a few blobs, so that other
-  // requests do not wait for a whole round.
+  // Does the next small part of the running round. It reads or removes only a limited number of blobs, so
+  // that other requests do not wait for a whole round.
   void step();
   [[nodiscard]] Time next_step_at() const;
 
  private:
   struct Round {
     RoundNumber number;
-    // The highest log position that any ScrubRequest had named when the round began. The round's report
-    // answers all requests up to this position.
+    // The value of `checked_.requested` when the round began. The round's report answers the requests without
+    // `verifies_contents` up to this log position.
     base::Position check_position;
-    // Like `check_position`, but only among requests to verify all blobs. None if there is no such request.
+    // Like `check_position`, but for the requests to verify all blobs. None if no such request was waiting.
     base::Position verify_position;
     std::optional<unsigned> verified_bucket;  // The bucket whose periodic verification falls into this round.
     ScrubReport report;
@@ -89,7 +89,8 @@ class Scrubber {
     }
   };
   // The progress of one kind of ScrubRequest. Each request names a log position. This holds the highest
-  // position that was requested, the highest that a finished round has covered, and that round's report.
+  // position that was requested, the highest that a finished round has covered, and the report of the latest
+  // such round.
   struct RequestProgress {
     base::Position requested;
     base::Position finished;
@@ -105,7 +106,7 @@ class Scrubber {
   Fetcher& fetcher_;
   Environment& env_;
   std::optional<Round> round_;
-  RequestProgress checked_;   // The progress of all requests, whether or not they ask to verify the contents.
+  RequestProgress checked_;   // The progress of requests that only check which blobs exist.
   RequestProgress verified_;  // The progress of the requests to verify the contents of all blobs.
   RoundNumber begun_;
   RoundNumber finished_;

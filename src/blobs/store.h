@@ -47,7 +47,8 @@ class Store {
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
   [[nodiscard]] bool is_damaged(const base::BlobHash& hash) const { return damaged_.contains(hash); }
   // Returns the sorted hashes of the blobs in a bucket. A new blob is listed only after end_write(), because
-  // it may not be durable before. Also deletes the temporary files that a crash has left in the bucket.
+  // it may not be durable before. If the bucket has no pending write, also deletes the temporary files that a
+  // crash has left there.
   [[nodiscard]] std::vector<base::BlobHash> list(unsigned bucket);
 
   // Garbage collection (rule 21). collect() deletes a blob only between begin_collecting() and

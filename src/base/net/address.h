@@ -1,4 +1,4 @@
-// Address is a host and a port, in the HOST:PORT form that all flags and announced addresses use.
+// Address is a host and a port, in the HOST:PORT form that flags and announced peer addresses use.
 #pragma once
 
 #include <compare>

@@ -11,7 +11,7 @@
 namespace parley::base {
 namespace {
 
-constexpr std::size_t kLongNameBytes = 240;  // A longer file name has no space for the temporary suffix.
+constexpr std::size_t kLongNameBytes = 240;  // A longer name may not fit with the temporary suffix.
 
 std::string parent_folder(const std::string& path) {
   const auto slash = path.rfind('/');

@@ -9,8 +9,8 @@
 namespace parley::base {
 
 // Escapes text so that it stays on one line. C0 and C1 controls, DEL, bidirectional overrides, line
-// separators, and invisible and tag characters become escapes such as \n, \x1b and \u{202e}. Bytes that are
-// not valid UTF-8 become \xNN.
+// separators, tag characters and some invisible characters, such as the zero-width space, become escapes such
+// as \n, \x1b and \u{202e}. Bytes that are not valid UTF-8 become \xNN.
 [[nodiscard]] std::string escape_line(std::string_view text);
 
 // Like escape_line(), but for message bodies. Every kind of line break starts a new line with `indent`, so
@@ -19,7 +19,7 @@ namespace parley::base {
 [[nodiscard]] std::string escape_multiline(std::string_view text, std::string_view indent);
 
 // Replaces the characters that escape_line() would escape with \uNNNN. The JSON keeps its meaning and becomes
-// safe to print.
+// safe to print. It must have no line breaks or tabs between its tokens, because those would be escaped too.
 [[nodiscard]] std::string escape_json(std::string_view json);
 
 [[nodiscard]] bool is_utf8(std::string_view text);

@@ -47,7 +47,7 @@ class BoundedQueue {
   }
 
   // Moves as many of `items` into the queue as fit, starting with the first, and returns their number. Unlike
-  // a series of try_push() calls, this wakes a consumer only once, when all items are there.
+  // a series of try_push() calls, this wakes a consumer only once, after the last item that fits.
   [[nodiscard]] std::size_t try_push_some(std::span<T> items) {
     bool was_empty = false;
     std::size_t count = 0;
@@ -80,8 +80,8 @@ class BoundedQueue {
     return true;
   }
 
-  // Removes and returns all items, after waiting until `deadline` for the first one. The result is empty if
-  // the deadline has passed, or if the queue is closed and drained.
+  // Removes and returns all items, after waiting until `deadline` for the first one. The result is empty only
+  // if the deadline has passed, or if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_all_until(std::chrono::steady_clock::time_point deadline)
     requires(ConsumerMode == Consumers::single)
   {
