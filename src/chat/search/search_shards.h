@@ -1,5 +1,5 @@
 // SearchShards manages the full-text tables of the search index. Each table, called a shard, covers a range
-// of message ids and has a bounded size. Private to src/chat. Used only on the search thread.
+// of message ids and has a target size. Private to src/chat. Used only on the search thread.
 //
 // A shard is a contentless FTS5 table without word offsets: it stores only the list of message ids for each
 // term. Such a table cannot delete a row. An ordinary FTS5 table would not help, because it leaves the
@@ -8,10 +8,11 @@
 // reads the terms of all other messages back from the shard, writes them and the replacements to a new shard,
 // and drops both old tables. Sharding makes the cost of that independent of the size of the index.
 //
-// When a shard is full or has been purged, it gets a TermFilter of its words and tags, so that a search can
-// skip the shard without an FTS5 query. Adding any terms to the shard invalidates the filter. A search always
-// queries the shards without a valid filter: the last shard, and those with a replacement that awaits a
-// purge. Filters are stored in the file, and a filter stays in memory once a search has needed it.
+// Each shard except the last gets a TermFilter of its words and tags when it is full or has been purged, so
+// that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the
+// filter. A search cannot skip a shard without a valid filter, such as the last shard, or one with a
+// replacement that awaits a purge. Filters are stored in the file, and a filter stays in memory once a search
+// has needed it.
 //
 // The caller owns the transaction, and must discard this object after a rollback.
 #pragma once
@@ -47,7 +48,7 @@ class SearchShards {
   // Adds a message to the index. Its id must be higher than all ids in the index.
   void append(const SearchEntry& entry);
   // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
-  // terms. Returns false if the entry is unchanged, in which case its shard does not become dirty.
+  // terms. Returns false if nothing was written. An unchanged entry never makes a clean shard dirty.
   bool replace(const SearchEntry& entry);
   // Marks the message for removal by the next purge. Its shard becomes dirty only if it has the message.
   void erase(MessageId id);
@@ -90,7 +91,7 @@ class SearchShards {
   Statements sql_{db_, kAnyFormat, kAnyFormat};
   std::map<MessageId, std::unique_ptr<Shard>> shards_;  // Keyed by the first message id of each shard.
   // The first message ids, in ascending order, of the shards that had no valid filter when the file was
-  // opened.
+  // opened. The last shard is left out.
   std::vector<MessageId> awaiting_filter_;
   std::uint64_t last_number_ = 0;
 };

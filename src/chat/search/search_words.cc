@@ -188,9 +188,9 @@ bool is_simple_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && c != '+' && c != '#'; });
 }
 
-// Splits plain ASCII text into search words. The result is the same as from the general Unicode rules, but
-// this avoids their lookups, which would add about a sixth to the instructions that sending a message
-// executes.
+// Splits a text that satisfies is_simple_ascii() into search words. The result is the same as from the
+// general Unicode rules, but this avoids their lookups, which would add about a sixth to the instructions
+// that sending a message executes.
 std::string simple_ascii_words(std::string_view text) {
   std::string words;
   words.reserve(text.size());

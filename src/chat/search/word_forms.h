@@ -1,6 +1,6 @@
 // Lists the English plural and verb forms of a word, so that a search for "release" also finds "releases".
 //
-// The query is expanded, and the index stores words as they were written. Stemming therefore adds nothing to
+// The query is expanded, and the index stores words with their endings. Stemming therefore adds nothing to
 // the cost of a message or to the size of the index, and a change to these rules needs no rebuild. The web
 // app highlights the same forms, and both are tested against tests/chat/search_forms.tsv. Thread-safe.
 #pragma once

@@ -10,7 +10,9 @@
 namespace parley::chat {
 
 struct CheckpointResult {
-  int frames = 0;  // How many frames of SQLite's WAL are now in the database file and synced.
+  // How many frames of SQLite's WAL are now in the database file. They are durable, because a checkpoint
+  // first syncs the WAL. SQLite syncs the database file only if no frames remain to be copied.
+  int frames = 0;
   std::optional<SqliteFailure> failure;
 };
 

@@ -50,8 +50,8 @@ std::expected<std::optional<LinkRow>, Verdict> AccessTable::check_registration(
 }
 
 Standing AccessTable::standing(AccountId account) {
-  // Format 1 stores no standings, so the oldest account counts as the admin. The upgrade to format 2 stores
-  // that same account as the admin.
+  // Format 1 stores no standings, so the oldest account that is not deleted counts as the admin. The upgrade
+  // to format 2 stores that same account as the admin.
   if (!sql_.has_tables()) {
     StatementRun oldest(oldest_account_);
     return oldest.step() && oldest.id<AccountId>(0) == account ? Standing::admin : Standing::member;

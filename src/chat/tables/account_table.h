@@ -26,7 +26,7 @@ struct AccountRow {
 // conversations twice: first to notify the other account (the "peer") of each, then to erase messages.
 struct AccountDeletion {
   AccountId account;
-  bool has_notified_all = false;  // Whether every peer has been sent its AccountDeleted event.
+  bool has_notified_all = false;  // Whether the pass that sends AccountDeleted events has finished.
   AccountId after_peer;           // The last peer that the current pass has finished.
 };
 

@@ -14,15 +14,16 @@ class AuditTable {
  public:
   AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
 
-  // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes the oldest
-  // of them.
+  // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes that
+  // category's oldest entry.
   void append(const AuditEntry& entry, std::int64_t max_entries);
-  // Returns the entries before `position`, newest first.
+  // Returns up to `limit` entries before `position`, newest first.
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
   // Returns the accounts to which `action` was done at a position in (after, until].
   [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
-  // Examines the `limit` entries after `after`, and clears the address and device in those that came from the
-  // account or from a failed login for it. Returns the last position examined, or none at the end of the log.
+  // Examines the `limit` entries after `after`, and clears the address and device in those whose actor is the
+  // account, and in those about the account that have no actor, such as failed logins. Returns the last
+  // position examined, or none at the end of the audit log.
   [[nodiscard]] Position erase_origins(AccountId account, Position after, std::size_t limit);
 
  private:

@@ -63,8 +63,8 @@ struct EventRecord {
   };
 
   Position position;
-  // The account that caused the event, or none for the operator and for maintenance. For the deletion of an
-  // account or a change to a profile, it is the affected account.
+  // Usually the account that caused the event, or none if no account did. For some events, such as the
+  // deletion of an account or a change to a profile, it is the affected account.
   AccountId author;
   base::RequestId request_id;
   std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,

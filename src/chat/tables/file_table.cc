@@ -111,8 +111,8 @@ std::vector<base::ReferencedBlob> FileTable::blobs_in_bucket(unsigned bucket) {
 }
 
 std::vector<FileId> FileTable::files_with_blob(const base::BlobHash& hash, std::size_t limit) {
-  // A file can contain the same chunk several times. GROUP BY returns such a file only once, and needs no
-  // sort because its columns are in the order of the index.
+  // A file can contain the same chunk several times. GROUP BY merges those rows if they agree in `stored`,
+  // and needs no sort because its columns are in the order of the index.
   return sql_.all<FileId>("SELECT file FROM chunk WHERE hash = ? GROUP BY size_bytes, stored, file LIMIT ?",
                           to_sql_blob(hash.bytes), limit);
 }

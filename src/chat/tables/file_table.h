@@ -41,7 +41,7 @@ class FileTable {
 
   // Returns nullopt if the file does not exist or was deleted.
   [[nodiscard]] std::optional<FileRow> find(FileId id);
-  // Returns the owner's files with an id below `before`, newest first.
+  // Returns up to `limit` of the owner's files with an id below `before`, newest first.
   [[nodiscard]] std::vector<FileRow> owned_by(AccountId owner, FileId before, std::size_t limit);
   void insert(const FileRow& row);
   // Writes only `unstored_bytes`, `uses` and `expires_ms`.
@@ -49,7 +49,8 @@ class FileTable {
   // Marks the file as deleted, and at once subtracts its size from the space that its owner uses. A later
   // Sweep erases its rows (rule 9).
   void mark_deleted(const FileRow& row);
-  // Returns the cluster time at which the next unused file expires. The result is cached.
+  // Returns the cluster time at which the next unused file expires. A deleted file counts as expired. The
+  // result is cached.
   [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
   // Erases expired and deleted files with their chunks. Returns the number of rows touched, which is at most
   // `budget`.
@@ -61,7 +62,8 @@ class FileTable {
   [[nodiscard]] std::uint64_t written_bytes(const File& file);
   // Returns, in hash order, the blobs that any chunk refers to and whose hash begins with the byte `bucket`.
   [[nodiscard]] std::vector<base::ReferencedBlob> blobs_in_bucket(unsigned bucket);
-  // Returns the files that contain the blob. May include deleted files that no Sweep has erased yet.
+  // Returns up to `limit` ids of files that contain the blob. The list may repeat a file, and may include
+  // deleted files that no Sweep has erased yet.
   [[nodiscard]] std::vector<FileId> files_with_blob(const base::BlobHash& hash, std::size_t limit);
   // Returns whether the set of referenced blobs may have changed since the previous call. Always returns
   // false if the chat has never had a file.

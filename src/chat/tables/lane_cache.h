@@ -1,5 +1,5 @@
-// LaneCache holds the newest message ids of recently listed lanes (chat/model/lanes.h), so that listing the
-// newest messages of a conversation needs no SQL statement. MessageTable fills it with the results of its
+// LaneCache holds the newest message ids of recently listed lanes (chat/model/lanes.h), so that finding the
+// newest messages of such a lane needs no SQL statement. MessageTable fills it with the results of its
 // queries, and the Reader keeps it current by applying the changes in the ChangeJournal.
 //
 // Private to src/chat. Not thread-safe.

@@ -1,7 +1,8 @@
 // MessageDetailTable holds the optional parts of messages: quotes, mentions, pins, captions, edit history and
 // reactions, and whether a message is retracted.
 //
-// The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
+// The tables exist from state format 2 on, and the one for captions from format 5 on. Private to chat, and
+// used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>
@@ -19,7 +20,7 @@ inline constexpr const char* kRetractedBody = "(message deleted)";
 
 struct MessageDetailRow {
   MessageId message;
-  Position version;  // The position of the last change to the message.
+  Position version;  // The position of the last change to the message, or none if it is unchanged.
   MessageId reply_to;
   std::int64_t edited_at_unix_ms = 0;
   bool is_retracted = false;
@@ -71,7 +72,7 @@ class MessageDetailTable {
   [[nodiscard]] std::vector<EarlierText> earlier_texts(MessageId message);
   [[nodiscard]] std::vector<ReactionRow> reactions(MessageId message);
   void insert_earlier_text(MessageId message, Position replaced_at, const EarlierText& text);
-  // Returns the text that an edited message was first sent with.
+  // Returns the oldest text in the message's edit history, or nullopt if the message has no such history.
   [[nodiscard]] std::optional<OriginalText> original_text(MessageId message);
   void set_original_text(const OriginalText& text);
   void insert_reaction(MessageId message, const ReactionRow& reaction);
