@@ -100,9 +100,9 @@ void CommandExecutor::store_result(const RequestKey& key, const Command& command
   forget_excess_results();
 }
 
-// Deletes the oldest stored results if there are more than `max_results`. Sweep commands normally delete old
-// results first, but the leader proposes few Sweeps while clients are writing, so a busy cluster needs this
-// function to stay within the limit.
+// If there are more than `max_results` stored results, deletes a bounded number of those with the lowest
+// request ids. Sweep commands normally delete old results first, but the leader proposes few Sweeps while
+// clients are writing, so a busy cluster needs this function to stay within the limit.
 void CommandExecutor::forget_excess_results() {
   if (store_.state_row.result_count <= limits_.max_results) {
     return;

@@ -81,7 +81,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const AnnounceNode& command);
   [[nodiscard]] CommandResult apply(const RenewSession& command);
   [[nodiscard]] CommandResult apply(const SetProfile& command);
-  // Inserts a new person's account, and uses up the invitation. `password_hash` is empty for single sign-on.
+  // Inserts a new person's account, and counts one use of the invitation. `password_hash` is empty for single
+  // sign-on.
   AccountRow register_account(const std::string& name, const std::string& password_hash,
                               const std::optional<LinkRow>& invitation);
   // Inserts a session for the account, and ends older sessions if the account has too many. `logged_in_ms` is
@@ -154,8 +155,8 @@ class CommandExecutor {
   // Creates an account for an identity that has none, if the rules for registration allow that.
   [[nodiscard]] std::expected<AccountId, Verdict> register_with_sso(const LogInWithSso& command,
                                                                     const SsoProvider& provider);
-  // Gives or removes admin rights as the provider's claims say. Returns the audit action if the account
-  // changed.
+  // Gives or removes admin rights as the provider's claims say, subject to check_may_lose_admin_rights().
+  // Returns the audit action if the account changed.
   std::optional<AuditAction> follow_admin_rule(AccountId account, std::optional<bool> is_admin);
   // Returns the account that the command links or unlinks, if the caller may do that.
   [[nodiscard]] std::expected<AccountId, Verdict> account_to_link(const SetSsoIdentity& command,
@@ -166,7 +167,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const MarkRead& command);
   [[nodiscard]] CommandResult apply(const DeleteMessages& command);
   // Hides a direct message from `account`, and erases the message if the other account does not see it
-  // either. Returns false if `account` could not see the message.
+  // either. Returns false unless the message was a direct message that `account` could see.
   [[nodiscard]] bool delete_from_view(const MessageLocation& location, AccountId account);
   [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
   // Inserts the rows of a new message. `thread` is the first message of its thread, if any. Returns the
@@ -199,8 +200,9 @@ class CommandExecutor {
   // Threads (chat/apply/apply_threads.cc).
   [[nodiscard]] CommandResult apply(const FollowThread& command);
   [[nodiscard]] CommandResult apply(const MarkThreadRead& command);
-  // Returns the first message of the thread that the command replies in, or nullopt if the caller can see
-  // neither `command.thread` nor a reply to it in this conversation. The caller must be in the conversation.
+  // Returns the first message of the thread that the command replies in, or nullopt unless the caller can see
+  // `command.thread` in this conversation. In a room, seeing a reply to it is enough. The caller must be in
+  // the conversation.
   [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
                                                           ConversationId conversation);
   void add_to_thread(const MessageRow& first, const Addressees& reply);
@@ -352,7 +354,8 @@ class CommandExecutor {
 
   // Rate limits (chat/apply/apply_rate_limits.cc).
   [[nodiscard]] CommandResult apply(const SetRateLimits& command);
-  // Executes the command unless it would exceed the account's limit. Only a successful command counts.
+  // Executes the command unless it would exceed the account's limit. Only a successful SendMessage or
+  // ChangeMessage counts, and a retraction is exempt.
   [[nodiscard]] CommandResult execute_within_rate_limit(const Command& command, AccountId account,
                                                         const RateLimit& limit);
   // Checks whether one more write is within the limit, without changing the state. If it is, returns the send
@@ -412,8 +415,8 @@ class CommandExecutor {
 
 // Whether a Sweep would have anything to do now.
 [[nodiscard]] bool has_sweep_work(Store& store, const FormatLimits& limits);
-// Returns the cluster time at which the next row expires or the next retention pass is due, or nullopt if
-// neither will happen.
+// Returns the cluster time at which a Sweep next has an expired row to delete or a retention pass to start,
+// or nullopt if neither will happen.
 [[nodiscard]] std::optional<std::int64_t> next_expiry_ms(Store& store);
 
 }  // namespace parley::chat

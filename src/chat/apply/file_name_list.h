@@ -12,9 +12,9 @@ namespace parley::chat {
 // Joins the names with ", ". A deleted file is listed as "(file deleted)".
 [[nodiscard]] std::string join_file_names(const std::vector<File>& files);
 
-// Removes the name of file `deleted` from a message's body, if that body is the generated list of file names
-// (see join_file_names()). Any other body is returned unchanged. `files` are the message's files before the
-// deletion.
+// Replaces the name of file `deleted` with "(file deleted)" in a message's body, if that body looks like the
+// generated list of file names (see join_file_names()). The caller must rule out text that the author typed.
+// `files` are the message's files before the deletion.
 [[nodiscard]] std::string without_file_name(const std::string& body, std::vector<File> files, FileId deleted);
 
 }  // namespace parley::chat

@@ -26,15 +26,15 @@ class ThreadFollowers {
   // a follower.
   bool unfollow(const MembershipKey& member);
 
-  // Makes the sender of a new reply follow the thread, and makes the thread unread for the other followers.
-  // If updating the followers would exceed the item budget, queues a deferred change for them instead.
-  // Followers for whom the thread is already unread need no update, so their rows are not read.
+  // Calls follow() for the sender of a new reply, and makes the thread unread for the other followers. If
+  // updating the followers would exceed the item budget, queues a deferred change for them instead. Followers
+  // for whom the thread is already unread need no update, so their rows are not read.
   void on_reply(const MembershipKey& sender, MessageId reply);
   // If someone else has sent a reply with an id above `after` that the follower has not read, makes the
   // thread unread for the follower and returns true.
   bool catch_up(const FollowerRow& follower, MessageId after);
-  // Advances the follower's read position to the newest reply whose id is at most `up_to`. Returns whether
-  // anything changed.
+  // Advances the follower's read position to the newest reply whose id is at most `up_to`. Marks the thread
+  // as read for the follower if no unread reply from someone else remains. Returns whether anything changed.
   bool mark_read(FollowerRow follower, MessageId up_to);
   // Moves the read position back to just before `reply`, and makes the thread unread for the follower.
   void mark_unread(FollowerRow follower, MessageId reply);

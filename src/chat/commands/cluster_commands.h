@@ -27,7 +27,9 @@ struct Sweep {
   bool operator==(const Sweep&) const = default;
 };
 
-// Advances cluster time. The leader proposes a Tick when something is due to expire and no client is writing.
+// Advances cluster time. The leader proposes a Tick when something is due to expire. While anything is
+// waiting to expire, the leader also proposes a Tick if the log's cluster time has fallen far behind the
+// leader's.
 struct Tick {
   static constexpr std::uint32_t kNumber = 10;
   static constexpr StateFormat kSinceFormat = StateFormat::first;
@@ -70,8 +72,8 @@ struct CompareStates {
   bool operator==(const CompareStates&) const = default;
 };
 
-// Raises the state to `format` and does nothing else. The leader proposes this command once all members know
-// the format, so that an upgraded chat gets the format's rules without any user's action.
+// Raises the state to `format` and does nothing else. The leader proposes this command once all members
+// support the format, so that an upgraded chat gets the format's rules without any user's action.
 struct RaiseFormat {
   static constexpr std::uint32_t kNumber = 33;
   static constexpr StateFormat kSinceFormat = StateFormat::fourth;

@@ -1,5 +1,5 @@
-// The commands that the log carries to the state machine, one in each entry. Applying a command must be
-// deterministic and cheap, so all random or expensive work (request ids, token hashes, argon2id) is done
+// The commands that the log carries to the state machine, at most one in each entry. Applying a command must
+// be deterministic and cheap, so all random or expensive work (request ids, token hashes, argon2id) is done
 // before the command is proposed.
 //
 // Each command is a struct in the header of its subject, such as chat/commands/room_commands.h. Besides its
@@ -84,8 +84,8 @@ inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<CommandVaria
 // the service should have refused such a request, and no node could apply the command.
 [[nodiscard]] std::string encode(const Command& command);
 
-// Parses and validates untrusted bytes. On failure, returns a description of the problem. Callers treat an
-// undecodable command as one from a newer release.
+// Parses and validates untrusted bytes. On failure, returns a description of the problem. The state machine
+// treats an undecodable command as one from a newer release.
 [[nodiscard]] std::expected<Command, std::string> decode_command(std::string_view bytes);
 
 // Checks the requirements that do not depend on the state, such as lengths, limits and mandatory ids. On

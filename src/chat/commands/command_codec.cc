@@ -23,7 +23,7 @@ namespace pb = ::parley::internal::v1;
 using ProtoMessage = google::protobuf::Message;
 using ProtoField = google::protobuf::FieldDescriptor;
 
-// The size of the protobuf arena's first block. It is enough for a decoded command, apart from its strings.
+// The size of the protobuf arena's first block. It is enough for a typical command, apart from its strings.
 constexpr std::size_t kArenaBytes = 2048;
 constexpr const char* kUnparsableCommand = "this version cannot parse the command";
 

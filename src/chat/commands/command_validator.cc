@@ -25,8 +25,8 @@ constexpr std::size_t kMaxPushKeyBytes = 128;
 bool is_id_or_none(IsId auto id) { return std::in_range<std::int64_t>(id.value()); }
 bool is_id(IsId auto id) { return !id.is_none() && is_id_or_none(id); }
 
-// Walks a command and all its nested fields. Runs the command's own validate() function, and the check()
-// overload of each field whose type has one.
+// Walks a command and all its nested fields. Runs the validate() function of each struct that has one, and
+// the check() overload of each field whose type has one.
 class FieldValidator : public CommandValidator {
  public:
   template <class T>

@@ -35,7 +35,8 @@ struct RenameAccount {
   }
 };
 
-// Deletes a person's account and replaces its name. Tasks erase the person's other data.
+// Deletes a person's account and replaces its name. Tasks erase further personal data, and the person's
+// messages if `erases_messages` is set.
 struct EraseAccount {
   static constexpr std::uint32_t kNumber = 79;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

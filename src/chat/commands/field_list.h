@@ -2,9 +2,9 @@
 //
 //   using Fields = FieldList<Field<1, &LogOut::request>, Field<2, &LogOut::principal>, ...>;
 //
-// Encoding, decoding, validation and the request digest all iterate over these lists, in the order of the
-// numbers (chat/commands/for_each_field.h). The order of the list and of the members does not matter to them.
-// A list that omits or repeats a member or a number does not compile.
+// The general codec, the validation and, for most commands, the request digest iterate over these lists, in
+// the order of the numbers (chat/commands/for_each_field.h). The order of the list and of the members does
+// not matter to them. A list that omits or repeats a member or a number does not compile.
 #pragma once
 
 namespace parley::chat {

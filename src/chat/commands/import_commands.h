@@ -1,6 +1,6 @@
 // The commands that import the history of another chat (docs/import-design.md). Only the operator can propose
-// them. They have no request ids. Instead, a command does not create anything if its import key
-// (chat/model/import_types.h) is already stored, so it is safe to repeat. chat/commands/command.h explains
+// them. They have no request ids. Instead, a command with an import key (chat/model/import_types.h) does not
+// create anything if that key is already stored, so it is safe to repeat. chat/commands/command.h explains
 // the parts of a command.
 #pragma once
 
@@ -61,9 +61,9 @@ struct ImportAccount {
   }
 };
 
-// Locks a conversation, so that only an import can write to it. If the key is new, the command creates the
-// conversation, or takes over an empty one that has the same name or accounts. The result's `room` is the
-// conversation's id.
+// Locks a conversation, so that only an import can add messages to it. If the key is new, the command creates
+// the conversation, or takes over one with the same name or accounts if can_be_taken_over() allows that. The
+// result's `room` is the conversation's id.
 struct LockForImport {
   static constexpr std::uint32_t kNumber = 62;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;
@@ -71,8 +71,8 @@ struct LockForImport {
   std::string key;
   std::uint32_t fingerprint = 0;
   // The position at which the conversation was last locked or unlocked, as the importer has read it. The
-  // command is refused if that position has changed, so that a delayed duplicate cannot lock the conversation
-  // again after the import.
+  // command does not lock the conversation if that position has changed, so that a delayed duplicate cannot
+  // lock the conversation again after the import.
   Position lock_version;
   // The accounts of a direct conversation or a group, in id order. Empty for a room, which the remaining
   // fields describe.
@@ -177,8 +177,9 @@ struct ImportMessage {
 
   std::string key;
   std::uint32_t fingerprint = 0;
-  // The first conversation that was imported from this message's source conversation. All message keys are
-  // stored under this id. It differs from `conversation` if later messages go into a separate read-only room.
+  // The first conversation that was imported from this message's source conversation. The keys of all
+  // messages of that source conversation are stored under this id. It differs from `conversation` if later
+  // messages go into a separate read-only room.
   ConversationId scope;
   // If not empty, the message with this key must have been imported. That keeps the messages in order if a
   // change of leader drops or reorders commands.
@@ -210,7 +211,7 @@ struct ImportMessage {
 struct ImportedMember {
   AccountId account;
   bool is_owner = false;
-  MessageId visible_after;  // The member sees only the messages with a higher id.
+  MessageId visible_after;  // If the room hides its past, the member sees only messages with a higher id.
 
   using Fields = FieldList<Field<1, &ImportedMember::account>, Field<2, &ImportedMember::is_owner>,
                            Field<3, &ImportedMember::visible_after>>;
@@ -269,7 +270,7 @@ struct ImportChunk {
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;
 
   FileId file;
-  ChunkNumber number;  // The chunk's number, counted from 1.
+  ChunkNumber number;  // The chunk's number, counted from 1, or 0 for the file's preview.
   std::uint32_t size_bytes = 0;
   base::BlobHash hash;  // The hash of the chunk, which names its blob.
   // True once the blob is stored, as in NoteChunk.

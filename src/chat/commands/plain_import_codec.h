@@ -16,7 +16,7 @@ namespace parley::chat {
 // Returns the serialized parley.internal.v1.Command. `message` must be plain.
 [[nodiscard]] std::string encode_plain_import(const ImportMessage& message);
 
-// Returns nullopt unless `bytes` has the form that encode_plain_import() produces. Other bytes may still be a
+// Decodes the form that encode_plain_import() produces. If the result is nullopt, `bytes` may still be a
 // valid command, so the caller must then try the general codec.
 [[nodiscard]] std::optional<ImportMessage> decode_plain_import(std::string_view bytes);
 

@@ -53,7 +53,7 @@ struct CanonicalEncoding {
   void add(const DeleteAccount&) {}
   void add(const ResetPassword& c) { add(c.link); }
   // These overloads omit the encrypted secrets, because encrypting the same secret twice gives different
-  // bytes.
+  // bytes. A second factor is identified by only its kind and its credential id.
   void add(const SecondFactor& factor) {
     add(factor.kind);
     add(factor.credential_id);

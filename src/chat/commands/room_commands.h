@@ -103,7 +103,8 @@ struct ChangeMembers {
   }
 };
 
-// Sets the caller's own read position or mute setting in a room. This is `set_seat` in command.proto.
+// Advances the caller's read position in a room, or mutes or unmutes the room for the caller. This is
+// `set_seat` in command.proto.
 struct SetMemberState {
   static constexpr std::uint32_t kNumber = 25;
   static constexpr StateFormat kSinceFormat = StateFormat::teams;

@@ -118,7 +118,8 @@ class WireReader {
 
   [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(in_.CurrentPosition()); }
   void require(bool condition) { is_valid_ = is_valid_ && condition; }
-  // Rejects a varint that has more bytes than its value needs. Protobuf's own parser decides such cases.
+  // Rejects a varint that has more bytes than its value needs. The caller then falls back to protobuf's own
+  // parser, which decides whether such a message is valid.
   std::uint64_t read_shortest_varint() {
     const std::size_t begin = position();
     std::uint64_t value = 0;

@@ -1,7 +1,7 @@
-// RowHashScan sums the hashes of all rows of the replicated tables. It works in bounded steps, ordered by
-// table and primary key. Rows may change between the steps: the caller must then call add() for each change
-// to a row that the scan has already passed. Private to src/chat. Used only on the thread that uses the
-// connection.
+// RowHashScan sums the hashes of all rows of the replicated tables except `state`. It works in bounded steps,
+// ordered by table and primary key. Rows may change between the steps: the caller must then call add() for
+// each change to a row that the scan has already passed. Private to src/chat. Used only on the thread that
+// uses the connection.
 #pragma once
 
 #include <cstddef>

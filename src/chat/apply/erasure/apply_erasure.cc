@@ -156,7 +156,7 @@ bool CommandExecutor::advance_erasure(Task& task, std::size_t& budget) {
 }
 
 // A group's name lists the names of its accounts, including those that have left. This function therefore
-// examines all groups, and not just the account's memberships.
+// examines all groups that were created after the account, and not just the account's memberships.
 bool CommandExecutor::rename_groups(Task& task, std::size_t& budget) {
   const AccountId account(task.subject);
   for (; budget > 0 && !has_recorded_event_; --budget) {

@@ -76,7 +76,7 @@ bool MessageEraser::erase_with_replies(MessageId id) {
     }
     const auto reply = store_.messages.find(oldest.front());
     if (!reply) {
-      return false;  // The reply is a deleted direct message, whose other rows the next Sweep erases.
+      return false;  // The reply is a deleted direct message, whose other rows a later Sweep erases.
     }
     if (!rule_.selects({reply->location.id, reply->sender, reply->sent_at_unix_ms, reply->request_id})) {
       return retract(*message);

@@ -1,8 +1,9 @@
 // MessageEraser erases selected messages of one conversation, with all rows that depend on them.
 //
 // A message can have thousands of dependent rows. They are deleted first, over several commands if necessary,
-// and the message's own row goes last. No dependent row thus ever refers to a missing message, and the next
-// command can simply start with the same message again. Private to chat, and used only on the apply thread.
+// and the message's own row goes last. The eraser thus leaves no dependent row without its message, and the
+// next command can simply start with the same message again. Private to chat, and used only on the apply
+// thread.
 #pragma once
 
 #include <algorithm>
