@@ -182,6 +182,19 @@ TEST_F(HookUrl, ALostResultIsRetriedWithoutPostingTwice) {
   EXPECT_EQ(message_count(), 1);
 }
 
+// Every error other than 503 tells the sender that nothing was posted.
+TEST_F(HookUrl, ARefusedRetryIsA503IfTheFirstAttemptMayHavePosted) {
+  api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
+  api_.node.lose_next_reply();
+  auto connection = connect();
+  ASSERT_TRUE(connection.request("POST", path, {}, kPayload));
+  ASSERT_TRUE(wait_until([this] { return message_count() == 1; }));
+  as_admin<v1::DeleteHookResponse>(fmt::format("hook_id: {}", hook.position()));
+  set_has_leader(true);
+  EXPECT_EQ(summary(connection.read_reply().value_or(HttpReply())), "503 service_unavailable");
+  EXPECT_EQ(post(), "404 no_service");
+}
+
 TEST_F(HookUrl, APostWaitsForAnElection) {
   auto connection = connect();
   start_waiting_post(connection);

@@ -110,6 +110,10 @@ void IncomingHooks::on_attempt_finished(const PostPtr& post, std::optional<base:
     post->may_have_posted = post->may_have_posted || error->outcome == base::Outcome::unknown;
     post->last_error = *std::move(error);
     wait_for_leader(post);
+  } else if (post->may_have_posted) {
+    // The refusal of this attempt, for example because the hook was deleted meanwhile, would tell the sender
+    // that nothing was posted. So send the temporary error of the earlier attempt instead.
+    post->respond(hook_error_response(post->last_error));
   } else {
     post->respond(hook_error_response(*error));
   }
