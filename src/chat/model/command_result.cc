@@ -38,7 +38,7 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::no_such_messages, Code::not_found, "MESSAGES_NOT_FOUND", "message_ids",
      "You have none of these messages."},
     {Verdict::too_many_failed_logins, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
-     "Too many wrong passwords. Try again in 15 minutes."},
+     "Too many wrong passwords. Wait up to 15 minutes, and then try again."},
     {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
      "New accounts need an invitation. Ask an admin for a link."},
     {Verdict::registration_closed, Code::permission_denied, "REGISTRATION_CLOSED", "",

@@ -47,8 +47,9 @@ Error request_id_reused() {
 }
 
 Error bad_page_token() {
-  Error error = refused(Code::invalid_argument, "INVALID_PAGE_TOKEN",
-                        "This page_token belongs to another request. Start again without one.");
+  Error error =
+      refused(Code::invalid_argument, "INVALID_PAGE_TOKEN",
+              "This page_token is malformed or belongs to another request. Start again without one.");
   error.field = "page_token";
   return error;
 }

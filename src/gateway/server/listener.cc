@@ -80,7 +80,7 @@ std::size_t effective_connection_limit(std::size_t wanted) {
       allowed > 2 * kReservedDescriptors ? allowed - kReservedDescriptors : allowed / 2;
   if (allowed < kLowDescriptorLimit && available < wanted) {
     spdlog::warn(
-        "the limit of {} open files (RLIMIT_NOFILE) allows at most {} client connections; raise it with "
+        "the limit of {} open files (RLIMIT_NOFILE) allows at most {} connections; raise it with "
         "ulimit -n or LimitNOFILE=",
         allowed, std::min(available, wanted));
   }
@@ -300,8 +300,7 @@ void Listener::State::on_accept_error(int error) {
   accept_again_at = Clock::now() + kAcceptPause;
   if (Clock::now() >= next_warning_at) {
     next_warning_at = Clock::now() + kAcceptWarningInterval;
-    spdlog::warn("temporarily unable to accept client connections: {}",
-                 std::generic_category().message(error));
+    spdlog::warn("temporarily unable to accept connections: {}", std::generic_category().message(error));
   }
 }
 

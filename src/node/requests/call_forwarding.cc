@@ -48,7 +48,7 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   const CallToLeader& details = call->details;
   if (details.deadline <= now) {
     fail(*call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
-         "This node's state is unavailable, and no leader responded in time.");
+         "This node must forward the call to the leader, but no leader responded in time.");
     return true;
   }
   if (!leader_) {
@@ -56,7 +56,7 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
       return false;
     }
     fail(*call, base::NodeProblem::no_leader,
-         "This node's state is unavailable, and there is no leader to forward the call to.");
+         "This node must forward the call to the leader, but there is no leader.");
     return true;
   }
   if (is_leader_) {
@@ -67,7 +67,7 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
     // - Otherwise the node is handing over, and the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,
-           "This node is the leader, but could not read its state. Try again.");
+           "This node is the leader, but could not serve the call. Try again.");
     }
     return may_serve_;
   }
