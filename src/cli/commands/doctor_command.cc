@@ -42,8 +42,8 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
            tls::BlockingConnection::connect(at, deadline, std::chrono::seconds(1)).has_value();
   };
   auto is_peer_port_open = std::async(std::launch::async, accepts_connection, peers);
-  // If only the web app's address is a loopback address, it refers to a container's published port or to a
-  // proxy on the node's machine. It cannot be probed from here.
+  // If the web app's address is a loopback address but the peer address is not, the web app's address refers
+  // to a container's published port or to a proxy on the node's machine. It cannot be probed from here.
   const bool is_web_app_elsewhere = web_app.is_loopback() && !peers.is_loopback();
   auto is_web_port_open =
       std::async(std::launch::async, [&] { return is_web_app_elsewhere || accepts_connection(web_app); });
@@ -172,8 +172,8 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   return code;
 }
 
-// Returns the node's findings about the file store. There is at least one, and the first says where the files
-// are.
+// Returns the node's findings about the file store. There is at least one, and the first describes the
+// overall state, such as where the files are or how far a move has come.
 base::Result<std::vector<Finding>> fetch_file_store_findings(client::AdminClient& node,
                                                              const client::AdminCallOptions& call) {
   const auto response = node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);

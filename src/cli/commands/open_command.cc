@@ -59,7 +59,7 @@ std::vector<base::WebAddress> advertised_web_addresses(CliContext& context) {
 }
 
 // Guesses web app addresses: the default ports on the hosts of the known servers. This is the fallback when
-// the cluster's status cannot be read, for example without a session.
+// the cluster's status cannot be read, for example without a session, or when none of its addresses works.
 std::vector<base::WebAddress> default_web_addresses(const CliContext& context) {
   std::vector<base::WebAddress> addresses;
   const auto scheme = context.client_options().tls ? base::WebScheme::https : base::WebScheme::http;

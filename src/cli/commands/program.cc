@@ -99,9 +99,8 @@ ExitCode report_usage_error(const args::ParsedCommandLine& parsed, bool as_json)
   return ExitCode::usage;
 }
 
-// Decides whether the command needs the user's profile. An operator's commands do not: they use the node's
-// local socket and need no login. They must also work from cron or as the service's user, where there is no
-// readable HOME.
+// Decides whether the command needs the user's profile. An operator's commands do not, because they need no
+// login. They must also work from cron or as the service's user, where there is no readable HOME.
 ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   const auto data = parsed.option_values.find("--data");
   const bool has_data = data != parsed.option_values.end() && !data->second.empty();
@@ -134,9 +133,10 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
   }
 }
 
-// Determines how the process exits after the command has returned `code`. If a signal interrupted a command
-// that changed nothing, the process terminates by that signal, so that a surrounding shell loop stops too. A
-// failure to write standard output turns success into a usage error, unless a write to the cluster succeeded.
+// Determines how the process exits after the command has returned `code`. If a signal interrupted the command
+// and `code` is ExitCode::unavailable, the process terminates by that signal, so that a surrounding shell
+// loop stops too. A failure to write standard output turns success into a usage error, unless
+// CliContext::has_written() is true.
 ExitCode final_exit_code(const CliContext& context, ExitCode code) {
   if (code == ExitCode::unavailable && context.interrupt_signal() != 0) {
     terminate_by_signal(context.interrupt_signal());

@@ -22,7 +22,8 @@
 namespace parley::cli {
 namespace {
 
-// Repeats `question` until `accept` succeeds. Returns false if there is no terminal, or its input ends.
+// Repeats `question` until `accept` succeeds. Returns false with --json, without a terminal, or if the input
+// ends.
 bool ask_operator(const CliContext& context, const std::string& question, const ValueParser& accept) {
   if (context.json() || ::isatty(STDIN_FILENO) != 1) {
     return false;
@@ -123,7 +124,7 @@ base::Result<setup::Summary> run_with_progress(CliContext& context, const setup:
                                                const setup::Machine& machine) {
   // A closed output, as after a dropped SSH connection, must not end the process between two steps.
   std::signal(SIGPIPE, SIG_IGN);
-  // The first Ctrl-C makes setup undo its changes. A second Ctrl-C must not end the process during that.
+  // The first Ctrl-C can make setup undo its changes. A second Ctrl-C must not end the process during that.
   Progress progress("checking this machine", {.second_signal_terminates = false});
   const auto begin_step = [&](const std::string& text) {
     progress.set_text("working");

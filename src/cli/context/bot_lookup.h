@@ -21,8 +21,8 @@ namespace parley::cli {
 // Like find_bot_if_exists(), but treats a missing bot as an error.
 [[nodiscard]] std::expected<v1::Bot, ExitCode> find_bot(RpcHelper& rpc, const std::string& typed);
 
-// The next two functions are steps of a command that makes several writes. They report their success on
-// standard error, so that the user knows what has changed if a later step fails.
+// The next two functions are steps of a command that makes several writes. Without --json, they report their
+// success on standard error, so that the user knows what has changed if a later step fails.
 [[nodiscard]] std::expected<v1::Bot, ExitCode> create_bot_account(RpcHelper& rpc,
                                                                   const v1::CreateBotRequest& request);
 // Adds the bot to the room, unless `bot` lists the room already.

@@ -17,8 +17,9 @@ namespace parley::cli {
 namespace {
 
 constexpr const char* kDefaultServer = "127.0.0.1:7700";
-// A call gives up after all servers have refused connections for this long. The user gets a quick error, but
-// a node that is just starting has time to open its port.
+// A call gives up after all servers have refused connections for this long, unless it is a write whose
+// outcome is unknown. The user gets a quick error, but a node that is just starting has time to open its
+// port.
 constexpr std::chrono::milliseconds kAllUnreachableTimeout{1'000};
 
 base::Error profile_error(std::string message) {

@@ -45,7 +45,8 @@ enum class ProfileUse : std::uint8_t {
 
 class CliContext {
  public:
-  // Loads the profile and the TLS settings. An error names the file or environment variable that is wrong.
+  // Loads the profile and the TLS settings. An error names the file, option or environment variable that is
+  // wrong.
   [[nodiscard]] static base::Result<CliContext> open(Settings settings, ProfileUse use);
 
   [[nodiscard]] bool json() const { return settings_.json; }
@@ -88,7 +89,7 @@ class CliContext {
   [[nodiscard]] client::CallOptions call_options(Progress& progress);
   // True once finish_write() has seen a successful write.
   [[nodiscard]] bool has_written() const { return has_written_; }
-  // Returns the signal that interrupted the last call, or zero.
+  // Returns the first signal that was caught by the Progress last passed to call_options(), or zero.
   [[nodiscard]] int interrupt_signal() const { return interrupt_signal_ ? interrupt_signal_->load() : 0; }
 
   // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.

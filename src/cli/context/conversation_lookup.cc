@@ -73,7 +73,8 @@ base::Result<std::uint64_t> find_direct_conversation_id(CliContext& context, con
   return std::unexpected(error);
 }
 
-// Returns the names of these accounts in the given order, without the accounts that no longer exist.
+// Returns the names of these accounts in the given order. An id for which the node returns no profile is
+// skipped.
 base::Result<std::vector<std::string>> find_account_names(CliContext& context,
                                                           const std::vector<std::uint64_t>& ids) {
   v1::GetProfilesRequest request;

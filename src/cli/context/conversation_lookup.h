@@ -27,8 +27,8 @@ namespace parley::cli {
 [[nodiscard]] base::Result<v1::Room> find_group(CliContext& context, std::string_view name,
                                                 bool stale = false);
 
-// Returns the id of the room, group or direct conversation. A direct conversation has an id only after its
-// first message.
+// Returns the id of the room, group or direct conversation. A direct conversation is found through its
+// messages, so the lookup fails if the user has no messages with that account.
 [[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
 
 // Returns the name that the user would type for `room`: the other members, as in "bob,cy", for a group, and
@@ -36,8 +36,8 @@ namespace parley::cli {
 // an incomplete list would not identify the group. The result is not escaped.
 [[nodiscard]] std::string typed_name_of(CliContext& context, const v1::Room& room);
 
-// Returns the name that the user would type for each of their conversations, by id. The names are not
-// escaped.
+// Returns the name that the user would type for each of their conversations, by id. The name of a direct
+// conversation with a deleted account ends in " (account deleted)". The names are not escaped.
 [[nodiscard]] base::Result<std::map<std::uint64_t, std::string>> list_conversation_names(CliContext& context);
 
 }  // namespace parley::cli
