@@ -1,4 +1,4 @@
-// A Report counts everything in an export that Parley changes or skips, by reason. Its size is bounded,
+// A Report counts the things in an export that an import changes or skips, by reason. Its size is bounded,
 // however large the export is. Not thread-safe.
 #pragma once
 

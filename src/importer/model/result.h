@@ -1,5 +1,5 @@
-// The result types of this layer. An error is a message for the operator that names the file and the cause.
-// It may contain text from the export, so escape it before printing it.
+// The result types of this layer. An error is a message for the operator. It may contain text from the
+// export, so escape it before printing it.
 #pragma once
 
 #include <expected>

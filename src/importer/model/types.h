@@ -1,8 +1,8 @@
 // The contents of an export, in a form that does not depend on the chat that made the export.
 //
 // A *key* identifies a person, a conversation or a message in the source chat. A later export of the same
-// chat yields the same keys. An *id* is an index into one of the Directory's lists, counted from 1, and is
-// valid only for the export being read.
+// chat yields the same keys, except for keys that contain a name that has changed. An *id* is an index into
+// one of the Directory's lists, counted from 1, and is valid only for the export being read.
 #pragma once
 
 #include <cstdint>
@@ -63,8 +63,8 @@ struct Conversation {
   // In a room that hides its past, each listed member sees only the messages with a higher Message::sequence.
   std::map<PersonId, std::int64_t> visible_after;
   std::optional<File> picture;
-  // True if the source chat identifies the conversation only by its people. `key` then consists of a word, a
-  // colon and the keys of those people.
+  // True if the source chat identifies the conversation only by its people. `key` then begins with a word and
+  // a colon, and ends with the keys of those people.
   bool is_identified_by_people = false;
 
   [[nodiscard]] bool is_room() const {

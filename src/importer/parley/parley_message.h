@@ -17,7 +17,7 @@ struct ParleyMessageContext {
 };
 
 // Finds the file that a record refers to, and fails if it is missing or has the wrong size. If the record
-// gives no path, the file was already lost when the export was made, and the result has no `archive_path`.
+// gives no path, the export does not contain the file, and the result has no `archive_path`.
 [[nodiscard]] Result<File> find_parley_file(const Json& file_object, const ParleyMessageContext& context);
 
 [[nodiscard]] Status add_parley_message(const Json& record, const ParleyMessageContext& context,

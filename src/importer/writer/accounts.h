@@ -32,12 +32,12 @@ class Accounts {
   [[nodiscard]] const Status& lookup_status() const { return lookup_status_; }
   // Fails if a link names an unknown person or account, or a person who already has another account.
   [[nodiscard]] Status check_links() const;
-  // Returns the export's names of the people who are not linked, but whose name an existing account
-  // has.
+  // Returns the export's names of the listed people who have no account yet, but whose name an existing
+  // account has. Leaves out bots, and names whose account belongs to another person of the export.
   [[nodiscard]] std::vector<std::string> ambiguous_names() const;
 
-  // Creates or links the accounts of all people. id_of(), ids_of(), is_deleted(), is_erased() and
-  // mentioned_in() may be called only afterwards.
+  // Creates or links an account for each person who has none from an earlier import. id_of(), ids_of(),
+  // is_deleted(), is_erased() and mentioned_in() may be called only afterwards.
   [[nodiscard]] Status write(const Directory& directory, Counts& counts, Report& report);
   [[nodiscard]] chat::AccountId id_of(PersonId person) const { return ids_.at(person.value() - 1); }
   // Returns the people's accounts in id order, each of them once.

@@ -66,7 +66,8 @@ Status BatchSender::await_first_attempt(Batch& batch) {
 }
 
 // Proposes the batch's remaining commands until all are stored. Call this only once all earlier batches are
-// stored. A refusal of the first command then cannot be due to a missing earlier message, and is final.
+// stored. A refusal of the first command then cannot be due to a missing earlier message, so proposing that
+// command again unchanged would not help.
 Status BatchSender::retry_until_stored(Batch& batch) {
   while (!batch.commands.empty()) {
     const auto results = context_.destination.propose(batch.commands);

@@ -21,7 +21,7 @@ enum class Downloads : std::uint8_t {
 };
 
 struct FileOptions {
-  bool is_dry_run = false;  // If true, files are neither read nor downloaded.
+  bool is_dry_run = false;  // If true, the FileCopier neither reads nor downloads any file.
   Downloads downloads = Downloads::required;
   std::string slack_token;  // If not empty, downloads send this access token.
 };

@@ -1,6 +1,6 @@
 // MemberWriter adds the members of one source conversation to the rooms and groups that hold its history. It
-// runs after the messages are written, so a new room appears in people's lists only when it is complete. Not
-// thread-safe.
+// runs after the messages are written, so a new room has its messages before it appears in its members'
+// lists. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -29,7 +29,8 @@ class MessageWriter {
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
-  // Removes and reports what the message cannot keep in the part of the history that it goes to.
+  // Puts a reply back into its thread if an earlier import added the thread's first message. Then removes
+  // and reports what the message cannot keep in the part of the history that it goes to.
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);

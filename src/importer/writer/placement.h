@@ -1,9 +1,9 @@
 // A Placement decides where the history of one source conversation goes, and locks that place.
 //
-// Parley shows messages in the order in which they were stored, so old messages cannot be added behind newer
-// ones. The history can therefore consist of several *parts*: the conversation itself, and archives. An
-// archive is a read-only room that is created when the last part cannot take the next message. Not
-// thread-safe.
+// Parley shows messages in the order in which they were stored, so old messages cannot be inserted before
+// newer ones. The history can therefore consist of several *parts*: the conversation itself, and archives.
+// An archive is a read-only room that is created when the conversation or its latest archive cannot take the
+// new messages. Not thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -10,8 +10,8 @@
 namespace parley::importer {
 namespace {
 
-// Sets the picture of `room`, unless an earlier import has done so. If `room` is none, sets the profile
-// picture of `owner`.
+// Sets the picture of `room`, or the profile picture of `owner` if `room` is none. Does nothing if an earlier
+// import has set that picture.
 Status write_picture(const WriterContext& context, const File& picture, chat::AccountId owner,
                      chat::RoomId room) {
   const auto known = context.destination.look_up_one(

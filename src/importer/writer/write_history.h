@@ -1,4 +1,4 @@
-// Writes an export that has been read to its destination. The call blocks.
+// Writes the contents of an export to the destination, after the export has been read. The call blocks.
 #pragma once
 
 #include <functional>

@@ -48,7 +48,7 @@ class MalformedInput : public std::runtime_error {
 namespace typed_json {
 
 // The largest integer that every JSON reader represents exactly. It is also far below the limit of 64 bits,
-// so a counter that was read from JSON cannot overflow when it is incremented.
+// so a 64-bit counter that was read from JSON cannot overflow when it is incremented.
 inline constexpr std::int64_t kMaxInteger = (std::int64_t{1} << 53) - 1;
 
 // A view of a parsed value. Each accessor throws MalformedInput if the value has another type.
@@ -188,7 +188,7 @@ template <typename T>
 template <typename T>
 [[nodiscard]] T parse(std::string_view text) {
   T value{};
-  // Most messages in a simulated run are heartbeats without fields, which need no parser.
+  // The simpler protocols send many heartbeats, which have no fields and need no parser.
   if (std::is_empty_v<T> && text == "{}") return value;
   parse_document(text, [&](Value json) { typed_json::read(json, value); });
   return value;

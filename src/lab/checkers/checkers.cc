@@ -66,8 +66,8 @@ std::optional<std::size_t> removal_of_last_copy(const std::string& text, std::sp
   return copies == 0 ? removal : std::nullopt;
 }
 
-// Builds the report for an acknowledged message that was lost. `missed_at` is the event at which a final read
-// misses the message.
+// Builds the report for an acknowledged message that was lost. `missed_at` is the event to report if no event
+// removed the message's last copy.
 Violation explain_loss(const Operation& send, std::size_t missed_at, const History& history,
                        std::span<const Event> events) {
   const std::string& text = *send.sent_text;
@@ -146,7 +146,8 @@ std::optional<Violation> check_one_order(const std::vector<Listing>& listings) {
   return std::nullopt;
 }
 
-// Returns an explanation if `read` misses a message that the operation `earlier` successfully sent or read.
+// Returns an explanation if `read` misses a message that the operation `earlier` had successfully sent or
+// read before `read` began.
 std::optional<std::string> explain_staleness(const Operation& read, const Operation& earlier) {
   if (!earlier.succeeded || earlier.ended_at > read.began_at) return std::nullopt;
   if (earlier.sent_text && !lists(read.listed, *earlier.sent_text)) {

@@ -2,7 +2,8 @@
 // identify a message by its text. The epilogue is the last part of a run: the simulator repairs all faults,
 // and then the clients make the final reads.
 //
-// nothing_lost    No final read misses an acknowledged message, and at least one final read succeeds.
+// nothing_lost    If a message was acknowledged, at least one final read succeeds, and each successful final
+//                 read returns the message.
 // nothing_twice   No read and no final replica lists a message twice.
 // one_order       No two reads or final replicas list two messages in opposite orders.
 // no_stale_read   A read returns each message that was acknowledged, or returned by another read, before the
@@ -10,7 +11,7 @@
 // replicas_equal  After the epilogue, all servers hold the same messages with the same ids in the same order.
 //
 // A send that failed may or may not have taken effect, and neither outcome breaks a promise. A run that the
-// simulator stopped early has no epilogue, so it cannot break nothing_lost or replicas_equal. Thread-safe.
+// simulator stopped early has no final state, so it cannot break nothing_lost or replicas_equal. Thread-safe.
 #pragma once
 
 #include <span>

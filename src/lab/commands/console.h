@@ -1,6 +1,6 @@
 // Prints lines for the user. Messages, trace files and other processes can supply any text, so these
-// functions replace every character that could control the terminal, or could hide or reorder text, with a
-// visible escape.
+// functions replace control characters, bidirectional overrides and some invisible characters with visible
+// escapes (see base::escape_line()).
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// `parley-lab search`: finds the shortest counterexamples, and saves them as trace files.
+// `parley-lab search`: finds short counterexamples, and saves them as trace files.
 #include <fmt/format.h>
 
 #include <filesystem>

@@ -24,12 +24,12 @@ struct ComparisonOptions {
 // The results of one protocol under one kind of fault.
 struct RunCounts {
   std::uint64_t runs = 0;
-  // The runs that the simulator stopped because the protocol never came to rest, as in an election storm.
+  // The runs that the simulator stopped because the protocol made no progress, as in an election storm.
   std::uint64_t stopped = 0;
   // The number of runs that broke each promise, in the order of kAllPromises.
   std::array<std::uint64_t, kAllPromises.size()> broken{};
   // How many sends and reads were answered. The counts above mean little without these figures, because a
-  // protocol that answers nothing breaks no promise.
+  // protocol that answers nothing can keep every promise.
   Availability sends;
   Availability reads;  // Does not count the reads that the simulator adds at the end of each run.
   bool operator==(const RunCounts&) const = default;

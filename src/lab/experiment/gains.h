@@ -22,7 +22,8 @@ struct Availability {
   bool operator==(const Availability&) const = default;
 };
 
-// Totals over the acknowledged writes of runs without faults. Periodic traffic does not count.
+// Totals over the acknowledged writes of runs without faults. Periodic traffic does not count, and neither
+// does a write without Operation::hops.
 struct WriteCost {
   std::uint64_t writes = 0;
   std::uint64_t messages = 0;  // All requests and replies that the writes caused.

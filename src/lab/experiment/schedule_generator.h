@@ -12,7 +12,7 @@ namespace parley::lab {
 
 enum class FaultKind : std::uint8_t {
   none,           // One request at a time, and no fault.
-  concurrency,    // Both clients send requests at the same time.
+  concurrency,    // No fault, but the two clients' requests may overlap.
   clean_crashes,  // One server at a time crashes and restarts, between requests.
   rough_crashes,  // Servers crash during requests and recoveries, and any number of them may be down.
   partitions,     // The network is cut and healed between requests.
