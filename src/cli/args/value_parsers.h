@@ -52,7 +52,7 @@ enum class LinkKind : bool { invitation, reset };
 
 struct SendRate {
   std::uint32_t per_minute = 0;  // Zero means that there is no limit.
-  std::uint32_t burst = 0;       // The messages that may be sent at once.
+  std::uint32_t burst = 0;       // The number of messages that may be sent at once.
   bool operator==(const SendRate&) const = default;
 };
 // Accepts a rate limit as "N", "N/BURST" or "off". Without a burst, the burst equals N.

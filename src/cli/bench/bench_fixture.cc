@@ -9,7 +9,7 @@ namespace parley::cli {
 namespace {
 
 // The number of temporary accounts that the clients share. It is small because each account costs the nodes
-// two password hashes, and sharing accounts does not affect the results.
+// two password hashes.
 constexpr std::size_t kBenchAccounts = 4;
 // The deletion of the temporary accounts gives up after all servers have refused connections for this long.
 constexpr std::chrono::milliseconds kCleanupUnreachableTimeout{1'000};

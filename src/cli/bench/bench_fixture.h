@@ -23,8 +23,8 @@ class BenchFixture {
   explicit BenchFixture(const CliContext& context);
 
   [[nodiscard]] std::optional<base::Error> set_up(const client::CallOptions& call);
-  // Deletes the accounts and their messages. Returns the accounts that may still exist because `timeout`
-  // expired or the user interrupted the deletion.
+  // Deletes the accounts and their messages. Returns the accounts that may still exist because their
+  // deletion failed, exceeded `timeout` or was interrupted.
   [[nodiscard]] std::vector<load::LeftoverAccount> tear_down(std::chrono::milliseconds timeout);
 
   // The options for connecting to the servers that the user named. After set_up(), they hold the token of the

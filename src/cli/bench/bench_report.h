@@ -25,7 +25,7 @@ struct WatchReport {
   // Events that a watcher received although its account is not in the conversation.
   std::uint64_t foreign = 0;
   std::uint64_t resyncs = 0;            // How often a watcher was notified that it had missed events.
-  std::uint64_t connection_losses = 0;  // How often a watcher lost its node and had to reconnect.
+  std::uint64_t connection_losses = 0;  // How often a watcher lost its connection or failed to connect.
   // The watchers that were not connected to any node when the run ended. They may explain the missing events.
   std::size_t disconnected = 0;
   std::string last_connection_error;

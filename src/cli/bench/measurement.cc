@@ -224,8 +224,8 @@ void Measurement::measure(load::LoadGenerator& load, BenchReport& report) {
   report.cpu = load::cpu_time_between(cpu_before.get(), cpu_after.get());
 }
 
-// Waits for the operations that are still in progress. Their latencies and errors are included in the report,
-// however long they take, but they do not count towards the throughput.
+// Waits for the operations that are still in progress. They count towards the report's latencies and errors,
+// but not towards its throughput.
 void Measurement::drain(load::LoadGenerator& load, BenchReport& report) const {
   load::LoadStats late(steady_clock::now());
   progress_.set_text("waiting for the last responses");

@@ -1,6 +1,7 @@
 // OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
-// acknowledgements with the changes of leader. A gap is reported if it is long enough, and a change of leader
-// is always reported. The detector reads no clock.
+// acknowledgements with the changes of leader. Gaps and changes of leader that are close together form one
+// outage. A gap without a change of leader is reported only if it is long enough. The detector reads no
+// clock.
 //
 // Not thread-safe.
 #pragma once

@@ -85,8 +85,8 @@ ExitCode run_bench(CliContext& context, const BenchOptions& options) {
     print_diagnostic(
         "only one server is known, so all sends will fail while it is down; list all nodes with --servers");
   }
-  // Block these signals until the benchmark's temporary accounts are deleted, so that no signal leaves them
-  // behind. This includes SIGPIPE from a closed output pipe.
+  // Block these signals until the benchmark's temporary accounts are deleted, so that they cannot end the
+  // process before that. This includes SIGPIPE from a closed output pipe.
   const SignalFd blocked_signals({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
   BenchFixture fixture(context);
   std::optional<base::Error> failure;

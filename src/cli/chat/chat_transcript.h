@@ -19,7 +19,7 @@ namespace parley::cli {
 struct ChatParties {
   std::uint64_t own_id = 0;
   std::uint64_t peer_id = 0;
-  std::string peer;           // The other account's name, or "#room".
+  std::string peer;           // The other account's name, "#room", or a group such as "bob,cy".
   std::uint64_t room_id = 0;  // Zero for a direct conversation.
 };
 
@@ -31,7 +31,8 @@ class ChatTranscript {
   // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
   // nullopt.
   [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
-  // Returns the line to display, or nullopt if the event is irrelevant to this conversation.
+  // Handles a new message like line_for_message(). Of the other events, only a change to this conversation's
+  // messages or room, or the deletion of the other account, yields a line.
   [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
 
   // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.

@@ -45,9 +45,9 @@ class ChatWorker {
   ChatWorker(const ChatWorker&) = delete;
   ChatWorker& operator=(const ChatWorker&) = delete;
 
-  // Cancels the running job and all queued jobs, and joins the thread. On return, their outcomes have been
-  // posted to the mailbox. This object must stay alive until the mailbox has run those callbacks. Jobs that
-  // are requested after stop() never run.
+  // Cancels the running job and all queued jobs, and joins the thread. On return, the outcome of each send
+  // has been posted to the mailbox. This object must stay alive until the mailbox has run all posted
+  // callbacks. Jobs that are requested after stop() never run.
   void stop();
 
   void send(std::string body);

@@ -16,7 +16,7 @@ namespace parley::cli {
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;
-  // In a muted room, neither @all nor a message that does not address the account causes a notification.
+  // In a muted room, only a mention other than @all, a quote or a reply in a followed thread can notify.
   bool is_muted = false;
   bool follows_thread = false;
 };

@@ -82,7 +82,7 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
     settings.is_group = room->group();
     settings.is_muted = room->seat().muted();
   }
-  // Ask the node for every reply whether this account follows the thread. The answer cannot be cached,
+  // For every reply, ask the node whether this account follows the thread. The answer cannot be cached,
   // because a reply can make the account a follower without a separate event.
   if (message.details().thread_id() != 0) {
     v1::GetThreadRequest request;
@@ -110,8 +110,8 @@ void Notifier::on_edit(const v1::Message& message, std::uint64_t position) {
   notify_of_added_mentions();
 }
 
-// Notifies of each remembered edit that now has an activity item. Such an item's `order_id` is the position
-// of the edit.
+// Notifies of each remembered edit that appears among the newest unread activity items. Such an item's
+// `order_id` is the position of the edit.
 void Notifier::notify_of_added_mentions() {
   if (unconfirmed_edits_.empty()) {
     return;

@@ -24,8 +24,8 @@ constexpr std::chrono::seconds kRotationProbeTimeout{2};
 // How long the request to start a rotation is retried, because the members need a moment to settle after a
 // removal or an election.
 constexpr std::chrono::seconds kRotationStartRetries{3};
-constexpr std::chrono::seconds kRotationAdviceAfter{
-    5};  // Advice is printed after this long without progress.
+// Advice is printed after this long without progress.
+constexpr std::chrono::seconds kRotationAdviceAfter{5};
 
 // Calls the local node through its admin socket. Connects anew for each call, because that node may restart
 // during a rotation.

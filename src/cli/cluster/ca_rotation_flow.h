@@ -20,8 +20,8 @@ enum class CaChoice : std::uint8_t { undecided, rotate, keep };
 // Calls `remove`, which removes the node `id`, and then acts on `choice`:
 // - rotate: rotates the CA. A failed rotation makes the command fail.
 // - keep: does nothing more.
-// - undecided: asks the operator whether to rotate the CA, or prints a hint if there is no terminal. The exit
-//   code is that of the removal, even if the rotation fails.
+// - undecided: if a rotation seems possible, offers one at the terminal. Prints a hint if the operator
+//   declines or cannot be asked. The exit code is that of the removal, even if the rotation fails.
 [[nodiscard]] ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
                                                  std::uint32_t id, CaChoice choice,
                                                  const std::function<ExitCode()>& remove);

@@ -86,8 +86,8 @@ std::string unqueried_node_row(const v1::Node& node, const v1::GetStatusResponse
   return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, description, format_addresses(&node));
 }
 
-// A cluster with learners tolerates fewer failures than its number of nodes suggests. Returns a note that
-// says so, or an empty string if all nodes are voters.
+// A cluster with learners may tolerate fewer failures than its number of nodes suggests. Returns a note that
+// says how many voters can fail, or an empty string if all nodes are voters.
 std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   std::vector<std::uint32_t> learners;
   int voters = 0;

@@ -16,10 +16,10 @@ namespace parley::cli {
 // The status that each node reported about itself, by node id.
 using StatusByNode = std::map<std::uint32_t, v1::GetStatusResponse>;
 
-// Queries the status at all addresses in `options.servers`, and at all client addresses listed in `first`,
-// which is the response of the node that was queried first. The queries run in parallel on one thread each.
-// Returns `first` together with the responses that arrive within `max_wait`. Responses from another cluster
-// are ignored.
+// `first` is the response of the node that was queried first. Queries the status at all addresses in
+// `options.servers`, and at the client addresses of the other nodes in `first`, in parallel on one thread
+// each. Each query waits at most `max_wait`, and with TLS a failed query is repeated once. Returns `first`
+// together with the responses. Responses from another cluster are ignored.
 [[nodiscard]] StatusByNode query_all_nodes(const v1::GetStatusResponse& first,
                                            const client::ClientOptions& options,
                                            std::chrono::milliseconds max_wait, const std::stop_token& stop);

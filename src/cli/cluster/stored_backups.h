@@ -21,8 +21,8 @@ struct StoredBackups {
 
 [[nodiscard]] ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored);
 
-// Verifies the backup `name`, or all backups if `name` is empty. If it finds damage, it writes a request for
-// a full check into the repository, so that the next backup replaces the damaged blobs.
+// Verifies the backup `name`, or all backups if `name` is empty. If a backup is damaged, tries to write a
+// request for a full check into the repository, so that the next backup replaces the damaged blobs.
 [[nodiscard]] ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
                                              const std::string& name);
 

@@ -18,7 +18,7 @@ namespace {
 // Every command here that changes the profile follows two rules:
 // - It declares its Progress, which handles signals, before its ReservedProfileFile, which owns a temporary
 //   file. The Progress is then destroyed last, so a signal cannot end the process and leave that file behind.
-// - It saves the profile before it prints anything, because printing can block or fail if the output has no
+// - It saves the profile before it prints its result, because printing can block or fail if the output has no
 //   reader.
 
 // Saves the new session in the profile if the write succeeded. Otherwise does nothing.

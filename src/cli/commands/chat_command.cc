@@ -57,8 +57,9 @@ std::string recipient_arguments(const ChatParties& parties) {
 
 bool is_ascii_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-// Returns the trimmed line if it is a slash command: "/?", or "/word" with optional arguments. Returns
-// nullopt for ordinary text, which includes "/etc/hosts", "/ 2", "//foo();" and any text with several lines.
+// Returns the trimmed line if it is a slash command: "/?", or a slash and ASCII letters with optional
+// arguments. Returns nullopt for ordinary text, which includes "/etc/hosts", "/ 2", "//foo();" and any text
+// with several lines.
 std::optional<std::string_view> parse_slash_command(std::string_view line) {
   const std::string_view trimmed = base::trimmed(line);
   const std::string_view word = trimmed.substr(0, trimmed.find(' '));

@@ -1,5 +1,5 @@
-// The `admin claim-links` command: creates a password reset link for each imported person who has no
-// password.
+// The `admin claim-links` command: creates password reset links for the unclaimed accounts that are enabled
+// and have no valid link yet.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds kNodeStatusTimeout{1'500};
 
 // The parsed arguments of all commands in this file. The commands share ownership of one instance.
 struct ClusterArgs {
-  std::string data;  // The data folder. Empty means parleyd's default.
+  std::string data;  // The value of --data, or empty if it was not given.
   std::uint64_t id = 0;
   std::string address;
   bool force = false;
@@ -150,7 +150,7 @@ base::Result<v1::VerifyFilesResponse> verify_files(client::AdminClient& admin,
         std::exchange(last_progress, current_progress) != current_progress) {
       last_progress_at = Clock::now();
     } else if (Clock::now() - last_progress_at > 3 * call.timeout) {
-      // Such a long time without progress means that the node's disk hangs, or that it cannot read its state.
+      // The node's disk probably hangs, or the node cannot read its state.
       return std::unexpected(base::refused(
           base::Code::unavailable, "FILES_NOT_READ",
           fmt::format("node {} has stopped making progress in checking its files; check its disk and its log",
