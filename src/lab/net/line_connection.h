@@ -15,7 +15,7 @@
 namespace parley::lab {
 
 // The longest line that a connection accepts. Some protocols send a server's whole chat as one line, so this
-// also limits the size of the chat.
+// also limits the size of the chat that they can transfer.
 inline constexpr std::size_t kMaxLine_bytes = std::size_t{16} << 20U;
 
 class LineConnection : public std::enable_shared_from_this<LineConnection> {

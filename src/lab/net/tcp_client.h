@@ -15,7 +15,7 @@ class TcpClient {
   TcpClient(const Protocol& protocol, TcpSettings settings);
   ~TcpClient();
 
-  // Returns nullopt if no server answered.
+  // Returns nullopt if the client gave up without a response.
   [[nodiscard]] std::optional<Response> execute(Request request);
 
   // Runs `task` on another thread, and keeps the client's heartbeats going until the task has returned.

@@ -19,8 +19,8 @@ struct TcpSettings {
   // quote what another process sent, so escape them before printing.
   std::function<void(std::string_view phrase)> on_note;
   // Reports why a server is unusable, for example because it runs another protocol. A server that is merely
-  // down is not reported. The same problem is not reported twice in a row, unless the server has been usable
-  // in between.
+  // down is not reported. If consecutive attempts to connect to a server meet the same problem, only the
+  // first attempt reports it.
   std::function<void(std::string_view text)> on_problem;
 };
 

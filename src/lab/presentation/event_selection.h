@@ -11,8 +11,10 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  summarized,  // A repeated message. The diagram shows only how many of these each step has.
-  // Periodic traffic, a repeated Note, or a message of the reads that the simulator adds after the last step.
+  // A repeated message. The diagram shows how many of these each step has, and a sample if there are many.
+  summarized,
+  // Periodic traffic, a repeated Note, or a part of the reads that the simulator adds after the last step:
+  // their requests, their messages and their repeated results.
   omitted
 };
 

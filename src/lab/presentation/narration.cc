@@ -169,8 +169,8 @@ std::string describe_leaders(const StepOutcome& before, const StepOutcome& after
   return fmt::format("{} each act as the leader.", nodes_phrase(leaders));
 }
 
-// Returns a sentence that counts the messages between the servers and names the most frequent request.
-// Returns an empty string if there are fewer than kRemarkableMessageCount messages.
+// Returns a sentence that counts the messages between the servers, except for periodic ones, and names the
+// most frequent request. Returns an empty string if the count is below kRemarkableMessageCount.
 std::string describe_traffic(std::span<const Event> events) {
   std::size_t total = 0;
   std::map<std::string_view, std::size_t> requests_by_type;
@@ -227,7 +227,7 @@ class Narrator {
       sentences.emplace_back("The messages do not end, so the simulator stops the run.");
     }
     std::erase(sentences, "");
-    // Drop repeated sentences, because the final reads usually all have the same result.
+    // Drop consecutive repetitions of a sentence, because the final reads usually all have the same result.
     sentences.erase(std::unique(sentences.begin(), sentences.end()), sentences.end());
     return sentences.empty() ? "Nothing changes before the next step." : join_sentences(sentences);
   }

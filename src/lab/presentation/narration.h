@@ -1,5 +1,5 @@
-// Describes a simulated run in plain sentences. The sentences are derived from the run's record alone, so
-// they are true for any protocol and any schedule. The functions have no state, so any thread may call them.
+// Describes a simulated run in plain sentences. The sentences are derived only from the schedule and the
+// run's record, so they are true for any protocol. The functions have no state, so any thread may call them.
 #pragma once
 
 #include <string>

@@ -8,7 +8,7 @@
 
 namespace parley::lab {
 
-// The part of the vertical axis that is being drawn. Shapes are clipped to it.
+// The part of the vertical axis that is being drawn. Arrows and partitions are clipped to it.
 struct VerticalRange {
   int top = 0;
   int bottom = 0;

@@ -95,7 +95,7 @@ class Replica {
   [[nodiscard]] virtual std::optional<ServerId> leader() const = 0;
 };
 
-// Receives the response to a request, or nullopt if no server answered. A write without a response may or may
+// Receives the response to a request, or nullopt if the client gave up. A write without a response may or may
 // not have taken effect.
 using ResponseHandler = std::function<void(std::optional<Response>)>;
 
@@ -116,7 +116,7 @@ struct ReplicaContext {
   SQLite::Database& database;  // Empty at the first start. The replica keeps the chat in it with a ChatStore.
   // The address at which other servers reach this one, such as "10.0.0.4:7004". It is empty in the simulator.
   // A write-to-all server joins at run time by starting with a new id and at least one running server in
-  // `servers`. The protocol then passes the address to Environment::learn_address() on every other server.
+  // `servers`. The protocol then passes the address to Environment::learn_address() on the other servers.
   std::string address = {};
 };
 

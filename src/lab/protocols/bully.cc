@@ -54,7 +54,8 @@ class CommitLog {
   }
 
  private:
-  // A write can arrive twice, from the client and from another server's log, but is executed only once.
+  // A write can arrive twice, from the client and from another server's log. If the write is already in this
+  // log, returns the stored response instead of executing the write again.
   Response commit(const Execute& call, bool even_if_refused) {
     const std::string request = typed_json::format(call);
     if (const auto earlier = response_to(request)) return parse_response(*earlier).value();
@@ -257,7 +258,7 @@ class BullyClient final : public Client {
       : servers_(context.servers), environment_(context.environment) {}
 
   void submit(Request request, ResponseHandler on_response) override {
-    // Timestamps increase strictly, so that two messages of the same millisecond keep their order.
+    // A client's timestamps increase strictly, so that its messages of the same millisecond keep their order.
     const std::int64_t timestamp_ms =
         std::max<std::int64_t>(environment_.now().count(), call_.timestamp_ms + 1);
     call_ = {.request = std::move(request), .uuid = random_uuid(environment_), .timestamp_ms = timestamp_ms};

@@ -17,8 +17,8 @@ namespace parley::lab::bully {
 
 enum class Ranking : std::uint8_t {
   highest_id,
-  // The server with the newest commit leads, and the id breaks ties. This design was rejected, because it
-  // causes endless elections.
+  // The server with the highest Commit::id leads, and the server id breaks ties. This design was rejected,
+  // because it causes endless elections.
   latest_commit,
 };
 

@@ -15,9 +15,10 @@ namespace parley::lab::raft_adapter {
 
 [[nodiscard]] Message encode_peer_message(const raft::Message& message);
 
-// Converts a lab message to a Raft message. Throws MalformedInput if no correct peer could have sent the
-// message to `receiver`. The core ends the process when a message contradicts Raft's invariants, and a stray
-// message on a TCP port must not have that effect.
+// Converts a lab message to a Raft message. Throws MalformedInput if the message is malformed, does not come
+// from another member, or contradicts the leader or the committed entries that `receiver` knows. The core
+// ends the process when a message contradicts Raft's invariants, and a stray message on a TCP port must not
+// have that effect.
 [[nodiscard]] raft::Message decode_peer_message(const Message& message, const raft::Core& receiver);
 
 }  // namespace parley::lab::raft_adapter

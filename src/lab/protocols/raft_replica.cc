@@ -99,8 +99,8 @@ class RaftReplica final : public Replica {
 
   void redirect(const Responder& respond) const { respond(rpc::encode(NotLeader{leader()})); }
 
-  // `is_periodic` is true if a timer caused the output. Its heartbeats are then marked as periodic traffic,
-  // which diagrams hide. The heartbeats that confirm a read stay visible.
+  // `is_periodic` is true if a tick or a periodic message caused the output. The output's heartbeats are then
+  // marked as periodic traffic, which diagrams hide. The heartbeats that a read causes stay visible.
   void process_output(bool is_periodic) {
     try {
       for (raft::Output output = core_.take_output(); !output.empty(); output = core_.take_output()) {

@@ -19,7 +19,8 @@ constexpr Duration kRetryDelay{50};
 constexpr Duration kHeartbeatInterval{200};
 constexpr Duration kSkipTime{1000};
 
-// The other replicas and their addresses. The list is kept in the database, so it survives a restart.
+// The other replicas and their addresses. The changes that add() makes are stored in the database, so they
+// survive a restart.
 class ReplicaList {
  public:
   explicit ReplicaList(const ReplicaContext& context)
@@ -127,8 +128,7 @@ class WriteToAllReplica final : public Replica {
   }
 
   // Sends a snapshot to a server that joins or restarts. Before taking the snapshot, asks the other replicas
-  // to add that server to their lists, so that each write is either in the snapshot or forwarded to the
-  // server.
+  // to add that server to their lists, so that they forward the writes that the snapshot misses.
   void serve(const TransferState& call, const Responder& respond) {
     if (call.replica.id == self_.id || call.replica.id.is_none()) {
       throw MalformedInput("A server that joins needs an id of its own, which must not be 0.");

@@ -1,8 +1,9 @@
 // Searches for the shortest schedule under which a protocol breaks a promise.
 //
-// The search first tries every short schedule (schedule_enumeration.h), in the order of length. It then tries
-// random schedules and minimises those that break a promise. Of two schedules with the same length it prefers
-// the one that is easier to explain. The result does not depend on the number of threads. Thread-safe.
+// The search first enumerates short schedules (schedule_enumeration.h), in the order of length. It then tries
+// random schedules and, for each promise, minimizes the first ones that break it. Of two schedules with the
+// same length it prefers the one that is easier to explain. The result does not depend on the number of
+// threads. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -18,9 +19,9 @@ namespace parley::lab {
 
 struct SearchOptions {
   std::optional<Promise> promise;  // If empty, the search covers all promises.
-  // The search tries every schedule with up to this many steps. If none breaks a promise, a counterexample
-  // with one more step is known to be the shortest. There are about 250 schedules with two steps, and about
-  // 24,000 with three.
+  // The search enumerates schedules with up to this many steps. It skips the longer ones once it has a
+  // counterexample for every wanted promise. The enumeration has about 250 schedules with two steps, and
+  // about 24,000 with three.
   std::size_t enumerated_steps = 2;
   std::uint64_t random_schedules = 3000;
   std::uint64_t seed = 1;
@@ -30,8 +31,8 @@ struct SearchOptions {
 struct Counterexample {
   std::string name;  // PROTOCOL-PROMISE, as a name for the trace's file.
   Trace trace;
-  // True if the enumeration has tried every shorter schedule. Otherwise it is only known that no single step
-  // can be removed.
+  // True if the search has tried every shorter schedule that enumerate_schedules() lists. Otherwise the
+  // schedule is only known to be minimal in the sense of minimize().
   bool is_shortest = false;
 };
 

@@ -12,7 +12,7 @@ namespace parley::lab {
 //
 // The result is minimal in this sense: `holds` becomes false if any one or two steps are removed, or if a
 // wait is replaced with one that comes earlier in kEnumeratedWaits. To make the result easier to read, its
-// messages get the texts of assign_message_texts(), and a large seed is replaced by 1 if possible.
+// messages get the texts of assign_message_texts(), and a seed above 1 is replaced by 1 if possible.
 [[nodiscard]] Schedule minimize(Schedule schedule, const std::function<bool(const Schedule&)>& holds);
 
 }  // namespace parley::lab
