@@ -1,7 +1,7 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
-// data folder. No token is needed, because any process that can open the socket may call every method. Unlike
-// Client, it retries only while a node that has just started is not part of a cluster yet, and only for a few
-// seconds. Each call blocks. Several threads may make calls at once.
+// data folder. No token is needed, because any process that can open the socket counts as the operator.
+// Unlike Client, it retries only while a node that has just started is not part of a cluster yet, and only
+// for a few seconds. Each call blocks. Several threads may make calls at once.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// The exit codes of `parley`, on which scripts may rely (see docs/cli.md).
+// The exit codes of `parley`, on which scripts may rely (see docs/cli.md). In a command with several steps,
+// "no effect" applies only to the step that failed.
 #pragma once
 
 #include <cstdint>

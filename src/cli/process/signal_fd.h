@@ -1,5 +1,6 @@
 // SignalFd blocks a set of signals for its lifetime and delivers them through a file descriptor that can be
-// polled. Instances may be nested: the destructor restores the previous signal mask.
+// polled. A signal that is set to be ignored, for example by nohup, stays ignored. Instances may be nested:
+// the destructor restores the previous signal mask.
 //
 // Create a SignalFd before starting other threads, so that they inherit the mask.
 #pragma once

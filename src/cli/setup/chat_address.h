@@ -15,7 +15,8 @@ namespace parley::cli::setup {
 
 [[nodiscard]] bool is_ip_literal(const std::string& host);
 
-// Explains why a public CA cannot issue a certificate for `host`. Returns an empty string if it can.
+// Explains why a public CA cannot issue a certificate for `host`. Returns an empty string if `host` looks
+// like a public domain.
 [[nodiscard]] std::string why_not_public(const std::string& host);
 
 }  // namespace parley::cli::setup

@@ -1,7 +1,7 @@
-// What `parley setup` does once the node runs: it waits until the node is a working member and has its
-// certificate, confirms a restore, and creates the admin's invitation. Each of these steps can be repeated,
-// and the cluster may already depend on the node, so a failure here reverses nothing. Used only on the main
-// thread.
+// What `parley setup` does once the node runs: it waits until the node is ready. Where they apply, it also
+// confirms a restore, creates the first admin's invitation, and waits briefly for the public certificate.
+// Each of these steps can be repeated, and the cluster may already depend on the node, so a failure here
+// reverses nothing. Used only on the main thread.
 #pragma once
 
 #include "cli/setup/reporter.h"
@@ -10,7 +10,7 @@
 namespace parley::cli::setup {
 
 // Carries out the steps of `parley setup` that follow the node's start, and returns the summary to show to
-// the operator. Every error has the outcome `unknown`, because the node keeps running and may still become
+// the operator. Every error has the outcome `unknown`, because the node stays installed and may still become
 // ready.
 [[nodiscard]] base::Result<Summary> complete_setup(const Request& request, const Machine& machine,
                                                    const Plan& plan, const Reporter& reporter);

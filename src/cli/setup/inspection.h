@@ -13,16 +13,16 @@ namespace parley::cli::setup {
 [[nodiscard]] base::Result<Machine> inspect_machine(const Request& request);
 
 // Checks that this user may set the machine up, and takes a lock that prevents a second `parley setup` from
-// running. The lock is held until the returned file descriptor is closed.
+// using the same settings folder. The lock is held until the returned file descriptor is closed.
 [[nodiscard]] base::Result<base::FileDescriptor> lock_machine(const Request& request);
 
-// Adds to `machine` the facts that depend on the chat's domain. This is separate from inspect_machine(),
-// because the command may have to ask the operator for the domain between the two calls.
+// Adds to `machine` its IP addresses and the facts that depend on the chat's domain. This is separate from
+// inspect_machine(), because the command may have to ask the operator for the domain between the two calls.
 void inspect_network(const Request& request, Machine& machine);
 
 // Fails if the node could not listen on one of its ports. The exception is the port that only redirects to
-// https: if that is taken, and neither a flag nor the settings file names it, the plan is changed to do
-// without it.
+// https: if that port is unavailable, and neither a flag nor the settings file names it, the plan is changed
+// to do without it.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
 // Presents the join line's token to the inviting node, and returns the cluster's CA. The same machine may

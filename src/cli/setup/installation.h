@@ -1,5 +1,5 @@
 // Carries out a plan, up to and including the start of the node. For a join, it also waits for the first
-// contact with the cluster's leader. Used only on the main thread.
+// contact with the cluster. Used only on the main thread.
 #pragma once
 
 #include <optional>

@@ -24,7 +24,7 @@ struct NodeState {
   base::NodeId id;
   bool knows_leader = false;
   std::vector<MemberState> members;
-  // A description of the problems that keep the node from doing part of its work. Empty if there are none.
+  // A description of the problem that keeps the node from doing part of its work. Empty if there is none.
   std::string trouble;
 
   // Returns the element of `members` that has this node id, or null if the cluster has no such member.

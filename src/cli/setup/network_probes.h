@@ -1,5 +1,5 @@
-// Finds this machine's addresses, and tests whether ports are free or reachable. The calls block for at most
-// a few seconds. Thread-safe.
+// Finds this machine's addresses, and tests whether ports are free or reachable. The calls block.
+// Thread-safe.
 #pragma once
 
 #include <expected>
@@ -11,7 +11,7 @@
 namespace parley::cli::setup {
 
 // Returns the IP addresses of the interfaces that are up, without loopback and link-local addresses. IPv4
-// comes before IPv6, and within each, the interface with the default route comes first.
+// comes before IPv6, and within each, the interface with the IPv4 default route comes first.
 [[nodiscard]] std::vector<std::string> find_own_addresses();
 
 // Connects to `server`, and returns this machine's address on that connection. Returns an empty string if the

@@ -56,7 +56,8 @@ bool has_process_exited(pid_t process) {
   return status.empty() || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
 }
 
-// Returns the command that runs parleyd with the service's user, and with permission to use ports below 1024.
+// Returns the command that runs parleyd as the service's user. If the command has to switch to that user, it
+// passes on the permission to use ports below 1024 where possible.
 std::vector<std::string> background_command(const Machine& machine) {
   std::vector<std::string> command;
   if (const ServiceUser user = machine.service_user; user.user != ::geteuid()) {

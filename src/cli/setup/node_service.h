@@ -1,6 +1,6 @@
-// NodeService starts and stops the node on this machine: as the systemd service parleyd, or, where there is
-// no systemd, as a background process that outlives this command. The calls block. Used only on the main
-// thread.
+// NodeService starts and stops the node on this machine: as the systemd service parleyd, or, if
+// Machine::uses_systemd is false, as a background process that outlives this command. The calls block. Used
+// only on the main thread.
 #pragma once
 
 #include <stop_token>
@@ -14,8 +14,8 @@ class NodeService {
  public:
   explicit NodeService(const Machine& machine) : machine_(machine) {}
 
-  // Starts the node, and returns once it accepts calls on its admin socket. If the start fails, the error
-  // includes the last lines of the node's log output.
+  // Starts the node, and returns once it accepts calls on its admin socket. If the node fails during its
+  // start, the error includes the last lines that it logged.
   [[nodiscard]] base::Result<void> start(const std::stop_token& stop) const;
   // Stops the node, and returns once it has exited. This also works for a node that the operator started by
   // hand on the same data folder.

@@ -29,8 +29,8 @@ bool is_hidden_from_service(const std::string& path) {
 }
 
 // Computes the settings. A flag takes precedence over the settings file, and the file over the defaults. The
-// defaults apply only to a machine that is not set up yet, so that a repeated command does not turn on again
-// what the operator has turned off.
+// defaults do not apply to a machine that is set up already and keeps its data, so that a repeated command
+// does not turn on again what the operator has turned off.
 class SettingsPlanner {
  public:
   SettingsPlanner(const Request& request, const Machine& machine, Plan& plan)

@@ -18,7 +18,7 @@ base::Result<std::string> run_program(const std::vector<std::string>& command, c
   if (!child) {
     return refusal("PROGRAM", child.error());
   }
-  // Only Ctrl-C ends the wait, because restoring a large backup can take days.
+  // The wait has no practical time limit, because restoring a large backup can take days.
   if (!poll_until([&child] { return child->poll_exit().has_value(); }, std::chrono::years(1), stop)) {
     return std::unexpected(base::refused(base::Code::cancelled, "INTERRUPTED", "interrupted"));
   }

@@ -51,12 +51,13 @@ struct Request {
   std::string new_backup_key;
   SharedSettings shared;  // The shared settings that the inviter has sent. Set only together with `join`.
 
-  std::string data_folder;  // Each of these three paths is empty if the default is to be used.
+  // Each of these three paths is empty if the command line does not specify it.
+  std::string data_folder;
   std::string tls_folder;
   std::string log_file;
   bool may_use_systemd = true;
-  // The value of --wait. It replaces the default limits on how long to wait for each stage of a join, and for
-  // the public certificate.
+  // The value of --wait. It replaces the default limits on how long to wait for the public certificate and,
+  // in a join, for the leader and for the node to become ready.
   std::optional<std::chrono::seconds> wait;
 };
 

@@ -41,7 +41,7 @@ struct SharedSettings {
 };
 
 [[nodiscard]] std::string encode_shared_settings(const SharedSettings& shared);
-// Returns nullopt if `bytes` is not a result of encode_shared_settings().
+// Returns nullopt if `bytes` is malformed.
 [[nodiscard]] std::optional<SharedSettings> decode_shared_settings(std::string_view bytes);
 
 }  // namespace parley::cli::setup

@@ -1,5 +1,6 @@
 // UndoLog changes files and folders, and remembers how to reverse each change. A failed or interrupted setup
-// uses it to leave the machine as it was. The calls block. Not thread-safe.
+// uses it to leave the machine as it was. The `owner` arguments take effect only if this process runs as
+// root. The calls block. Not thread-safe.
 #pragma once
 
 #include <sys/types.h>

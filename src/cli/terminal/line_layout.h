@@ -11,7 +11,7 @@ namespace parley::cli {
 
 struct LineLayout {
   std::string text;               // The bytes to print.
-  std::size_t last_row = 0;       // The index of the last row, which is zero if the line does not wrap.
+  std::size_t last_row = 0;       // The index of the last row, which is zero if there is only one row.
   bool is_last_row_full = false;  // The last row is full, so the next character would start a new row.
   std::vector<std::size_t> row_offsets = {0};  // The offset in `text` at which each row starts.
 

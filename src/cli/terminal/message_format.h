@@ -27,7 +27,8 @@ namespace parley::cli {
 [[nodiscard]] std::string format_event(const v1::WatchResponse& event);
 [[nodiscard]] std::string format_profile(const v1::Profile& profile);
 
-// True if the message is from another account, and is either a direct message to `account_id` or mentions it.
+// True if the message is from another account, and is either a direct message to `account_id` or mentions
+// that account or @all.
 [[nodiscard]] bool is_addressed_to(const v1::Message& message, std::uint64_t account_id);
 
 }  // namespace parley::cli
