@@ -17,11 +17,11 @@ inline constexpr std::string_view kWebhooksSubject = "webhooks";
 
 // What the leader knows about the delivery of pushes and of calls to hooks.
 struct DeliveryState {
-  // The state of the record that holds the VAPID key and the key from which signing secrets are derived.
+  // The state of the record that holds the VAPID key and the root key.
   enum class Keys : std::uint8_t {
-    absent,      // Neither push nor an outgoing hook has been used yet.
+    absent,      // The record has not been created yet.
     sealed,      // The record is encrypted with the cluster key.
-    unsealed,    // The record is not encrypted, because a cluster without TLS has no cluster key.
+    unsealed,    // The record is not encrypted, as in a cluster without TLS.
     unreadable,  // The record is encrypted with a key that this cluster does not have.
   };
   struct FailingHook {
@@ -34,7 +34,7 @@ struct DeliveryState {
   // No setting gives a contact address for the push services, so pushes carry a placeholder.
   bool has_placeholder_contact = false;
   std::size_t subscriptions = 0;
-  std::size_t failing_subscriptions = 0;  // Subscriptions whose last push failed.
+  std::size_t failing_subscriptions = 0;  // Subscriptions with notices waiting after a failed push.
   std::size_t hooks = 0;                  // Outgoing hooks and slash commands.
   std::string push_problem;               // The cause of the newest failed push. May be empty.
   std::vector<FailingHook> failing_hooks;

@@ -16,7 +16,7 @@ struct NodeAddresses {
   std::string peer;
   std::string web_app;
 
-  // Returns true if no other machine can reach the node, so that its traffic needs no encryption.
+  // Returns true if all three addresses are loopback addresses. The checks then do not ask for TLS.
   [[nodiscard]] bool are_all_loopback() const;
   // Returns true if the node's peer address is on the network, but its client address is a loopback address.
   // Another machine that dialled that client address would reach its own node instead.

@@ -30,8 +30,8 @@ struct NodeReport {
   std::optional<double> certificate_left_s;  // Time until expiry. Empty if the node has no certificate.
   bool is_certificate_refused = false;       // The node cannot use the certificate that is now in its files.
   std::string uncovered_host_name;           // The web app's host name, if the certificate does not cover it.
-  // What is wrong with the certificate, such as "missing_issuer". It is taken from the label of the metric
-  // parley_certificate_problem.
+  // What is wrong with the certificate, such as "missing_issuer". The values are the same as in the label of
+  // the metric parley_certificate_problem.
   std::string certificate_problem;
   bool uses_acme = false;
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.

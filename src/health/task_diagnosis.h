@@ -1,5 +1,5 @@
 // The health checks of the background tasks: the public certificate, backups, a restore and a CA rotation.
-// The functions are pure. All times are Unix times in seconds, and 0 means "never".
+// The functions are pure. A field whose name ends in `_unix_s` is 0 if there is no such time.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,8 @@ struct PublicCertificateState {
   std::int64_t issued_unix_s = 0;
   std::int64_t expires_unix_s = 0;
   std::int64_t next_attempt_unix_s = 0;
-  std::string last_error;        // The cause and the remedy of the last failure. Empty if nothing is wrong.
-  std::string revocation_error;  // The same for the keys from before a CA rotation.
+  std::string last_error;        // Why the last attempt failed, or what prevents one. Empty if all is well.
+  std::string revocation_error;  // Why a key from before a CA rotation could not be revoked yet.
   bool is_from_staging = false;  // Let's Encrypt's staging server issued the certificate.
   bool is_from_other_server = false;  // The setting `acme` does not name the server that issued it.
 };

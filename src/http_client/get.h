@@ -1,5 +1,5 @@
-// Fetches a public HTTP resource from a node, such as /readyz. The request uses TLS if the handshake
-// succeeds, and plaintext otherwise. It contains no secret, so any certificate is accepted. The call blocks.
+// Fetches a public HTTP resource from a node, such as /readyz. The request tries TLS first, and plaintext if
+// the handshake fails. It contains no secret, so any certificate is accepted. The call blocks.
 #pragma once
 
 #include <chrono>

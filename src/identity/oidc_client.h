@@ -1,6 +1,6 @@
 // Logs people in at an OpenID Connect provider, using the authorization code flow with PKCE. The client keeps
 // no state about a login, so one node can begin a login and another can finish it.
-// Thread-safe. Every method blocks on requests to the provider.
+// Thread-safe. Every method can block on requests to the provider.
 #pragma once
 
 #include <cstdint>

@@ -13,8 +13,8 @@ struct OidcSettings {
   std::string scopes;         // Requested in addition to "openid profile email", and separated by spaces.
 };
 
-// Both halves of a login need the same values. All except `redirect_uri` must be unguessable ASCII text, such
-// as 32 random bytes in base64url.
+// OidcClient::authorization_url() and redeem() must receive the same values for one login. All except
+// `redirect_uri` must be unguessable ASCII text, such as 32 random bytes in base64url.
 struct LoginAttempt {
   std::string redirect_uri;
   std::string state;

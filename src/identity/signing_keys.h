@@ -20,7 +20,7 @@ struct SigningKey {
 
 [[nodiscard]] bool is_supported_algorithm(std::string_view algorithm);
 
-// Skips keys that are symmetric, weak, malformed or meant for encryption.
+// Skips keys that suit no supported algorithm, or that are weak, malformed or meant for encryption.
 [[nodiscard]] std::vector<SigningKey> read_signing_keys(const Json& key_set);
 
 // Returns the token's claims if one of the keys has signed them. Keys and URLs within the token are ignored.

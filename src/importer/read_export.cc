@@ -41,7 +41,7 @@ bool is_mattermost_file(std::string_view path, const Archive::Entry& entry) {
 }
 
 // Returns the format of each export in the archive, by its top folder (Slack and Parley) or its file
-// (Mattermost). Only the exports nearest to the top count, because a deeper one is a file that someone
+// (Mattermost). Only the exports nearest to the top count, because a deeper one may be a file that someone
 // attached to a message.
 std::map<std::string, Format> find_exports(const Archive& archive) {
   constexpr std::ptrdiff_t kMaxFolderDepth = 8;

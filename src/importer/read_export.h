@@ -20,8 +20,8 @@ enum class Format : std::uint8_t { slack, mattermost, parley };
 // archive has no export.
 [[nodiscard]] std::string default_source_name(const Archive& archive);
 
-// Reads the archive's export into `history`, and returns its format. The export may be in any folder of the
-// archive, but the archive must hold only one export.
+// Reads the archive's export into `history`, and returns its format. The export may be up to eight folders
+// deep. The export nearest to the top is used, and several at that depth are an error.
 [[nodiscard]] Result<Format> read_export(const Archive& archive, History& history);
 
 }  // namespace parley::importer

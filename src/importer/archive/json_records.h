@@ -24,7 +24,8 @@ using RecordVisitor = std::function<Status(const Json& record)>;
 enum class EmptyFile : std::uint8_t { is_error, is_allowed };
 
 // Calls `visit` for each record of the file at `path`, which the archive must contain. Stops at the first
-// error, including one from `visit`, and returns that error with the path and the line number before it.
+// error, including one from `visit`, and returns that error with the path before it. An error in the JSON or
+// from `visit` also names the line.
 [[nodiscard]] Status for_each_record(const Archive& archive, const std::string& path,
                                      const RecordVisitor& visit, EmptyFile empty_file = EmptyFile::is_error);
 // Does the same for several files in order. For many small files, this is faster than one call for each.

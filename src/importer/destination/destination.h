@@ -36,8 +36,8 @@ class Destination {
       const chat::ImportScope& scope, const std::vector<std::string>& keys) = 0;
   [[nodiscard]] virtual Result<std::optional<chat::ImportTarget>> find_target(
       const chat::ConversationSelector& selector) = 0;
-  // Proposes up to 1,000 commands, and returns one result for each. If the leader changes, the commands can
-  // be applied out of order or more than once.
+  // Proposes up to 1,000 commands, and returns one result for each. After a failure such as a change of
+  // leader, the commands can be applied out of order or more than once.
   [[nodiscard]] virtual ProposalResults propose(std::span<const chat::Command> commands) = 0;
   // Like propose(), but may return before the commands are applied. The caller can make other calls
   // meanwhile, which may overtake this one. The default implementation simply calls propose().

@@ -1,6 +1,6 @@
-// The Directory holds an export's people and conversations in memory. Everything in it has a valid, unique
-// name and is within Parley's limits. Each change that this requires is recorded in the report. Not
-// thread-safe.
+// The Directory holds an export's people and conversations in memory. It gives new accounts and rooms valid,
+// unique names, and brings them within Parley's limits. The report lists changes such as a different name or
+// a shortened description. Not thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,7 @@
-// A History collects the contents of one export. The reader for the export's format adds people,
-// conversations and messages in any order. take_messages() then returns the messages in the order and the
-// form in which Parley can store them. Memory does not grow with the number of messages. Not thread-safe.
+// A History collects the contents of one export. The reader for the export's format adds the people and
+// conversations to the Directory, and adds their messages in any order. take_messages() then returns the
+// messages in the order and the form in which Parley can store them. Memory does not grow with the number of
+// messages. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +41,7 @@ class History {
   void report_unattached_files(const Archive& archive, std::string_view root,
                                const std::function<bool(const std::string& path)>& is_attachment);
 
-  // Reads every attached file to its end, which finds damage in a zip file.
+  // Reads the attached files that are in the archive and within the size limit, to find damage in a zip file.
   [[nodiscard]] Status verify_attached_files(const Archive& archive) const;
 
   [[nodiscard]] std::uint64_t message_count() const { return added_messages_; }

@@ -9,11 +9,12 @@
 
 namespace parley::importer {
 
-// Replaces line breaks and other control characters with spaces, and trims the result.
+// Replaces each run of white space and control characters with one space, and trims the result.
 [[nodiscard]] std::string to_one_line(std::string_view text);
 
-// Removes accents, and replaces other characters that an account name cannot have with "-". The result may be
-// empty or too long.
+// Converts to lower case and removes accents. Other characters that an account name cannot have are dropped
+// at the start and the end, and each run of them elsewhere becomes one "-". The result may be empty or too
+// long.
 [[nodiscard]] std::string to_account_characters(std::string_view text);
 
 // Slack and Mattermost describe a channel with two texts, which this function combines into one topic.
