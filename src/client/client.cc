@@ -27,7 +27,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 // The least time that must remain before a write is retried, if all its attempts so far were refused. A
-// shorter attempt would time out, and turn a definite refusal into an unknown outcome.
+// shorter attempt could time out, and turn a definite refusal into an unknown outcome.
 constexpr milliseconds kMinAttemptTime{100};
 
 std::size_t first_server(const ClientOptions& options) {

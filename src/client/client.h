@@ -1,5 +1,5 @@
-// Client calls Parley's API on a cluster, with failover. When an attempt fails, the call is retried at
-// another server with the same request id, until it succeeds, fails for good or times out.
+// Client calls Parley's API on a cluster, with failover. When an attempt fails, the call is retried with
+// the same request id, preferably at another server, until it succeeds, fails for good or times out.
 //
 // A write ends as Done, Refused or Unknown (client/write_outcome.h). A read returns a response or an Error.
 // Some writes have no request id, so a retry may take effect again. For LogIn, that opens a second session,
@@ -54,7 +54,8 @@ struct RetryInfo {
 struct CallOptions {
   std::optional<std::chrono::milliseconds> timeout;  // Overrides ClientOptions::timeout.
   std::stop_token stop;                              // Cancels the call.
-  std::function<void(const RetryInfo&)> on_retry;    // Runs on the calling thread before each retry.
+  // Runs on the calling thread whenever an attempt needs a retry, even if no time is left for the retry.
+  std::function<void(const RetryInfo&)> on_retry;
   // If set, the call fails before its timeout once no server has been reachable for this long. A server
   // counts as unreachable if it refuses connections, or if its address is not a client port of this cluster
   // (see client/foreign_servers.h). A write whose outcome is unknown keeps retrying regardless.
@@ -74,8 +75,9 @@ class Client {
 
   void set_token(std::string token);
   [[nodiscard]] std::string token() const;
-  // Returns the cluster id from the first read response, or an empty string before that. The id is pinned: a
-  // later read that another cluster answers fails with FAILED_PRECONDITION and the reason OTHER_CLUSTER.
+  // Returns the cluster id from the first read response with an `as_of` field, or an empty string before
+  // that. The id is pinned: a later read whose `as_of` names another cluster fails with FAILED_PRECONDITION
+  // and the reason OTHER_CLUSTER.
   [[nodiscard]] std::string cluster_id() const;
   [[nodiscard]] std::size_t server_count() const;
 

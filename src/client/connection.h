@@ -27,7 +27,7 @@ struct Keepalive {
 
 enum class ConnectResult : std::uint8_t {
   connected,
-  refused,    // Nothing listens at the address, there is no route to it, or the host name does not exist.
+  refused,    // Connecting failed, for example because nothing listens there or the TLS handshake failed.
   timed_out,  // Neither success nor failure before the deadline.
 };
 

@@ -51,9 +51,9 @@ class FailoverState {
   // minimum delay that the server asked for.
   [[nodiscard]] std::optional<Time> next_attempt_time(Time now, std::chrono::milliseconds retry_after) const;
 
-  // Returns the most useful error to show when the call gives up with `error`. If the latest attempt hit a
-  // dead or foreign server, an earlier error such as "no leader" explains more and is returned instead. The
-  // result always keeps the outcome of `error`.
+  // Returns the most useful error to show when the call gives up with `error`. If the latest attempt could
+  // not connect or reached a foreign server, an earlier error that explains more, such as "no leader", may be
+  // returned instead. The result always keeps the outcome of `error`.
   [[nodiscard]] base::Error error_to_report(base::Error error) const;
   [[nodiscard]] const ForeignServers& foreign_servers() const { return foreign_servers_; }
 

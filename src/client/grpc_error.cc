@@ -29,7 +29,8 @@ base::Code to_code(grpc::StatusCode code) {
   return number >= 0 && number <= 16 ? static_cast<base::Code>(number) : base::Code::unknown;
 }
 
-// A node of another cluster rejects our token with this reason, before it looks at the rest of the request.
+// A node of another cluster rejects our token with this reason, without executing the request. A damaged
+// token gets the same reason from every node, so that all servers then count as foreign.
 constexpr const char* kForeignTokenReason = "TOKEN_MALFORMED";
 
 // Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no

@@ -4,7 +4,7 @@
 // On a slow connection they only compete for the bandwidth, until all of them time out. The window therefore
 // has three ranges:
 //
-// - It is 1 at the start, and after a gap of more than 500 ms between two responses.
+// - It is 1 at the start, and after the transfer has waited more than 500 ms for the next response.
 // - Otherwise it is at least 4.
 // - It grows by one, up to 16, for each call that takes at most 500 ms from its request to its response.
 //   It shrinks by one for each slower call.

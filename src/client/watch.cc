@@ -123,7 +123,7 @@ class Stream {
   bool timed_out_ = false;
 };
 
-// Returns true if every other node would return the same error, so that the watch must end.
+// Returns true if the server responded with an error that is not retryable, so that the watch must end.
 bool is_fatal(const AttemptError& attempt) {
   return attempt.delivery == Delivery::answered && !is_retryable(attempt);
 }

@@ -1,6 +1,6 @@
-// Watch delivers one account's events to a handler, in order and each exactly once. It resumes the stream at
-// another node if the current node fails or goes silent. It also moves if the current node is cut off from
-// the majority, or far behind, while another node is not.
+// Watch delivers one account's events from the log to a handler, in order and each exactly once, unless it
+// reports a resync. It resumes the stream at another node if the current node fails or goes silent. It also
+// moves if the current node is cut off from the majority, or far behind, while another node is not.
 //
 // A Watch runs its own thread, which calls the handler. It must be destroyed before its Client.
 #pragma once
@@ -32,7 +32,7 @@ class WatchHandler {
   // its data. The new stream is already open at this point, so no event is lost between the reload and the
   // stream.
   virtual void on_resync() = 0;
-  // Called when a stream fails or cannot be opened. The watch then tries another node.
+  // Called when a stream fails or cannot be opened, and the watch will try again, preferably at another node.
   virtual void on_stream_error(const std::string& server, const base::Error& error) = 0;
   // Called last, when the watch ends for good, for example because the session has ended.
   virtual void on_end(const base::Error& error) = 0;

@@ -16,7 +16,7 @@
 namespace parley::client {
 
 enum class RetryDecision : std::uint8_t {
-  stop,               // The error is final, or a retry could not resolve the outcome.
+  stop,               // The error is final, or a retry would not help.
   retry,              // Retry with the same request id.
   retry_with_new_id,  // The local clock is wrong. Make a new id from `error().server_time_unix_ms`.
 };

@@ -85,8 +85,8 @@ class Dispatcher {
   void update_receivers(const std::vector<chat::Receiver>& receivers);
   void resume_from_saved(const std::vector<chat::Receiver>& receivers);
   void add_receiver(const chat::Receiver& receiver, base::Position delivered_through);
-  // Updates the receiver's entries in `waiting_`, `ready_` and `expiring_`. Must be called after every change
-  // to the receiver's queue.
+  // Updates the receiver's entries in `waiting_`, `ready_` and `expiring_`. Must be called whenever the
+  // queue's notices, its backoff or its attempt in flight have changed.
   void schedule(Slot& slot);
   void unschedule(Slot& slot);
   [[nodiscard]] bool needs_catch_up(const ReceiverQueue& queue) const;
@@ -119,7 +119,7 @@ class Dispatcher {
   std::set<TimeKey> waiting_;
   // The receivers whose attempt is due.
   AttemptScheduler ready_;
-  // The receivers with queued notices, ordered by the send time of the notice that will expire first.
+  // The receivers with notices that are not in flight, ordered by ReceiverQueue::next_to_expire_unix_ms().
   std::set<TimeKey> expiring_;
   std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
   std::uint64_t last_attempt_id_ = 0;

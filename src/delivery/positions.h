@@ -34,13 +34,13 @@ struct Positions {
     bool operator==(const SetAside&) const = default;
   };
 
-  base::Position shared;  // The delivery position of every receiver that is not in `lagging`.
+  base::Position shared;  // Delivery resumes from here for the receivers that are not in `lagging`.
   // The receivers with a position of their own: those that are behind `shared`, and also the hooks that are
   // ahead of it. A hook can be ahead if `shared` was lowered because this list was full.
   std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
-  // The number of messages that all leaders so far have dropped because of their age, and the time of the
-  // latest drop.
+  // The number of messages that all leaders so far have dropped because of their age, counted once for each
+  // receiver, and the time of the latest drop.
   std::uint64_t expired = 0;
   std::int64_t last_expired_unix_ms = 0;
   bool operator==(const Positions&) const = default;

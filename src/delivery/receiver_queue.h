@@ -69,7 +69,8 @@ class ReceiverQueue {
   [[nodiscard]] base::Position delivery_position() const;
   [[nodiscard]] std::vector<Positions::SetAside> set_aside() const;
 
-  // The number of attempts that have failed since the last delivery.
+  // The number of failed attempts that count towards the receiver's backoff. It is reset by a delivery, by a
+  // change to the receiver, and by setting a call aside.
   [[nodiscard]] std::uint32_t failures() const { return failures_; }
   [[nodiscard]] Responsiveness responsiveness() const;
   [[nodiscard]] bool is_failing() const { return (failures_ > 0 && size() > 0) || set_aside_count() > 0; }
@@ -94,7 +95,7 @@ class ReceiverQueue {
   [[nodiscard]] bool has_expired(const chat::Notice& notice, Now now) const;
   // Returns the position up to which the queue has already taken the messages with the notice's subject.
   [[nodiscard]] base::Position taken_through(const chat::Notice& notice) const;
-  // Both functions return false if the queue is full.
+  // Both functions return false if the notice does not fit into the queue.
   [[nodiscard]] bool add_push(const chat::Notice& notice, bool is_online, Now now);
   [[nodiscard]] bool add_call(const chat::Notice& notice, Now now);
   [[nodiscard]] std::int64_t ready_at_ms(const Entry& entry) const;

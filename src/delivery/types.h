@@ -23,7 +23,7 @@ struct Limits {
   // An attempt that takes this long is slow. AttemptScheduler then applies stricter limits to its receiver.
   std::int64_t slow_attempt_ms = 5'000;
 
-  // The most notices in the queue of one subscription, and of one hook.
+  // The most notices in the queue of one subscription, and of one hook. Calls set aside do not count.
   std::size_t push_queue = 64;
   std::size_t hook_queue = 256;
   std::size_t set_aside_per_hook = 64;
@@ -32,7 +32,8 @@ struct Limits {
   std::size_t max_lagging = Positions::kMaxLagging;
   std::size_t max_set_aside = Positions::kMaxSetAside;
 
-  // How long a push waits if its account is online, so that the person can read the message in an open app.
+  // A push to an online account waits until its message is at least this old, so that the person can read the
+  // message in an open app.
   std::int64_t read_wait_ms = 5'000;
   // The shortest time between two pushes for one conversation to one subscription.
   std::int64_t burst_wait_ms = 10'000;
@@ -44,12 +45,12 @@ struct Limits {
 
   std::int64_t lifetime_ms = 86'400'000;  // A message that is still undelivered at this age is dropped.
   // The time between two saves of the delivery positions. The first interval applies if a notice has been
-  // finished since the last save. The second applies if the scan has only passed messages that are due to no
-  // receiver.
+  // finished or set aside since the last save. The second applies if messages have only been scanned.
   std::int64_t save_interval_ms = 1'000;
   std::int64_t idle_save_interval_ms = 30'000;
 
-  // Receivers that are at most this many positions apart catch up in the same scans.
+  // A catch-up scan for the receiver that is nearest to the head starts early enough to serve the receivers
+  // that are at most this many positions behind that receiver.
   std::uint64_t catch_up_span = 5'000;
 };
 
@@ -67,7 +68,7 @@ enum class Outcome : std::uint8_t {
   delivered,
   skipped,          // Nothing was due any more, for example because the person has read the message.
   failed,           // The receiver is unreachable, overloaded or misconfigured.
-  message_refused,  // A hook's receiver responded with an error that this message may have caused.
+  message_refused,  // A hook's server responded with an error that this message may have caused.
 };
 
 // The figures for all subscriptions, or for all hooks.

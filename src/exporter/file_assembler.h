@@ -1,5 +1,6 @@
-// FileAssembler joins the blobs of a backup into the uploaded files, in the export's folder `files`. It
-// deletes each blob that it no longer needs, so that the disk need not hold all files twice. Not thread-safe.
+// FileAssembler joins the blobs of a backup into the uploaded files, in the export's folder `files`. After
+// writing a file, it deletes the blobs that no other file uses, so that the disk need not hold all files
+// twice. Not thread-safe.
 #pragma once
 
 #include <cstdint>

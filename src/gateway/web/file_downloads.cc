@@ -35,8 +35,8 @@ std::string to_aligned_http_chunk(std::string_view data) {
 }
 
 // One download. It is kept alive by its pending reads and by its response stream. It gets the chunks from a
-// ChunkReader. If the reader fails with a temporary error, the download continues with one ReadFile call at a
-// time, because the service can forward such calls to the leader.
+// ChunkReader. After some errors of the reader, such as overload or a broken state, the download continues
+// with one ReadFile call at a time, because the service can forward such calls to the leader.
 class Download : public std::enable_shared_from_this<Download> {
  public:
   struct Params {
