@@ -51,8 +51,8 @@ bool is_string_array(const toml::node& node) {
   return list != nullptr && std::ranges::all_of(*list, [](const toml::node& it) { return it.is_string(); });
 }
 
-// Describes the first key whose value has the wrong type, with its line number. Returns an empty string if
-// there is no such key.
+// Describes a key whose value has the wrong type, with its line number. Returns an empty string if there is
+// no such key.
 std::string find_type_error(const toml::table& table) {
   const auto check_key = [&table](const char* name, bool (*has_right_type)(const toml::node&),
                                   const char* kind) {

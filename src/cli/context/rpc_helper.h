@@ -132,8 +132,8 @@ class RpcHelper {
     return ExitCode::done;
   }
 
-  // Looks up a room by its name, with or without the leading #, or a group by its members. On failure, prints
-  // the error and returns the exit code.
+  // Looks up a room by its name, with or without the leading #. Unless the calls run as the operator, `name`
+  // may also list the members of a group. On failure, prints the error and returns the exit code.
   [[nodiscard]] std::expected<v1::Room, ExitCode> find_room(const std::string& name, bool stale = false);
   // Returns the URL of the responding node's web app, or an empty string if the node serves none. On failure,
   // prints the error and returns the exit code.

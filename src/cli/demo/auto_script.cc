@@ -5,8 +5,7 @@
 namespace parley::demo {
 namespace {
 
-// The script continues this long after its pause even if the cluster has not become stable. The final
-// verification then reports the problem.
+// The script continues this long after its pause even if the cluster has not become stable.
 constexpr std::chrono::seconds kMaxWaitForStability{60};
 constexpr std::chrono::seconds kSkipAfter{10};
 

@@ -21,17 +21,17 @@ inline constexpr const char* kDefaultScript = "lkbbfbcbs";
 class Script {
  public:
   // `keys` holds one key per action, as the user would press it. A final quit is added automatically. Fails
-  // if a key is not a valid action.
+  // if a key is the key for quit or triggers no action.
   [[nodiscard]] static std::expected<Script, std::string> parse(const std::string& keys,
                                                                 std::chrono::milliseconds pause);
 
   // Returns the action that is due, if any. `is_stable` means that writes are being acknowledged and that no
   // node is restarting or joining.
   [[nodiscard]] std::optional<Action> due_action(Time now, bool is_stable);
-  // Advances to the next action. Until this is called, the current action stays due.
+  // Advances to the next action. Until this is called, due_action() returns no later action.
   void advance(Time now);
-  // True if the current action has been due for so long that it should be skipped. An example is bring_back
-  // while no node is down.
+  // True if the current action first became due so long ago that it should be skipped if it is still
+  // impossible. An example is bring_back while no node is down.
   [[nodiscard]] bool should_skip(Time now) const;
   // Returns the upcoming action for display, or nullopt if the script has ended.
   [[nodiscard]] std::optional<Action> next() const;

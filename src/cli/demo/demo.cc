@@ -293,7 +293,7 @@ void Demo::advance_phase() {
 }
 
 // Brings all nodes back, and starts the verification once every node that started without data has become a
-// voter. After kCatchUpTimeout the verification starts anyway, and reports whatever is wrong.
+// voter. After kCatchUpTimeout the verification starts anyway.
 void Demo::recover_nodes() {
   if (auto started = cluster_.start_all(); !started) {
     abort_demo(started.error());

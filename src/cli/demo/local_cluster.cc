@@ -30,9 +30,10 @@ constexpr int kFirstClientPort = 7700;
 constexpr int kFirstPeerPort = 7701;
 constexpr int kFirstHttpPort = 8080;
 
-// Returns the offset from the default ports, a multiple of 100, at which the ports of a full-sized cluster
-// are all free. `./dev run` does the same. It is not enough to pick single free ports, because such a port
-// may belong to a stopped node of another cluster, whose running nodes still connect to it.
+// Returns the offset from the default ports, a multiple of 100, at which the client and peer ports of a
+// full-sized cluster are all free. `./dev run` does the same. It is not enough to pick single free ports,
+// because such a port may belong to a stopped node of another cluster, whose running nodes still connect to
+// it.
 int find_port_offset() {
   constexpr int kNodesPerBlock = 9;  // The largest possible cluster.
   for (int offset = 0; offset < 50'000; offset += 100) {
@@ -109,8 +110,8 @@ std::expected<std::unique_ptr<LocalCluster>, std::string> LocalCluster::open(Loc
   return cluster;
 }
 
-// Adds a node to the list. Its web app gets the next free port from 8080 on, so that its URL usually stays
-// the same between runs.
+// Adds a node to the list. Unless the network has chosen a port for its web app, the web app gets the next
+// free port from 8080 on, so that its URL usually stays the same between runs.
 void LocalCluster::allocate_node() {
   NodeAddresses addresses = network_->addresses(size() + 1);
   if (addresses.http.port == 0) {
@@ -149,7 +150,8 @@ std::filesystem::path LocalCluster::log_file(int node) const {
 }
 
 // Returns the command line of a node. The initial nodes list each other in --cluster, with the addresses of
-// this run. A node that is added later lists the initial nodes in --join, so any running one can admit it.
+// this run. A node that is added later lists the initial nodes in --join, so that it can join through any of
+// them that is running.
 std::vector<std::string> LocalCluster::command(int node) const {
   std::vector<launcher::Peer> initial_nodes;
   for (int id = 1; id <= options_.nodes; ++id) {

@@ -23,12 +23,12 @@ inline constexpr int kMaxNodes = 7;
 
 enum class ProcessState : std::uint8_t {
   running,
-  stopping,  // The node has received SIGTERM, together with all other nodes.
+  stopping,  // The node has received SIGTERM, together with all other running nodes.
   stopped,   // The node has exited cleanly, or has not been started yet.
   killed,
   frozen,
   cut_off,
-  crashed,  // The node exited unexpectedly, which indicates a bug.
+  crashed,  // The node exited unexpectedly.
 };
 [[nodiscard]] std::string to_string(ProcessState state);
 

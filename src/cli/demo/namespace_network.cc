@@ -40,7 +40,7 @@ std::expected<std::unique_ptr<NamespaceNetwork>, std::string> NamespaceNetwork::
     return std::unexpected(
         "--namespaces requires root; without this option, the nodes use the loopback interface");
   }
-  // Derive names and addresses from the process id, so that two demos get separate networks.
+  // Derive names and addresses from the process id, so that two demos are unlikely to collide.
   const auto number = static_cast<unsigned>(::getpid()) % 12'000;
   std::unique_ptr<NamespaceNetwork> network(new NamespaceNetwork(
       fmt::format("pld{}", number), fmt::format("10.{}.{}.", 100 + number / 100, (number % 100) * 2)));

@@ -35,7 +35,7 @@ struct NodeStatus {
   Members members;
 };
 
-// Indexed by node number - 1. An element is empty if the node did not respond to the last request.
+// Indexed by node number - 1. An element is empty unless the last request to that node succeeded.
 using Statuses = std::vector<std::optional<NodeStatus>>;
 
 // Returns the node that claims to be leader in the highest term, or zero if no node does.

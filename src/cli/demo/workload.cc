@@ -191,7 +191,7 @@ bool Workload::wait_for_send_slot(const std::stop_token& stop) {
   return !timer_.wait_until(lock, stop, own_slot, [&stop] { return stop.stop_requested(); });
 }
 
-// Sends one message, and retries until its outcome is known.
+// Sends one message, and retries until its outcome is known or a stop is requested.
 void Workload::send_message(Speaker speaker, const std::stop_token& stop) {
   std::size_t number = 0;
   {

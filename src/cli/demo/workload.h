@@ -26,7 +26,7 @@
 
 namespace parley::demo {
 
-// The password of both accounts. The demo displays it, so that the viewer can log in to the web app.
+// The password of both accounts. The demo displays it, so that a person can log in to the web app.
 inline constexpr const char* kPassword = "parley demo";
 
 struct WorkloadOptions {

@@ -82,7 +82,7 @@ void WriteHistory::check_node(std::size_t node, const std::vector<StoredMessage>
   std::vector<std::uint64_t> ids(writes_.size(), 0);
   for (const StoredMessage& message : stored) {
     // Count only the messages whose number and sender match one of the demo's writes. Any other message was
-    // typed into the web app by a person who is logged in as one of the demo's two users.
+    // sent by a person who is logged in as one of the demo's two users, for example in the web app.
     if (message.number < writes_.size() && writes_[message.number].sender == message.sender) {
       ++copies[message.number];
       ids[message.number] = message.id;

@@ -14,8 +14,8 @@ struct LocalFile {
   // Opens `path`, or standard input if `path` is "-". Fails if the content is larger than `max_bytes`.
   [[nodiscard]] static base::Result<LocalFile> open(const std::string& path, std::uint64_t max_bytes);
   [[nodiscard]] base::Result<std::string> read(std::uint64_t offset_bytes, std::size_t length_bytes) const;
-  // Detects the media type from the first bytes. Returns an empty string if the file is not in an image
-  // format that browsers display.
+  // Detects the media type from the first bytes. Returns an empty string if the file is not a PNG, JPEG, GIF,
+  // WebP or AVIF image.
   [[nodiscard]] std::string image_media_type() const;
 
   std::string path;

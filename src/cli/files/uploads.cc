@@ -12,9 +12,9 @@ namespace parley::cli {
 namespace {
 
 // Converts the write's request id into the request id of its file number `file_index`. Applying the function
-// to a file's id gives the write's id back, which upload_one() relies on when the client generated the file's
-// id. It changes the last seven bytes, so the result does not collide with ids that a script makes by
-// counting up.
+// to the file's request id gives the write's request id back, which upload_one() relies on when the client
+// generated the file's request id. The function changes the last seven bytes, so the result does not collide
+// with ids that a script makes by counting up.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {
@@ -106,7 +106,7 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
            : context.interrupt_signal() != 0 ? ExitCode::unavailable
                                              : code;
   }
-  // A request id on the command line means that the user is retrying an earlier command. This run failed
+  // A request id on the command line means that the user may be retrying an earlier command. This run failed
   // before it sent the write, so the outcome of the earlier command is still unknown.
   if (code == ExitCode::unavailable && !args.request_id.empty()) {
     return context.report_unknown_outcome(

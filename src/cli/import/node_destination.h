@@ -47,8 +47,8 @@ class NodeDestination final : public importer::Destination {
 
  private:
   [[nodiscard]] std::shared_ptr<client::AdminClient> current_connection();
-  // Makes one call, and retries it for up to Options::patience. If the node lacks the method, returns
-  // `if_unimplemented` when it is given, and otherwise an error.
+  // Makes one call, and retries it after temporary errors until Options::patience has passed. If the node
+  // lacks the method, returns `if_unimplemented` when it is given, and otherwise an error.
   template <class Response>
   Result<Response> call(const google::protobuf::Message& request,
                         std::optional<Response> if_unimplemented = std::nullopt);

@@ -106,7 +106,7 @@ class ImportRun {
     return {};
   }
 
-  // Requires --allow-expiry if imported messages would expire, because no later import can restore them.
+  // Requires --allow-expiry if imported messages might expire, because no later import can restore them.
   base::Result<void> check_retention() {
     const auto periods = node_ == nullptr ? importer::RetentionPeriods() : node_->retention_periods();
     if (!periods) {

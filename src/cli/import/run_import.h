@@ -23,7 +23,7 @@ struct ImportOptions {
 };
 
 // Imports the export and returns the summary. `node` may be null in a dry run. An error has the outcome
-// `unknown` if a part of the export may have been imported, and `refused` if nothing was written.
+// `unknown` if a part of the export may have been imported, and `refused` if nothing was imported.
 [[nodiscard]] base::Result<ImportSummary> run_import(const ImportOptions& options, NodeDestination* node,
                                                      Progress& progress);
 

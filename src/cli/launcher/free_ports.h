@@ -25,8 +25,9 @@ struct PortRange {
   unsigned blocks = 0;
 };
 
-// Reserves one block until this process exits, using a lock file in /tmp. A stopped node therefore finds its
-// ports still free when it restarts. Returns the block's first port, or nullopt if all blocks are taken.
+// Reserves one block until this process exits, using a lock file in /tmp. Other programs that reserve blocks
+// of this range therefore do not take the ports of a stopped node. Returns the block's first port, or nullopt
+// if all blocks are taken.
 [[nodiscard]] std::optional<unsigned> reserve_port_block(const PortRange& range);
 
 }  // namespace parley::launcher

@@ -23,8 +23,8 @@ struct NodeSettings {
   base::Address client;  // `client`, `peer` and `http` are the addresses on which the node listens.
   base::Address peer;
   base::Address http;
-  // If true, the node joins a running cluster through `peers`. Otherwise it bootstraps a cluster of `peers`,
-  // which must include the node itself.
+  // If true, `peers` are passed in --join, as the nodes through which to join a running cluster. Otherwise
+  // they are passed in --cluster, as the initial members, and must include the node itself.
   bool joins = false;
   std::vector<Peer> peers;
   std::vector<std::string> extra_flags;

@@ -24,9 +24,9 @@ namespace {
   if (group == ProcessGroup::separate) {
     ::setpgid(0, 0);
   }
-  // Give the child default signal handling, as if it had been started from a terminal. It would otherwise
-  // inherit any signals that this program blocks, and an ignored SIGINT if a shell started this program as a
-  // background job.
+  // Unblock all signals, and restore the default action of SIGINT. The child would otherwise inherit any
+  // signals that this program blocks, and an ignored SIGINT if a shell started this program as a background
+  // job.
   ::signal(SIGINT, SIG_DFL);
   sigset_t none;
   ::sigemptyset(&none);
