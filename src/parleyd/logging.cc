@@ -51,7 +51,7 @@ std::string dropped_lines_message(std::uint64_t dropped) {
              : fmt::format("{} log lines were dropped because standard error was not being read", dropped);
 }
 
-// The spdlog sink that feeds the writer. Its mutex guards the formatter and keeps the lines in time order.
+// The spdlog sink that feeds the writer. Its mutex guards the formatter.
 class LogSink final : public spdlog::sinks::sink {
  public:
   explicit LogSink(std::shared_ptr<StderrLogWriter> writer)

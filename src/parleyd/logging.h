@@ -1,5 +1,5 @@
-// Sets up parleyd's diagnostic logging. spdlog formats each line with its time and level, and passes it to a
-// StderrLogWriter. Any thread may log.
+// Sets up parleyd's diagnostic logging. spdlog formats each line and passes it to a StderrLogWriter. Any
+// thread may log.
 #pragma once
 
 #include <spdlog/logger.h>

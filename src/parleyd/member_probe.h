@@ -42,13 +42,14 @@ struct ClusterProbe {
 
   // Returns true if the cluster has a majority, or would have one again once this node is started.
   [[nodiscard]] bool has_majority() const;
-  // Returns a member that holds all data that the cluster has acknowledged, or null if there is no such
-  // member.
+  // Returns a member that accepts writes, is healthy and has applied at least as much as this node, or null
+  // if there is no such member.
   [[nodiscard]] const ProbedMember* find_complete_copy() const;
 };
 
-// Reads the members and their addresses from the data folder, and contacts them in parallel. This takes a few
-// seconds at most. Returns nullopt if the folder has no readable log of this node, or is in use.
+// Reads the members and their addresses from the data folder, and contacts them in parallel. Each request
+// times out after a few seconds. Returns nullopt if the folder has no readable log of this node, or is in
+// use.
 [[nodiscard]] std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options& options);
 
 }  // namespace parley::parleyd

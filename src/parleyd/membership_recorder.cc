@@ -161,8 +161,8 @@ void MembershipRecorder::update(const node::NodeStatus& status) {
   }
 }
 
-// Updates every existing copy of the record, so that no copy goes stale. If no copy can be updated, creates
-// one at the first writable path. Returns false if nothing was written.
+// Updates all existing copies of the record that are writable, so that they do not go stale. If no copy can
+// be updated, creates one at the first writable path. Returns false if nothing was written.
 bool MembershipRecorder::store() const {
   const auto write = [this](const std::string& path) {
     return base::write_membership_record(path, record_).has_value();

@@ -198,8 +198,8 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
   return {};
 }
 
-// Checks that no --join address is this node's own, and that the nodes at those addresses can connect back to
-// this node.
+// Checks that no --join address is this node's own, and that this node does not advertise a loopback address
+// to a node on another machine, which could not connect back.
 Parsed<void> check_join(const Settings& settings, const Options& options) {
   const std::pair<std::string_view, const base::Address&> own[] = {
       {"client", options.client}, {"peer", options.peer}, {"http", options.http}};

@@ -46,7 +46,7 @@ struct Options {
   std::vector<base::Address> join;  // Peer addresses of the cluster to join if this node has no data yet.
   std::uint32_t priority = 0;
   std::string tls_folder;  // Empty if the node does not use TLS.
-  // The operator's own certificate. If empty, the node presents one from the cluster's CA.
+  // The operator's own certificate. If empty, the node presents one from `acme` or from the cluster's CA.
   std::string certificate_file;
   std::string key_file;
   // The settings for obtaining the public certificate. Unset without --acme. Parsing leaves
@@ -89,7 +89,8 @@ struct Options {
 // program's name.
 [[nodiscard]] std::expected<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments);
 
-// Returns the listen addresses that other machines can reach, which are all except the loopback addresses.
+// Returns those of the addresses `client`, `peer` and `http` that other machines may be able to reach,
+// because they are not loopback addresses.
 [[nodiscard]] std::vector<base::Address> exposed_addresses(const Options& options);
 
 // Returns a message if this node's entry in --cluster names its client or HTTP port instead of its peer port.

@@ -22,8 +22,8 @@ using Parsed = std::expected<T, std::string>;  // The error is a message for the
 // Returns an error message that begins with the setting's source, such as a flag or the settings file.
 [[nodiscard]] std::unexpected<std::string> setting_error(const Setting& setting, const std::string& reason);
 
-// Returns the address in the setting `key`, or `fallback` if it is not set. Like other programs, parleyd
-// accepts *:8080 and :8080 for all addresses of the machine.
+// Returns the address in the setting `key`, or `fallback` if it is not set and has no default. Like other
+// programs, parleyd accepts *:8080 and :8080 for all addresses of the machine.
 [[nodiscard]] Parsed<base::Address> address_of(const Settings& settings, std::string_view key,
                                                const base::Address& fallback);
 
@@ -31,7 +31,7 @@ using Parsed = std::expected<T, std::string>;  // The error is a message for the
 [[nodiscard]] Parsed<std::vector<base::IpNetwork>> networks_of(const Settings& settings,
                                                                std::string_view key);
 
-// Returns the path in the setting `key`, or empty text if it is not set.
+// Returns the path in the setting `key`, or empty text if it is not set and has no default.
 [[nodiscard]] Parsed<std::string> path_of(const Settings& settings, std::string_view key);
 
 }  // namespace parley::parleyd

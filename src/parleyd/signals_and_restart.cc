@@ -50,8 +50,8 @@ void prepare_process() {
   tzset();
   signal(SIGPIPE, SIG_IGN);
   // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C, unless
-  // nohup has set it to be ignored. Without a terminal, SIGHUP comes from log rotation tools and must not
-  // stop the node.
+  // nohup has set it to be ignored. Without a terminal, SIGHUP usually comes from log rotation tools and
+  // must not stop the node.
   if (!has_terminal()) {
     signal(SIGHUP, SIG_IGN);
   }

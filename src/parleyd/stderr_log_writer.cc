@@ -15,7 +15,7 @@
 namespace parley::parleyd {
 namespace {
 
-// A batch of lines in one buffer. The buffer is reused, so that a flood of lines causes no allocations.
+// A batch of lines in one buffer. The buffer is reused, so that a flood of lines causes few allocations.
 struct Lines {
   std::string text;
   std::vector<std::size_t> ends;  // The offset in `text` at which each line ends.
@@ -151,7 +151,8 @@ void StderrLogWriter::Queue::write(std::string_view line) {
   }
 }
 
-// Writes each line with its own system call, so that other output to the same file cannot land inside a line.
+// Writes each line with its own system call, so that other output to the same file normally lands between
+// lines.
 void StderrLogWriter::Queue::write_batch() {
   const std::string_view text = batch_.text;
   std::size_t begin = 0;

@@ -26,7 +26,7 @@ struct FlowConfig {
   // Limits for one AppendRequest. An entry that exceeds the size limit is sent alone.
   std::size_t max_append_size_bytes = 512 * 1024;
   std::size_t max_append_entries = 1024;
-  // Limits for the unacknowledged appends to one peer.
+  // The leader sends a peer no further entries while its unacknowledged appends have reached either limit.
   std::size_t max_inflight_appends = 64;
   std::size_t max_inflight_bytes = 8 * 1024 * 1024;
   // Core::propose() returns `overloaded` if the leader's uncommitted entries would exceed this size. An entry
@@ -45,7 +45,7 @@ struct FlowConfig {
 struct Config {
   Member self;
   // The node with the highest priority should lead, once it has caught up. The core ignores this value. The
-  // caller copies it into a Candidacy (policy/candidacy.h) for the leadership policies. These policies act
+  // leadership policies read each node's priority from a Candidacy (policy/candidacy.h). These policies act
   // only through leadership transfers and the timing of campaigns, so a priority never lets a node with a
   // shorter log win an election.
   std::uint32_t priority = 0;

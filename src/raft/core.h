@@ -105,7 +105,7 @@ struct ChangeRefusal {
 struct PeerStatus {
   Member member;
   Index match;                   // The peer has stored the leader's log up to this index.
-  bool recently_active = false;  // The peer has responded within the election timeout.
+  bool recently_active = false;  // Within the election timeout, the peer responded or was new to the leader.
   bool is_caught_up = false;     // One append could bring the peer up to the commit index.
   bool operator==(const PeerStatus&) const = default;
 };
@@ -148,17 +148,18 @@ class Core {
 
   // Processes a message from a peer.
   //
-  // The core drops a message that is addressed to another (id, incarnation). It also drops a response whose
-  // sender is not in the configuration, so a node that has lost its log never counts towards a quorum. It
-  // does serve vote and append requests from unknown members, because its own configuration may be outdated.
+  // The core drops a message that is addressed to another (id, incarnation). It also drops votes and
+  // acknowledgements whose sender is not in the configuration, so a node that has lost its log never counts
+  // towards a quorum. It does serve vote and append requests from unknown members, because its own
+  // configuration may be outdated.
   void step(const Message& message);
 
   // Advances logical time by one tick, the unit of TimingConfig.
   void tick();
 
-  // Appends a command to the leader's log and returns its index. The entry can still be lost: it is committed
-  // only when it appears in Output::committed with the current term. All proposals between two calls of
-  // take_output() form one batch.
+  // Appends a command to the leader's log and returns its index. The entry can still be lost. The caller
+  // knows that it is committed once Output::committed holds an entry with this index and the term in which it
+  // was proposed. All proposals between two calls of take_output() form one batch.
   [[nodiscard]] std::expected<Index, ProposeError> propose(Payload data);
 
   // Appends an entry without data (EntryKind::no_op), which followers store and acknowledge like any other.
@@ -171,8 +172,9 @@ class Core {
   // joint configuration if at most one voter is added or removed. Otherwise the leader enters a joint
   // configuration. After that is committed, the caller leaves it by proposing the same `next` again.
   //
-  // The change is rejected unless a majority of the new voters is active and caught up. A node with an empty
-  // log never votes, so such a change could leave the cluster unable to elect a leader.
+  // A change of the voters is rejected unless a majority of the new voters is active and caught up. Without
+  // this check, the cluster could become unable to elect a leader, because a node with an empty log never
+  // votes.
   [[nodiscard]] std::expected<Index, ChangeRefusal> propose_configuration(const Configuration& next);
 
   // Requests a read barrier (Raft's ReadIndex) on the leader or on a follower. The result appears in

@@ -15,7 +15,7 @@ namespace parley::raft {
   return Index(index.is_none() ? 0 : index.value() - 1);
 }
 
-// In every size limit, an entry counts as its data plus this fixed overhead.
+// In the size limits of FlowConfig, an entry counts as its data plus this fixed overhead.
 inline constexpr std::size_t kEntryOverheadBytes = 48;
 [[nodiscard]] inline std::size_t entry_size_bytes(const Entry& entry) {
   return entry.data.size_bytes() + kEntryOverheadBytes;

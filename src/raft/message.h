@@ -27,8 +27,8 @@ struct PreVoteResponse {
 struct VoteRequest {
   Index last_index;
   Term last_term;
-  // True if the leader asked for this election. The receiver then votes even if its lease on that leader
-  // still holds.
+  // True if the leader asked for this election. The receiver then considers the request even if its lease on
+  // that leader still holds.
   bool leadership_transfer = false;
   bool operator==(const VoteRequest&) const = default;
 };
@@ -77,7 +77,8 @@ struct ReadIndexResponse {
   std::optional<Index> index;  // Empty if the sender cannot confirm the read. The follower should retry.
   bool operator==(const ReadIndexResponse&) const = default;
 };
-// Sent by a leader that transfers leadership. The receiver starts an election at once (Raft thesis 3.10).
+// Sent by a leader that transfers leadership. If the receiver may campaign, it starts an election at once
+// (Raft thesis 3.10).
 struct TimeoutNow {
   bool by_order = false;  // True if an operator chose the receiver, which then leads regardless of priority.
   bool operator==(const TimeoutNow&) const = default;

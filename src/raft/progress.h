@@ -7,8 +7,9 @@
 //   snapshot   The peer needs compacted entries. The leader sends only snapshot offers, until the peer
 //              acknowledges an index that the log still covers.
 //
-// Lost messages are detected through heartbeats. If the peer responds to a heartbeat while an append or offer
-// that was sent before that heartbeat is still unacknowledged, the leader probes or offers again.
+// Lost appends and offers are detected through the periodic heartbeats. If the peer responds to such a
+// heartbeat while an append or offer that was sent before it is still unacknowledged, the leader probes or
+// offers again.
 #pragma once
 
 #include <cstddef>
@@ -54,9 +55,9 @@ struct Progress {
   Index match;              // The peer has stored the leader's log up to this index.
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
-  // The number of the first heartbeat round that was sent after the unacknowledged append or snapshot offer,
-  // or zero if there is none. If the peer responds to this heartbeat before it acknowledges the append or
-  // offer, that earlier message may have been lost, and the leader retries.
+  // The number of the periodic heartbeat round that was sent after the unacknowledged append or snapshot
+  // offer, or zero if there is none. If the peer responds to this heartbeat or a later one before it
+  // acknowledges the append or offer, that earlier message may have been lost, and the leader retries.
   std::uint64_t awaited_round = 0;
   // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
   bool wants_empty_append = false;
@@ -66,7 +67,7 @@ struct Progress {
   Index offered_point;
   InflightWindow window;
   Index sent_commit;              // The highest commit index that was sent to the peer.
-  std::uint64_t last_heard = 0;   // The tick of the peer's last response in this term.
+  std::uint64_t last_heard = 0;   // The tick of the peer's last response, or else of this record's creation.
   std::uint64_t acked_round = 0;  // The newest heartbeat round that the peer responded to.
   bool fetching = false;          // Entries for the peer are being read from disk.
   // The earliest tick at which entries for the peer may be read from disk again, after a read that returned
@@ -81,8 +82,8 @@ struct Progress {
   // Handles the rejection of an append with prev_index `rejected_prev`. `next_try` is the suggested first
   // index of the next probe. Returns false and leaves `next` unchanged if the rejection is stale.
   bool reject(Index rejected_prev, Index next_try);
-  // Call this just before sending the heartbeat with number `round`. It records whether an append or snapshot
-  // offer is still unacknowledged, so that heartbeat_answered() can detect its loss.
+  // Call this just before sending the periodic heartbeat with number `round`. It records whether an append or
+  // snapshot offer is still unacknowledged, so that heartbeat_answered() can detect its loss.
   void heartbeat_leaves(std::uint64_t round);
   // Handles a heartbeat response, which may arrive after later heartbeats were sent. An append or offer that
   // was sent before that heartbeat and is still unacknowledged may be lost, so this schedules a retry.
