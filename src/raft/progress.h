@@ -55,7 +55,7 @@ struct Progress {
   Index match;              // The peer has stored the leader's log up to this index.
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
-  // The number of the periodic heartbeat round that was sent after the unacknowledged append or snapshot
+  // The round of the first periodic heartbeat that was sent after the unacknowledged append or snapshot
   // offer, or zero if there is none. If the peer responds to this heartbeat or a later one before it
   // acknowledges the append or offer, that earlier message may have been lost, and the leader retries.
   std::uint64_t awaited_round = 0;
