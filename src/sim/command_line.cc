@@ -16,7 +16,8 @@
 namespace parley::sim {
 namespace {
 
-// The exit codes for usage errors. Released versions used these numbers, so they must not change.
+// The exit codes for the usage errors that the argument parser finds. Released versions used these numbers,
+// so they must not change.
 constexpr int kExitNotANumber = 104;
 constexpr int kExitOutOfRange = 105;
 constexpr int kExitMissingOption = 107;

@@ -1,5 +1,5 @@
-// The command-line program parley_sim. It runs a range of seeds in the simulator, and prints either
-// statistics or the first failure with a command that replays it (docs/testing.md).
+// The command-line program parley_sim. It runs a range of seeds in the simulator, and prints statistics. If a
+// seed fails, it also prints the failure and a command that replays it (docs/testing.md).
 #include <fmt/format.h>
 
 #include <chrono>

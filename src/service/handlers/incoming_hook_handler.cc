@@ -1,6 +1,6 @@
 // The handler of PostToHook. It converts a payload in Slack's format into a message, finds the hook by its
-// token, and proposes the message. A payload that cannot be converted never reaches the log. The result of
-// every post to an existing hook is added to the node's recent deliveries, where an admin can see it.
+// token, and proposes the message. A payload that cannot be converted never reaches the log. Once the hook
+// has been found, the result of the post is added to the node's recent deliveries, where an admin can see it.
 #include <chrono>
 #include <memory>
 #include <string>
@@ -165,7 +165,7 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
 }  // namespace
 
 // Converts the payload to Markdown on the calling thread, which can take long for a large payload. The
-// gateway calls this function on a worker thread if the request is large, so the conversion delays neither
+// gateway calls this function on a worker thread if the request is large, so a long conversion delays neither
 // consensus nor the threads that read the state.
 void post_to_hook(const PostToHookCall& call) {
   const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());

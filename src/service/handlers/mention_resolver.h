@@ -25,7 +25,7 @@ struct MentionTarget {
   return !message.room.is_none() && message.body.contains('@');
 }
 
-// Returns the accounts that @here mentions in a message of `author`. If the author may not write to the
+// Returns the accounts that @here mentions in a message of `author`. If the author is not a member of the
 // conversation, returns an empty list and no error. Only the state machine may refuse the command, because
 // the command could be the retry of a write that has already succeeded.
 [[nodiscard]] base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node,

@@ -89,7 +89,7 @@ class WatchFeed : public node::WatchSink {
   const chat::AccountId account_;
   const chat::SessionHash session_;
   const Options options_;
-  base::Position last_position_;  // The position in the latest response.
+  base::Position last_position_;  // The position of the latest event or heartbeat that was sent.
 };
 
 }  // namespace

@@ -13,7 +13,8 @@ namespace parley::service {
 
 // Returns a code such as "7KQ2-M9XD-40TB". Its last character is a checksum.
 [[nodiscard]] std::string device_code_of(std::string_view ticket);
-// Returns the hash under which the approval is stored, or nullopt if the code is mistyped.
+// Returns the hash under which the approval is stored, or nullopt if the code is malformed or its checksum is
+// wrong.
 [[nodiscard]] std::optional<chat::TicketHash> hash_device_code(std::string_view typed);
 
 }  // namespace parley::service

@@ -38,7 +38,8 @@ const chat::StoredFactor* find_totp(const chat::LoginMethods& methods) {
 }
 
 // Returns true if `passkey` may be used on `origin`. A passkey works on the origin on which it was created.
-// It also works on other ports of that host if nodes serve the web app there, as in a cluster on one machine.
+// It also works on that host with the port of any node's web address, because the nodes of a cluster on one
+// machine differ only in their ports.
 bool is_origin_of_passkey(chat::Reader& reader, const chat::SecondFactor& passkey,
                           const std::string& origin) {
   if (origin == passkey.web_origin) {

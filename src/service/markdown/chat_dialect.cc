@@ -45,8 +45,8 @@ bool starts_with_link_scheme(std::string_view text) {
          starts_with_ignoring_case(text, "mailto:");
 }
 
-// Whether `c` ends a URL: a space, a quotation mark, a bidi control character, or punctuation of a non-Latin
-// script.
+// Whether `c` ends a URL. The ranges consist mainly of spaces, control characters, double quotation marks,
+// angle brackets, and CJK and Arabic punctuation.
 bool ends_url(char32_t c) {
   static constexpr auto kRanges = std::to_array<std::pair<char32_t, char32_t>>({
       {0x01, 0x20},     {'"', '"'},       {'<', '<'},       {'>', '>'},       {'`', '`'},
@@ -166,8 +166,8 @@ void append_lines(std::string_view text, std::vector<std::string_view>& lines) {
   }
 }
 
-// Returns the end of the code span that the backticks at `line[start]` open. A backtick directly after a
-// letter does not open a code span, because some people type it as an apostrophe.
+// Returns the end of the code span that the backticks at `line[start]` open. A backtick directly after a word
+// does not open a code span, because some people type it as an apostrophe.
 std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t start) {
   const std::size_t length = marker_run_end(line, start) - start;
   if (length > kLongestCodeSpanMarker || follows_word(line, start)) {

@@ -12,8 +12,8 @@ namespace parley::service {
 
 // Returns the distinct names that follow an "@" outside code, links and email addresses, in lower case and in
 // order of appearance. A trailing ".", "_" or "-" is kept as part of the name, although it may be punctuation
-// of the sentence. "all" and "here" are returned like names, so the result has at most base::kMaxMentions + 2
-// entries.
+// of the sentence. "all" and "here" are returned like names. The search stops after base::kMaxMentions + 2
+// names, which leaves space for those two.
 //
 // The web app must find the same names. Both are tested against tests/service/mention_examples.json.
 [[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);

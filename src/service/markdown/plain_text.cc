@@ -122,8 +122,8 @@ void append_prose_line(std::string_view line, std::string& text) {
   }
 }
 
-// `block` is the text between two lines of prose: a line break, optionally followed by a code block with its
-// fences. Returns the code.
+// `block` is the text between two lines of prose. It can contain a line break, a code block with its fences,
+// or both. Returns the code, if any.
 std::string_view code_of_block(std::string_view block) {
   block.remove_prefix(skip_characters(block, "\r\n"));
   if (block.empty()) {

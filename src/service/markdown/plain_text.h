@@ -7,9 +7,9 @@
 
 namespace parley::service {
 
-// Returns the text of the first 4 KiB of `body` as one line. The result omits Markdown's markers, the URLs of
-// named links, and the invisible word joiners (U+2060) with which text from a webhook is kept literal. It is
-// valid UTF-8 if `body` is.
+// Returns the text of the first 4 KiB of `body` as one line. The result omits most of Markdown's markers, the
+// URLs of named links, and the invisible word joiners (U+2060) with which text from a webhook is kept
+// literal. List markers stay. The result is valid UTF-8 if `body` is.
 [[nodiscard]] std::string plain_text(std::string_view body);
 
 }  // namespace parley::service

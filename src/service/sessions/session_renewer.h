@@ -1,6 +1,6 @@
 // SessionRenewer keeps sessions from expiring while they are in use. Reads, writes and the heartbeats of open
-// streams all report their session here. At most once per check interval, the renewer looks the session up,
-// and proposes a renewal if the session was opened or last renewed more than a day ago.
+// streams all report their session here. About once per check interval, the renewer looks the session up, and
+// proposes a renewal if the session was opened or last renewed more than a day ago.
 //
 // Only a few checks run at once. Thousands of streams can report their sessions within a second, and their
 // renewals would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or
@@ -39,8 +39,8 @@ class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
   // renewal counts until that renewal has completed.
   static constexpr std::size_t kMaxConcurrentChecks = 16;
 
-  // Returns a permit if the session is due for a check and a permit is free. This succeeds at most once per
-  // check interval for each session, so a session never has two renewals in progress.
+  // Returns a permit if the session is due for a check and a permit is free. The session is then not due
+  // again for one check interval, unless `next_check_times_` fills up and is cleared.
   [[nodiscard]] std::optional<node::Permit> try_begin_check(const chat::SessionHash& session);
   [[nodiscard]] bool claim_check_if_due(const chat::SessionHash& session);
   void renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Permit permit);

@@ -1,6 +1,6 @@
-// HistoryChecker checks, while a simulation runs, that the clients' operations are linearizable, and that all
-// nodes apply the same entries, publish the same events and reach the same states. It also keeps the run's
-// first violation, including those that other checkers report. Not thread-safe.
+// HistoryChecker checks, while a simulation runs, that the sends and reads of SimulatedClients are
+// linearizable, and that all nodes apply the same entries, publish the same events and reach the same states.
+// It also keeps the run's first violation, including those that other checkers report. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -34,9 +34,9 @@ class HistoryChecker {
   // Returns how often on_state_committed() had an earlier hash to compare with.
   [[nodiscard]] std::uint64_t states_compared() const { return states_compared_; }
 
-  // Returns the highest position that any client has seen in a response. A client notes this value when it
-  // begins an operation, and later passes it back as `observed_at_start`. To be linearizable, a write must
-  // take effect after that position, and a read must include it.
+  // Returns the highest position that was reported to on_message_acknowledged() or on_read(). A client notes
+  // this value when it begins an operation, and later passes it back as `observed_at_start`. To be
+  // linearizable, a write must take effect after that position, and a read must include it.
   [[nodiscard]] base::Position highest_observed() const { return highest_observed_; }
   void on_message_acknowledged(base::Position observed_at_start, const std::string& body,
                                base::Position position);

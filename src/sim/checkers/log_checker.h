@@ -36,7 +36,7 @@ class LogChecker {
   // A node has queued `batch` for its disk. Records the configurations in the batch.
   void on_batch_submitted(const raft::StorageBatch& batch);
   void on_stored(const raft::Member& member, std::span<const raft::StorageBatch> batches);
-  // A process crashed while writing these batches, so any prefix of them may be on disk.
+  // A crash or a disk error interrupted the write of these batches, so any prefix of them may be on disk.
   void on_write_interrupted(const raft::Member& member, std::span<const raft::StorageBatch> batches);
   // The node's disk was replaced, so its next process may start with an empty log.
   void on_wiped(base::NodeId id) { current_member_.erase(id); }
@@ -46,7 +46,8 @@ class LogChecker {
     before_restore_.emplace(member, disks_.at(member));
   }
 
-  // A node is sending `message`. Checks that the sender has stored everything that the message promises.
+  // A node is sending `message`. Checks that a vote or an acknowledgement is backed by the sender's disk, and
+  // that an append respects the flow limits.
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
   void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
@@ -58,12 +59,12 @@ class LogChecker {
   // An entry of `newest_bytes` has joined the member's apply queue, which now holds `size_bytes` in total.
   void on_apply_queued(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes);
 
-  // Returns the configurations that may be in effect: the newest committed one, and all uncommitted ones that
-  // could follow it.
+  // Returns the configurations that may be in effect: the newest committed one, and all that any node has
+  // queued for its disk at an index above committed().
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
   // Returns true if the member's disk was wiped or restored from an old copy.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
-  // Returns true if the member has every committed entry on its disk.
+  // Returns true if the member is not lost and has every committed entry on its disk.
   [[nodiscard]] bool has_all_committed(const raft::Member& member) const;
 
   // Returns the highest index that any leader has committed.
@@ -91,7 +92,7 @@ class LogChecker {
     raft::Index applied;
 
     [[nodiscard]] raft::Index last() const { return raft::Index(base.value() + terms.size()); }
-    // Returns the term of the entry at `index`, or none if the entry is missing or compacted.
+    // Returns the term of the entry at `index`, or none if `index` is before `base` or after last().
     [[nodiscard]] raft::Term term_at(raft::Index index) const;
     void store(const raft::StorageBatch& batch);
     [[nodiscard]] bool matches(const DiskModel& found) const;
@@ -121,7 +122,7 @@ class LogChecker {
       before_restore_;  // Each restored member's disk just before the restore.
   std::map<raft::Member, std::vector<raft::StorageBatch>> interrupted_batches_;
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
-  // All configurations in any log, keyed by their entry's (index, term).
+  // All configurations that any node has queued for its disk, keyed by their entry's (index, term).
   std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> configurations_;
   // Keyed by (index, term). Never iterated, so its order cannot affect a run.
   std::unordered_map<std::uint64_t, Content> contents_;
