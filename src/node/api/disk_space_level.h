@@ -1,5 +1,6 @@
 // Classifies the free space of a node's disks into four levels. The less space is free, the more the node
-// restricts what it writes.
+// restricts what it writes. Whether client writes are refused depends on the level that a majority of the
+// voters has (see DiskQuota), not on one disk.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // StatusBoard holds the latest status of a node and its cluster, so that other threads can read it without
-// involving the core loop. It also logs each change of the leader, of the node's problem
-// (`NodeStatus::trouble`) and of its alarm.
+// involving the core loop. It also logs each change of the leader and of the node's problem
+// (`NodeStatus::trouble`), and each new alarm.
 //
 // Thread-safe. The core thread writes, and any thread may read.
 #pragma once

@@ -15,7 +15,8 @@ struct TypingNotice {
   chat::ConversationId conversation;
   chat::MessageId thread;  // None outside a thread.
   chat::AccountId account;
-  // The other members of the conversation. The node that received the call looks them up, so that the other
+  // The other members of the conversation. If there are more than kMaxTypingRecipients, only members who are
+  // online are listed, up to that number. The node that received the call looks them up, so that the other
   // nodes do not have to query their state.
   std::vector<chat::AccountId> recipients;
   bool operator==(const TypingNotice&) const = default;

@@ -5,9 +5,9 @@
 // when a read needs it, or after a limit of time or entries. This is safe because the entries are already
 // durable in the log.
 //
-// A disk or SQLite error stops applying on this node. Waiting writes then go back to the core loop, which
-// retries them at another leader. The Applier reopens the state with exponential backoff, and replays the log
-// to bring it up to date.
+// A disk or SQLite error stops applying on this node. Waiting writes then go back to the core loop, so that
+// they are retried. The Applier reopens the state with exponential backoff, and replays the log to bring it
+// up to date.
 //
 // Passive. Used only on the apply thread.
 #pragma once
@@ -216,7 +216,7 @@ class Applier {
   std::unique_ptr<chat::StateMachine> state_;  // Null after a failure.
   // The state was reopened, and cannot be used until the log has been replayed into it.
   bool is_replaying_ = false;
-  base::Position received_;  // The last entry passed to apply().
+  base::Position received_;  // The last position received through apply() or switch_state().
   // The highest position that was applied in this process run. It does not decrease when a failure rolls the
   // state back.
   base::Position executed_;

@@ -145,7 +145,8 @@ void ReaderPool::run() {
              is_foreign(*reader) ? "This node's state file belongs to another cluster."
                                  : "This node is rebuilding its state and cannot serve this read yet.");
       } else {
-        // The connection sees outdated data because the file was replaced after it was opened, so reopen it.
+        // The connection sees outdated data or another cluster's. The file may have been replaced after it
+        // was opened, so reopen it.
         reader.reset();
       }
     }

@@ -1,7 +1,8 @@
 // ReaderPool runs reads on a pool of threads, each with its own read-only SQLite connection. Reads that are
-// queued together share one read snapshot.
+// queued together can share one read snapshot.
 //
-// Any thread may submit reads. The reads' callbacks run on the pool's threads.
+// Any thread may submit reads. The callbacks of queued reads run on the pool's threads. If the queue rejects
+// a read, its callback runs on the caller's thread.
 #pragma once
 
 #include <atomic>

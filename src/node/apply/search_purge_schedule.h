@@ -18,7 +18,7 @@ class PurgeSchedule {
 
   [[nodiscard]] bool is_due(Clock::time_point now) const { return now >= next_pass_; }
 
-  // Records one step of a pass, which is one run over all shards that need a purge. `has_more` is false for
+  // Records one step of a pass. A pass is one run over all shards that need a purge. `has_more` is false for
   // the last step, after which the next pass is scheduled.
   void on_step(Clock::time_point began, Clock::time_point ended, bool has_more) {
     pass_time_ += ended - began;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kMaxQueuedSearches = 64;
 constexpr std::chrono::seconds kIndexPollInterval{1};
 constexpr std::chrono::seconds kIndexRetryDelay{10};
-// The longest time that a search waits for the index to catch up.
+// After this long, a search stops updating the index, and returns results that may be incomplete.
 constexpr std::chrono::milliseconds kMaxIndexCatchUpTime{700};
 // The node counts as busy if it has applied more entries than this since the last poll. A busy node postpones
 // indexing new messages, and indexes only changes to the messages that are already in the index.

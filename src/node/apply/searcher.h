@@ -2,10 +2,11 @@
 // reading the committed state, so it adds no work to the apply thread.
 //
 // While the node is busy, the Searcher does not index new messages, so that indexing does not slow down
-// sends. A search then brings the index up to date first. Edits and deletions are always indexed, and their
-// old words are purged from the index file.
+// sends. A search then first spends a limited time on updating the index. A busy node still indexes edits and
+// deletions, and purges their old words from the index file.
 //
-// Any thread may call submit(). The searches' callbacks run on the search thread.
+// Any thread may call submit(). A search's callback runs on the search thread, unless submit() or stop()
+// fails the search.
 #pragma once
 
 #include <functional>

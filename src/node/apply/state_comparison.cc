@@ -74,9 +74,10 @@ void StateComparison::on_report(const raft::Member& from, const StateReport& rep
   }
 }
 
-// The first call sends this node's state hash to all members. Later calls resend the hash, with backoff, to
-// the members that have not reported their own hash, and ask for it. A member that has not yet applied the
-// CompareStates entry cannot reply, but sends its hash by itself after applying that entry.
+// Once this node has its state hash, the first call sends the hash to all members that are known to support
+// CompareStates. Later calls resend the hash, with backoff, to the members that have not reported their own
+// hash, and ask for it. A member that has not yet computed its hash cannot reply, but sends the hash by
+// itself once it has.
 void StateComparison::exchange_hashes(Comparison& comparison, SteadyTime now) {
   const auto own = comparison.reports.find(self_);
   if (own == comparison.reports.end() || now < comparison.next_send_at) {
@@ -164,8 +165,8 @@ std::optional<base::Position> StateComparison::diverged_at() const {
 // ---- The leader's part ----
 
 // Returns the members that are not known to support CompareStates. A member's release is unknown if it has
-// sent no Hello since this node started. Such a member is assumed to support the command if an earlier
-// comparison has taken place, or once this node has been running for kAssumeCompareSupportAfter.
+// sent no Hello since this node started. Such a member is assumed to support the command if this node has
+// seen an earlier comparison, or once this node has been running for kAssumeCompareSupportAfter.
 std::vector<base::NodeId> StateComparison::outdated_members(SteadyTime now) const {
   const bool assume_upgraded = !comparisons_.empty() || now - started_at_ >= kAssumeCompareSupportAfter;
   std::vector<base::NodeId> outdated;

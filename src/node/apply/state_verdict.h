@@ -1,6 +1,6 @@
 // Decides, from the hashes that nodes reported for one CompareStates entry, which state is correct and which
-// nodes differ from it (docs/protocol.md, rule 13). Each node runs this function itself, and nodes with the
-// same reports reach the same verdict.
+// nodes differ from it (docs/protocol.md, rule 13). Each node runs judge_state_hashes() itself, and nodes
+// with the same reports and the same configuration reach the same verdict.
 //
 // A report has two hashes. The incremental hash is updated as entries are applied, so it describes the rows
 // that the log should have produced. The recomputed hash is calculated from the rows that are actually there.

@@ -45,7 +45,8 @@ class BlobPlacement {
   // Whether uploads need space on this node's disk.
   [[nodiscard]] bool stores_uploads() const { return stores_uploads_; }
   // The number of blobs that the last scrubber round found on this disk although they belong only in the file
-  // store. Returns nullopt if chunks belong on the nodes, or if no round has counted them yet.
+  // store. Returns nullopt if chunks belong on the nodes, or if there is no valid count, for example after
+  // forget_count().
   [[nodiscard]] std::optional<std::uint64_t> surplus_blobs() const;
 
  private:

@@ -1,6 +1,6 @@
-// BlobThread runs the blobs::BlobService on its own thread, so that no other thread waits for disk access to
-// blobs. One thread pool writes blobs, and another reads them. All these threads are idle while the chat has
-// no files. Thread-safe.
+// BlobThread runs the blobs::BlobService on its own thread, so that callers do not wait for disk access to
+// blobs. One thread pool writes blobs, and another reads them. All these threads are mostly idle while the
+// chat has no files. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -61,7 +61,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   void warn(const std::string& message) override;
 
   // Queues a task for the blob thread. The queue cannot overflow, because each task either holds a permit,
-  // reports the end of one of the few write jobs, or is the only queued task of its kind.
+  // reports the end of one of the few write jobs, or is of a kind of which only a few are queued at once.
   void post(Task task);
   // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`
   // with RESOURCE_EXHAUSTED instead.

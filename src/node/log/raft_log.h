@@ -80,7 +80,7 @@ class RaftLog final : public OrderedLog {
   // because the learner may know that this node's log is an old copy.
   void campaign_if_alone();
 
-  // Returns true if this node has entries that are not on its disk yet, or is a leader with uncommitted
+  // Returns true if this node has a batch that is not on its disk yet, or is a leader with uncommitted
   // entries.
   [[nodiscard]] bool has_batch_in_flight() const;
 

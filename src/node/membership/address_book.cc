@@ -115,7 +115,7 @@ std::vector<PeerAddresses> AddressBook::peers_to_dial(const raft::Configuration&
   }
   // Also dial the leader, even if this node's configuration or `--cluster` list does not name it yet.
   // Otherwise this node could not answer the entries or the snapshot that the leader sends. While this node
-  // has no state or knows no leader, it dials every peer whose Hello says that it has a state.
+  // has an empty log or knows no leader, it dials every peer whose Hello shows that it has a log.
   for (const HelloAddress& node : from_hellos_) {
     if (node.has_state && (!has_state || !leader || leader->id == node.id)) {
       ids.insert(node.id);

@@ -31,7 +31,7 @@ class AddressBook {
   void on_announced(std::vector<chat::NodeAddresses> nodes);
   // Returns the peers to dial. `has_state` is false while this node's log is empty. The result contains:
   // - The members if `has_state` is true, and otherwise the nodes in the `--cluster` list.
-  // - The leader, which may be missing from an outdated configuration.
+  // - The leader, if it has sent a Hello, because it may be missing from an outdated configuration.
   // - While this node has an empty log or no leader, every peer whose Hello shows that it has a log.
   // - The `--join` addresses, while this node has an empty log, no leader or no announced addresses.
   [[nodiscard]] std::vector<PeerAddresses> peers_to_dial(const raft::Configuration& members,

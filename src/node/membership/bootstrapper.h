@@ -2,8 +2,8 @@
 // rules:
 //   1. Only the node with the lowest id in the `--cluster` list creates entry 1. It waits until every other
 //      listed node, in its current incarnation, has reported an empty log and the same list.
-//   2. A node that has ever seen a listed peer with a non-empty log never bootstraps, and waits to be added
-//      to the cluster instead. If the list names only this node, that applies to any peer.
+//   2. A node that has seen a listed peer with a non-empty log in this process run does not bootstrap, and
+//      waits to be added to the cluster instead. If the list names only this node, that applies to any peer.
 //   3. Entry 1 is offered only after it is stored on this node, and only to an (id, incarnation) that the
 //      entry names and that reports an empty log.
 //   4. A node accepts an offer only if its log is empty and the offer names its current incarnation.
@@ -63,8 +63,8 @@ class Bootstrapper {
   // Returns and clears the queue of peers to which entry 1 should be offered. A peer that entry 1 names is
   // queued whenever it sends a Hello without a cluster id.
   [[nodiscard]] std::vector<raft::Member> take_offers();
-  // Queues an offer of entry 1 again, after it could not be sent because the outgoing link to `peer` was
-  // down. The peer's Hello can arrive before that link is up, and the peer may never send another Hello.
+  // Queues an offer of entry 1 again, after it could not be sent, usually because the outgoing link to `peer`
+  // was down. The peer's Hello can arrive before that link is up, and the peer may never send another Hello.
   void requeue_offer(const raft::Member& peer);
 
   // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The
@@ -82,7 +82,7 @@ class Bootstrapper {
   std::optional<raft::BootstrapRecord> stored_;
   std::vector<base::NodeId> former_members_;
   bool has_created_record_ = false;
-  // Peers that have ever reported a non-empty log, and so forbid a bootstrap.
+  // The peers that prevent a bootstrap by rule 2 at the top of this file.
   std::set<base::NodeId> bootstrapped_peers_;
   std::map<base::NodeId, Hello> empty_peers_;       // Connected peers with an empty log.
   std::map<base::NodeId, std::string> rejections_;  // The reason of each peer that rejects this node.

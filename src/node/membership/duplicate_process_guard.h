@@ -1,6 +1,6 @@
-// DuplicateProcessGuard ensures that only one process acts as each member (docs/protocol.md, rule 14). If an
-// operator copies a data folder or a whole machine, two processes can have the same node id and incarnation,
-// and could vote twice.
+// While this node has a link to a member, DuplicateProcessGuard accepts only one process as that member
+// (docs/protocol.md, rule 14). If an operator copies a data folder or a whole machine, two processes can have
+// the same node id and incarnation, and could vote twice.
 //
 // Each process run has a random id. The guard accepts the process that this node's own link is connected to.
 // Once that link connects to a different process, as it does after a normal restart, the earlier process is
@@ -22,7 +22,8 @@ class DuplicateProcessGuard {
   void on_link_up(const PeerIdentity& to);
   void on_link_down(const raft::Member& to);
 
-  // Returns false if a different process acts as this member.
+  // Returns false if this node is linked to a different process of the sender's member, or if a different
+  // process has replaced the sender.
   [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
 
  private:
