@@ -33,8 +33,8 @@ class AddressCache {
   AddressCache(const AddressCache&) = delete;
   AddressCache& operator=(const AddressCache&) = delete;
 
-  // Returns the host's addresses, which are empty if DNS does not know the name. Returns nullopt if the
-  // caller must wait for a lookup, and call again after `on_lookup_finished`.
+  // Returns the host's addresses, or an empty list if the lookup found none. Returns nullopt if the caller
+  // must wait for a lookup, and call again after `on_lookup_finished`.
   //
   // Addresses that are between one and ten minutes old are still returned, while a lookup refreshes them. If
   // that lookup fails, the old addresses stay in use, so that deliveries continue during an outage of DNS.

@@ -1,6 +1,6 @@
-// Client sends outgoing HTTP requests with libcurl, under the address rules of outbound/address_rules.h. It
-// keeps connections open for later requests to the same server. Thread-safe: each request runs on its
-// caller's thread, so a slow server delays only the threads that call it.
+// Client sends outgoing HTTP requests with libcurl, and applies the address rules (outbound/address_rules.h)
+// to URLs from the API. It keeps connections open for later requests to the same server. Thread-safe: each
+// request runs on its caller's thread, so a slow server delays only the threads that call it.
 #pragma once
 
 #include <functional>

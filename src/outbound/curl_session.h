@@ -1,5 +1,6 @@
 // CurlSession runs requests with libcurl, one at a time, and keeps their connections open for later requests.
-// It connects only to the addresses in a request's Destination, or to the proxy. Not thread-safe.
+// It opens new connections only to the addresses in a request's Destination, or to the proxy. Not
+// thread-safe.
 #pragma once
 
 #include <curl/curl.h>

@@ -16,7 +16,7 @@ struct Destination {
   std::string port;
   bool is_host_numeric = false;
   // The IP addresses of `host` to which the request may connect. An IPv6 address has no brackets here. The
-  // list is empty if a proxy will look up the host name.
+  // list is empty until this node has looked up the host name, and stays empty if a proxy does that.
   std::vector<std::string> addresses;
 };
 

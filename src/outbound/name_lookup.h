@@ -12,7 +12,7 @@
 
 namespace parley::outbound {
 
-// Returns a host's numeric addresses, or an empty list if the name is unknown. It may block.
+// Returns a host's numeric addresses, or an empty list if the lookup fails. It may block.
 using Lookup = std::function<std::vector<std::string>(const std::string& host)>;
 
 // Resolves `host` with `lookup`. On success, the list holds at least one address. getaddrinfo() cannot be

@@ -18,8 +18,8 @@ enum class UrlSource : std::uint8_t {
   // A user or an admin set the URL through the API, or a server that they chose returned it. The URL must use
   // HTTPS, and its host must have only public addresses or addresses that the operator has allowed.
   api,
-  // The operator wrote the URL into the settings file, or a server that the operator chose returned it. The
-  // URL may use HTTP and may lead to a private address.
+  // The URL comes from the node's settings, or a server that the operator chose returned it. The URL may use
+  // HTTP and may lead to a private address.
   settings,
 };
 
@@ -42,7 +42,7 @@ struct Request {
   // The limit for the whole request, from the name lookup to the last byte of the response.
   std::chrono::milliseconds timeout = std::chrono::seconds(30);
   std::size_t max_response_bytes = std::size_t{1} << 20;
-  std::string trusted_cas_pem;  // If empty, the system's CAs are trusted.
+  std::string trusted_cas_pem;  // If not empty, only these CAs are trusted, and not the system's.
   std::optional<AwsSigning> aws_signing;
   // If true, a body above `max_response_bytes` is not a failure. The response then has an empty body.
   bool discards_large_response = false;
@@ -61,16 +61,16 @@ struct Response {
 enum class FailureKind : std::uint8_t {
   invalid_request,     // The URL, the method or a header is malformed.
   address_refused,     // The address rules forbid the URL.
-  unreachable,         // The name was not found, or the connection failed or broke.
+  unreachable,         // The name was not found, the connection failed or broke, or the client is overloaded.
   untrusted,           // The TLS handshake failed, for example because the certificate is not trusted.
-  timed_out,           // The request exceeded its timeout.
+  timed_out,           // The request exceeded its timeout, or connecting took too long.
   response_too_large,  // The response exceeded its size limit.
-  cancelled,           // A stop was requested through the caller's stop token.
+  cancelled,           // The caller requested a stop, or the client was shut down.
 };
 
 struct Failure {
   FailureKind kind = FailureKind::unreachable;
-  // Describes the failure to people. It names the host, but never the URL's path, which may hold a secret.
+  // Describes the failure to people. It may name the host, but never the URL's path, which may hold a secret.
   std::string message;
 };
 

@@ -1,5 +1,5 @@
-// The checks that every outgoing request passes before a connection is made. They do no I/O, and any thread
-// may call them.
+// The checks that run before an outgoing request is sent: check_request() for every request, and
+// check_addresses() for URLs from the API. They do no I/O, and any thread may call them.
 #pragma once
 
 #include <expected>

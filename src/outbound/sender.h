@@ -1,4 +1,4 @@
-// The interfaces through which all outgoing HTTP requests leave Parley. outbound/client.h and
+// The interfaces through which a node sends its outgoing HTTP requests. outbound/client.h and
 // outbound/concurrent_client.h implement them with libcurl, and tests can substitute a fake server.
 // Thread-safe.
 #pragma once

@@ -1,6 +1,6 @@
 // A Transfer is one attempt at a request, prepared for libcurl. Its owner runs handle() in a libcurl multi
-// handle, removes it from there, and then takes the result. The transfer connects only to the addresses in
-// its Destination, or to the proxy. Not thread-safe.
+// handle, removes it from there, and then takes the result. The transfer opens new connections only to the
+// addresses in its Destination, or to the proxy. Not thread-safe.
 #pragma once
 
 #include <curl/curl.h>

@@ -17,7 +17,7 @@
 namespace parley::node {
 namespace {
 
-// SQLite's WAL is checkpointed at the latest when it fills 1/64 of the disk.
+// A checkpoint is due at the latest when SQLite's WAL fills 1/64 of the disk.
 constexpr std::uint64_t kSqliteWalDiskDivisor = 64;
 
 // Describes a state file to be renamed, so that it is kept but never used again.
@@ -180,7 +180,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
                              folder.cluster_id())) {
     return opened;
   }
-  opened->reset();  // Close the database first, because an open database must never be renamed.
+  opened->reset();  // A database must not be renamed while a writer has it open.
   if (auto done = set_state_aside(files, path,
                                   {.state_file = state_file,
                                    .suffix = "of-another-cluster",
@@ -242,8 +242,8 @@ wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::stri
 }
 
 // Carries out the wipe that kWipeMarkerFile requests. Deletes the log first and the state second, and only
-// then renames that marker to kJoinMarkerFile. After a power failure at any point, the next start therefore
-// repeats the wipe and uses none of the old data.
+// then renames that marker to kJoinMarkerFile. If a power failure interrupts the wipe, the next start
+// therefore repeats it and uses none of the old data.
 wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
   // Lock the log's folder first, so that nothing is deleted while the process that wrote the marker is still

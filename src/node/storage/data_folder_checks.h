@@ -21,7 +21,7 @@ struct StartupIdentity {
 // The identity that the folder's log records.
 struct FolderOwner {
   raft::Incarnation incarnation;
-  raft::Configuration members;  // The newest configuration. Empty if the node has never been in a cluster.
+  raft::Configuration members;  // The newest configuration. Empty if the log is empty.
   bool was_bootstrapped_alone =
       false;  // The cluster began with one node, as opposed to having shrunk to one.
 };

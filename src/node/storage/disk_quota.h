@@ -1,8 +1,8 @@
 // DiskQuota decides whether the cluster has enough free space to accept clients' writes.
 //
 // Each node reports its free space level in its heartbeat responses. If the voters with enough space are not
-// a majority, the leader rejects writes at once, because they could not be committed. The leader's heartbeats
-// carry the majority's level to the followers.
+// a majority, the leader rejects most writes at once, because the disks would soon be unable to store them.
+// The leader's heartbeats carry the majority's level to the followers.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
@@ -28,10 +28,11 @@ class DiskQuota {
 
   [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
   // Returns the level with the most free space that a majority of the voters reaches. A leader computes it,
-  // and a follower returns the value that it last received from a leader.
+  // and a follower returns the value that it last received from a leader. If no disk is full, the result may
+  // be `ample` in place of `low`.
   [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
-  // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
-  // string.
+  // On a leader that must reject clients' writes because disks are full, returns the message for them.
+  // Otherwise returns an empty string.
   [[nodiscard]] std::string rejection_message(const raft::Core& core) const;
   // Returns true if the space level of `member` is critical or exhausted. Only a leader uses the levels that
   // its peers report, so on a follower this is false for every other member.

@@ -1,7 +1,7 @@
-// DiskWriter runs the disk thread, which does all writing to the log. It stores all queued batches with one
-// write and one sync (group commit). After 10 ms without work it seals the log: it appends an empty batch, so
-// that recovery cannot mistake damage to the last real batch for a torn tail. It also deletes compacted
-// segments, one at a time.
+// DiskWriter runs the disk thread, which does all writing to the log. Consecutive queued batches share one
+// write and one sync (group commit). After 10 ms without work, the thread seals the log: it appends an empty
+// batch, so that recovery cannot mistake damage to the last real batch for a torn tail. It also deletes
+// compacted segments, one at a time.
 //
 // A write that fails for lack of disk space, memory or file descriptors is retried. Any other failed write or
 // sync ends the process (rule 2). Retrying those would be unsafe: the kernel may have marked the lost pages
@@ -55,7 +55,7 @@ class DiskWriter {
   // Stops as if the process had crashed: queued batches are dropped, and the log is not sealed.
   void abandon();
 
-  // The number of synced writes since the start, and their total duration. Thread-safe.
+  // The number of group commits since the start, and their total duration. Thread-safe.
   [[nodiscard]] std::uint64_t writes() const { return writes_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t write_us() const { return write_us_.load(std::memory_order_relaxed); }
 

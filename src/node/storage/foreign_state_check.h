@@ -6,8 +6,9 @@
 
 namespace parley::node {
 
-// Returns true if the state and the log have different cluster ids. `applied` and `state_cluster_id` are read
-// from the state file. A state that has applied no entry has no cluster id yet, and matches every log.
+// Returns true if the log has a cluster id, and the state has a different one. `applied` and
+// `state_cluster_id` are read from the state file. A state that has applied no entry has no cluster id yet,
+// and matches every log.
 [[nodiscard]] inline bool is_of_another_cluster(base::Position applied,
                                                 const base::ClusterId& state_cluster_id,
                                                 const base::ClusterId& log_cluster_id) {

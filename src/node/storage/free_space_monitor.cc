@@ -11,8 +11,8 @@
 namespace parley::node {
 namespace {
 
-// How often the free space is measured. Even a fast disk writes only a few hundred MiB per second, so the
-// space that the node keeps in reserve cannot be used up between two measurements.
+// How often the free space is measured. The interval is short, so that the node is unlikely to use up its
+// reserve of free space between two measurements.
 constexpr std::chrono::milliseconds kFreeSpacePollInterval{200};
 constexpr std::uint64_t kMebibyte = 1024ULL * 1024;
 

@@ -1,5 +1,5 @@
 // FreeSpaceMonitor polls the free space on the disks that hold the node's log and state. It has its own
-// thread, so that a hanging file system blocks no other work. Thread-safe.
+// thread, so that a measurement that hangs blocks no other work. Thread-safe.
 #pragma once
 
 #include <atomic>

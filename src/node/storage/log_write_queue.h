@@ -3,7 +3,8 @@
 // members' durable log positions.
 //
 // If a job fails for lack of disk space, memory or file descriptors, it blocks the queue until a retry
-// succeeds. Only compaction may overtake blocked jobs, because it frees space.
+// succeeds. Compaction overtakes blocked jobs, because it frees space. Durable positions never wait in the
+// queue.
 //
 // Passive. Used only on the disk thread, or directly by a simulated node.
 #pragma once
@@ -20,8 +21,8 @@
 
 namespace parley::node {
 
-// Calls wal::Log::start_new_segment(). Without free space this job is dropped, so that it never blocks the
-// queue.
+// Calls wal::Log::start_new_segment(). After a transient error, such as a full disk, this job is dropped, so
+// that it never blocks the queue.
 struct StartNewSegment {};
 
 using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::DurablePosition>,

@@ -31,7 +31,7 @@ struct FinalizeSnapshot {
   std::string file;
   raft::CompactionPoint point;
 };
-// Deletes a state file, and the companion files that SQLite keeps next to it.
+// Deletes a state file or a snapshot file, together with its companion files, such as SQLite's WAL.
 struct DeleteStateFile {
   std::string file;
 };
@@ -63,7 +63,7 @@ inline constexpr std::uint64_t kBackupCopyId = UINT64_MAX;
 struct StateCopied {
   std::uint64_t id = 0;
   base::Position position;  // The copy's applied position. None if the copy failed.
-  // The copy's size. If the copy failed for lack of free space, this is the size that it would have had.
+  // The copy's size. If a check of the free space stopped the copy, this is the size that it would have had.
   // After any other failure, it is zero.
   std::uint64_t size_bytes = 0;
   std::string error;  // Why the copy failed. Empty on success.

@@ -13,8 +13,8 @@ namespace parley::node {
 
 class WriteActivity {
  public:
-  // Each entry extends the busy period by this much. At 100 entries a second the node is always busy, while
-  // occasional entries slow a snapshot transfer only a little.
+  // Each entry extends the busy period by this much. At a steady 100 entries a second the node is always
+  // busy, while occasional entries slow a snapshot transfer only a little.
   static constexpr std::chrono::milliseconds kBusyTimePerEntry{10};
   // The node is busy for at most this long after its last entry. The time is enough to bridge the gap between
   // two batches of entries in a cluster with long round trips.

@@ -25,8 +25,8 @@ std::size_t size_bytes(const chat::Event& event) {
   if (const auto* changed = std::get_if<chat::MessageChanged>(&event.payload)) {
     bytes += changed->message.size_bytes();
   }
-  // Many events point to the same list of a room's members. To count that list only once, add its size only
-  // to the room change that created it.
+  // Many events point to the same list of a room's members. To avoid counting that list for each of them, add
+  // its size only to room changes.
   if (const auto* changed = std::get_if<chat::RoomChanged>(&event.payload);
       changed != nullptr && event.room_members) {
     bytes += changed->room.topic.size() + event.room_members->size() * sizeof(chat::RoomMember);
@@ -78,7 +78,7 @@ chat::SharedDetails with_current_quotes(chat::MessageDetails details, const chat
   return chat::SharedDetails(std::move(details));
 }
 
-// Whether the change deletes the message or one of its files.
+// Whether the change retracts the message, or changes its content and leaves it with a deleted file.
 bool deletes_content(const chat::MessageChanged& changed) {
   const chat::SharedDetails& details = changed.message.details;
   return changed.change == chat::MessageChange::retract ||
@@ -156,7 +156,8 @@ bool Departures::hides(const chat::Event& event, chat::AccountId account) const 
 }
 
 void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
-  // Events with erased content are dropped, so that a resuming watch replays them from the state instead.
+  // Events with erased content are dropped together with all older events, so that a resuming watch replays
+  // them from the state instead.
   base::Position erased_through;
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),

@@ -329,8 +329,8 @@ void WatchHub::deliver_typing(const std::vector<TypingNotice>& notices) {
   }
 }
 
-// Handles the case that the ring has dropped events before they were delivered. The live watches then replay
-// those events from the state.
+// Handles the case that the ring has dropped or skipped events that were not delivered yet. The live watches
+// then replay those events from the state.
 void WatchHub::resume_live_watches_from_state() {
   for (const auto& [account, watch] : watches_) {
     if (watch->stage != WatchStage::live) {

@@ -1,5 +1,5 @@
 // The WatchHub delivers the state machine's events to this node's watches (docs/architecture.md, Watches).
-// Only the hub's own thread advances a watch and calls its sink, so a watch receives each position once and
+// Only the hub's own thread advances a watch and sends it events, so a watch receives each position once and
 // in order. An idle watch costs a periodic heartbeat and no queries.
 //
 // A watch goes through these stages:
@@ -12,10 +12,11 @@
 //
 // Watches that resume at the same time share the work. One read snapshot checks many sessions, one scan
 // replays events for many watches (node/watch/replay_plan.h), and one pass over the ring lets all of them
-// catch up. The internal queues are bounded, because they hold each watch at most once.
+// catch up. The internal queues of watches are bounded, because they hold each watch at most once.
 //
-// Missed events are filtered by current membership: a watch gets none of a room's events from before its
-// account last left that room, whether they come from the state or from the ring (see Departures).
+// Missed events are filtered by current membership: a watch gets none of the events that were addressed to a
+// room's members before its account last left that room, whether they come from the state or from the ring
+// (see Departures).
 //
 // The end of a session is never missed. A session check sees every end up to the position of its read
 // snapshot, and later ends arrive as events.

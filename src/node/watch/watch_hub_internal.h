@@ -21,7 +21,7 @@ struct WatchHub::Watch {
   std::shared_ptr<WatchSink> sink;
   std::mutex sink_mutex;   // Held during each call of the sink.
   bool is_closed = false;  // Guarded by `sink_mutex`. Once it is set, the sink is not called again.
-  std::atomic<bool> is_cancelled{false};  // The subscriber has cancelled the watch.
+  std::atomic<bool> is_cancelled{false};  // The subscriber has cancelled the watch, or rejected a resync.
 
   // The following fields are used only on the watch thread.
   WatchStage stage = WatchStage::waiting;
