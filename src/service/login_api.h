@@ -31,7 +31,8 @@ class LoginApi {
   // decrypted.
   virtual void get_key(node::Deadline deadline, Reply<LoginKey> reply) = 0;
 
-  // These methods call those of identity::OidcClient, and fail with SSO_REJECTED or SSO_UNAVAILABLE.
+  // These methods call those of identity::OidcClient, and report its errors as SSO_REJECTED or
+  // SSO_UNAVAILABLE.
   virtual void check_provider(identity::OidcSettings settings, node::Deadline deadline,
                               Reply<void> reply) = 0;
   virtual void get_authorization_url(identity::OidcSettings settings, identity::LoginAttempt attempt,

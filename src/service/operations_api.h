@@ -1,7 +1,8 @@
 // OperationsApi is the interface through which the service layer serves the methods of OperationsService. The
 // operations layer implements it. The service checks the caller's permissions before it calls a method.
 //
-// Thread-safe. Every method returns at once, and calls `reply` exactly once, on any thread.
+// Thread-safe. Every method returns at once. A method that takes `reply` calls it exactly once, on any
+// thread.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +36,8 @@ struct DeliveryMetrics {
     std::uint64_t expired = 0;  // Messages that were dropped after 24 hours.
     // The next three are current values, and not totals.
     std::uint64_t receivers = 0;
-    std::uint64_t failing = 0;  // Receivers whose last attempt failed.
+    // Receivers that have notices waiting after a failed attempt, or calls that are set aside.
+    std::uint64_t failing = 0;
     std::uint64_t queued = 0;
   };
   Kind push;

@@ -128,7 +128,7 @@ class Outbox : public ReplyStream {
     return end_status_ != nullptr;
   }
 
-  // Returns true if the stream was ended because its client reads too slowly.
+  // Returns true if the stream was ended with RESOURCE_EXHAUSTED, as it is if its client reads too slowly.
   [[nodiscard]] bool is_cut_off() {
     const std::scoped_lock lock(mutex_);
     return end_status_ && end_status_->code == base::Code::resource_exhausted;

@@ -3,8 +3,9 @@
 // first, so that a password-guessing attack mostly delays the attacker. The queue is bounded: when it
 // overflows, the most suspicious job is refused at once (P6).
 //
-// Thread-safe. Callbacks run on the pool's threads, except that a job refused at submission is reported on
-// the submitting thread. Internal to src/service.
+// Thread-safe. Callbacks run on the pool's threads, except that a job that is refused because the queue
+// overflows, or that arrives after stop(), is reported from inside hash() or verify(). In an overflow, that
+// may be another caller's job. Internal to src/service.
 #pragma once
 
 #include <atomic>

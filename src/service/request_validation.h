@@ -1,4 +1,4 @@
-// Helpers that all handlers use to validate request fields and to build commands. Internal to src/service.
+// Helpers that the handlers use to validate request fields and to build commands. Internal to src/service.
 #pragma once
 
 #include <algorithm>

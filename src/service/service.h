@@ -29,8 +29,8 @@ class LoginApi;
 class OperationsApi;
 struct OperationsMetrics;
 
-// Runs tasks in order on its own thread. post() never blocks. The transport supplies an executor, so that
-// responses are built on the transport's thread instead of on the node's threads.
+// Runs tasks in order on its own thread. post() never blocks. The transport supplies an executor, so that the
+// responses to writes are built on the transport's thread instead of on the node's threads.
 class Executor {
  public:
   virtual ~Executor() = default;
@@ -42,14 +42,15 @@ struct CallContext {
   std::string authorization;  // The Authorization header ("Bearer TOKEN"), or empty.
   std::optional<node::Deadline>
       deadline;  // The deadline that the client asked for. The service may still shorten it.
-  // Builds the call's response on the transport's thread. If null, the response is built on the thread that
-  // produced the result.
+  // Continues the call on the transport's thread, for example once a write has its result. If null, the call
+  // continues on the thread that produced the result.
   std::shared_ptr<Executor> executor;
   // True if another node forwarded the call, for example because its own state is unusable. The call is not
   // forwarded again, and only the forwarding node counts it in its metrics.
   bool is_forwarded = false;
-  // True if the call arrived on the admin socket of this node or of the forwarding node. An operator needs no
-  // token for the cluster's methods or for the methods of admins.
+  // True if the call arrived on the admin socket of this node or of the forwarding node. Set only for the
+  // methods that need to know this (see MethodInfo). An operator needs no token for the cluster's methods or
+  // for the methods of admins.
   bool is_operator = false;
   // The client's IP address and user agent. Set only for writes with MethodInfo::is_account_related.
   std::string address;
@@ -92,8 +93,8 @@ struct PasswordCost {
   std::size_t memory_size_bytes = 64UL * 1024 * 1024;
 };
 
-// Called for each completed unary call, with its status code and duration. It runs on any thread and must not
-// block.
+// Called for each completed unary call, with its status code and duration, unless another node forwarded the
+// call. It runs on any thread and must not block.
 using ResponseObserver =
     std::function<void(const MethodInfo& method, base::Code code, std::chrono::nanoseconds elapsed)>;
 
@@ -101,13 +102,15 @@ struct ServiceOptions {
   std::string version;  // The version that GetStatus reports.
   PasswordCost password_cost;
   std::size_t password_threads = 1;  // Each busy thread uses password_cost.memory_size_bytes.
-  // The most passwords that may wait to be hashed. Further calls fail with RESOURCE_EXHAUSTED.
+  // The most passwords that may wait to be hashed. Beyond that, the most suspicious call fails with
+  // RESOURCE_EXHAUSTED (see PasswordPool).
   std::size_t max_waiting_passwords = 64;
   std::size_t max_calls_in_flight = 20'000;  // Further unary calls fail with RESOURCE_EXHAUSTED.
   std::size_t max_request_bytes_in_flight = 128UL * 1024 * 1024;
   // Limits the responses and stream messages that clients have not read yet. Beyond this limit, reads fail
-  // with RESOURCE_EXHAUSTED and streams are cut off. Completed writes still get their responses, and new
-  // writes are accepted until responses to writes alone reach the limit. See ResponseBudget.
+  // with RESOURCE_EXHAUSTED and streams with a backlog are cut off. Completed writes still get their
+  // responses, and new writes are accepted until responses to writes alone reach the limit. See
+  // ResponseBudget.
   std::size_t max_response_bytes_in_flight = 256UL * 1024 * 1024;
   std::size_t max_streams = 60'000;
   std::size_t max_cached_sessions = 100'000;

@@ -42,8 +42,8 @@ class Stream {
   // subscription is cancelled at once.
   void hold_subscription(std::unique_ptr<node::Subscription> subscription);
 
-  // Stops all output and cancels the subscription, because the client is gone. Must not be called from inside
-  // send().
+  // Stops all output and cancels the subscription. It is called when the StreamHandle is destroyed. Must not
+  // be called from inside send().
   void close();
 
  private:

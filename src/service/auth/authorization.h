@@ -32,8 +32,8 @@ using SessionQuery = std::move_only_function<void(chat::Reader& reader, const ch
 // state without a read barrier. A session that is missing from that state is looked up again after a barrier,
 // and is refused only if it is still missing.
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
-// Like read_as_session(), but for a stream, which has no call to fail. Errors are passed to `on_error`
-// instead.
+// Like read_as_session(), but without the ReadThrottle, and for a stream or a download, which has no call to
+// fail. Errors are passed to `on_error` instead.
 void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
                        bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
 

@@ -18,10 +18,10 @@ using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
 // because applying a command must be fast and must give the same result on every node.
 void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then);
 
-// Checks whether the state machine would refuse this CreateAccount or ResetPassword command, for example for
-// an invalid link. Fails the call if so, and runs `then` otherwise. An unauthorized request thus costs no
-// hash and no log entry. If `stale` is true, the check first reads the local state without a read barrier,
-// and is repeated after a barrier only if it would refuse the command.
+// Checks whether the state machine would refuse this CreateAccount or ResetPassword command because of its
+// link, the registration setting or the login policy. Fails the call if so, and runs `then` otherwise. An
+// unauthorized request thus costs no hash and no log entry. If `stale` is true, the check first reads the
+// local state without a read barrier, and is repeated after a barrier only if it would refuse the command.
 void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
                       std::move_only_function<void()> then);
 

@@ -1,8 +1,8 @@
 // EventViewCache serializes an event once for all watchers that receive the same bytes. Most accounts get the
-// event's common view, but some, such as its author, get a personal view. The node delivers each event to all
-// its watchers before the next event, and to all watchers of one account in a row. It is therefore enough to
-// cache the latest common view and the latest personal view. The latest heartbeat is cached too, because the
-// heartbeats that the node sends together are usually equal. Thread-safe.
+// event's common view, but some, such as its author, get a personal view. The node delivers each new event to
+// all its live watchers before the next event, and to all watchers of one account in a row. It is therefore
+// enough to cache the latest common view and the latest personal view. The latest heartbeat is cached too,
+// because the heartbeats that the node sends together are usually equal. Thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -25,9 +25,9 @@ base::Error outcome_not_seen_error() {
                                "cluster status to see whether it completed.");
 }
 
-// Rewrites an error from forwarding an admin operation to the leader. Other calls are forwarded only when
-// this node's state is unusable, so the call router's messages describe that problem, and would mislead the
-// operator here.
+// Rewrites an error from forwarding an admin operation to the leader. The call router's messages are meant
+// for other calls, which are forwarded only when this node's state is unusable, and do not tell the operator
+// what to do.
 base::Error translate_forwarding_error(base::Error error) {
   if (error.outcome == base::Outcome::unknown) {
     return outcome_not_seen_error();
@@ -59,11 +59,11 @@ bool removes_other_member(const node::AdminOperation& operation, const node::Nod
 }
 
 // Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
-// replaced, the leader checks that the other nodes have copies of all files (rule 23).
+// replaced without `force`, the leader checks that the other nodes have copies of all files (rule 23).
 //
 // A leader that removes itself loses its connections, often before it has responded. So if the response to a
-// forwarded removal is lost, the removal is repeated once. The next leader then either carries it out, or
-// reports that the node is not a member, which shows that the first attempt succeeded.
+// forwarded removal of another member is lost, the removal is repeated once. The next leader then either
+// carries it out, or reports that the node is not a member, which shows that the first attempt succeeded.
 template <class Request, class Response>
 class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
  public:
