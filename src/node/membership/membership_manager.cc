@@ -23,8 +23,8 @@ constexpr std::chrono::seconds kJoinRequestExpiry{15};
 // Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
 // still forward them.
 constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
-// A non-member is forgotten this long after its last Hello. The period is long because a connected node sends
-// its Hello only once.
+// A non-member is forgotten this long after its last Hello or Raft message. The period is long because a
+// connected node sends its Hello only once.
 constexpr std::chrono::minutes kNonMemberExpiry{10};
 constexpr std::chrono::milliseconds kMembershipResendInterval{500};
 
@@ -382,8 +382,9 @@ void MembershipManager::check_own_eligibility() {
 }
 
 // Returns true if every member's release can read the list of removed members in a configuration. Only
-// release 0.1.1 cannot. A compacted log or a state format after the first rules out that release, which
-// supports neither. Otherwise every member must have sent a Hello with the current protocol.
+// release 0.1.1 cannot. A log that is compacted beyond entry 1, or a state format after the first, rules out
+// that release, which supports neither. Otherwise every member must have sent a Hello with the current
+// protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::first ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {

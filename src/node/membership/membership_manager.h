@@ -45,15 +45,16 @@ class MembershipManager {
   void on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now);
   // Records that the log now contains the address of node `id`.
   void on_address_announced(base::NodeId id);
-  // Records a node that has this cluster's data but is not a member. Either its Hello was rejected, or it was
-  // removed after its last Hello.
+  // Records a node that has this cluster's data but is not a member. The second overload uses the node's last
+  // Hello, and does nothing if none is recorded.
   void on_non_member(const Hello& hello, SteadyTime now);
   void on_non_member(const raft::Member& member, SteadyTime now);
   // Handles a peer's RemovalMessage. Through these messages a node finds out that it was removed while it was
   // offline, or that it may wipe its rolled-back log and rejoin.
   [[nodiscard]] MembershipNews on_removal_message(const raft::Member& from, const RemovalMessage& message,
                                                   SteadyTime now);
-  // Records whether a node, which may be this one, has enough free space and a usable state.
+  // Records whether a node, which may be this one, has enough free space and a usable state. A peer must also
+  // report that it is eligible to lead.
   void set_healthy(base::NodeId id, bool is_healthy) { candidacies_[id].is_sound = is_healthy; }
   // Records the format of this node's state. Any format after the first proves that all members can read the
   // list of removed members.
@@ -78,8 +79,8 @@ class MembershipManager {
   // Returns the ids and addresses of the non-members that the leader must dial: nodes that an operator is
   // adding, and nodes that may not know that they were removed.
   [[nodiscard]] std::map<base::NodeId, std::string> non_members_to_dial() const;
-  // Returns the Hellos of the nodes that have asked to join, and that have since been added to the
-  // configuration.
+  // Returns the Hellos of the members that have joined through a request, or whose address is not in the log
+  // yet.
   [[nodiscard]] std::vector<Hello> newly_added_members() const;
 
  private:
@@ -96,8 +97,8 @@ class MembershipManager {
     bool has_logged_cluster_full = false;
   };
   // An admin operation in progress. While `change` and `next_leader` are both empty, the operation has not
-  // started. It is then waiting for an earlier configuration change to finish, or for a connection to the
-  // node that it adds.
+  // started. It is then waiting for an earlier configuration change to finish, for the leader to be able to
+  // commit, or for a Hello from the node that it adds.
   struct ActiveOperation {
     PendingAdminOperation pending;
     std::optional<EntryId> change;  // The entry that changes the configuration.
@@ -138,7 +139,7 @@ class MembershipManager {
   raft::Configuration committed_;  // The newest committed configuration as of the last tick.
   // When each id last left the configuration without being replaced by a new incarnation.
   std::map<base::NodeId, SteadyTime> removed_at_;
-  // Members that have left the cluster for good. A node that was offline may still forward an old Hello of
+  // Members that were removed from the cluster. A node that was offline may still forward an old Hello of
   // such a member, and that Hello must not count as a request to join. The configuration in the log lists
   // these members too, once every member's release can read that list.
   std::set<raft::Member> former_members_;

@@ -27,12 +27,12 @@ class Admission {
 
   void set_cluster_id(const base::ClusterId& cluster_id);
   void set_members(const raft::Configuration& members);
-  // Sets the non-members that are admitted anyway, for example so that the leader can notify them of their
-  // removal.
+  // Sets the non-members that are admitted anyway if they have this cluster's id, for example so that the
+  // leader can notify them of their removal.
   void set_allowed_non_members(std::set<base::NodeId> ids);
   // Sets whether this node's configuration may be out of date, as when it has no leader or its leader is not
-  // in that configuration. While that is so, every node with this cluster's id is admitted. An unknown node
-  // may be a member that was added in the meantime, and may have become the leader.
+  // in that configuration. While that is so, a node with this cluster's id need not be a member to be
+  // admitted. An unknown node may be a member that was added in the meantime, and may have become the leader.
   void set_configuration_outdated(bool is_outdated);
 
   // The next two methods report the state of this node's outgoing links to the DuplicateProcessGuard. The

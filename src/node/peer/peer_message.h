@@ -37,7 +37,7 @@ inline constexpr std::uint32_t kPeerProtocol = 1;
 
 // Identifies the sender. A Hello is the first message in each direction of every connection. A node sends it
 // again on open connections when `cluster_id` changes, which happens at most once: the id is none until the
-// node has stored log entry 1.
+// node has stored log entry 1 or a snapshot.
 struct Hello {
   base::ClusterId cluster_id;
   raft::Member self;
@@ -67,7 +67,8 @@ struct PeerIdentity {
 struct RaftMessage {
   raft::Message message;
   std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
-  // The members' durable positions, as far as the sender knows them (rule 14).
+  // The members' durable and committed positions, as far as the sender knows them (see RollbackDetector).
+  // Only vote messages and some heartbeat requests carry them.
   std::vector<raft::DurablePosition> durable_positions{};
   bool is_ineligible = false;  // In a heartbeat response: the sender is not eligible to lead.
   SpaceLevel space_level = SpaceLevel::ample;
@@ -95,7 +96,7 @@ struct ForwardWrite {
 
 // Explains why a ForwardWrite has no result. In both cases the follower retries at the current leader.
 enum class ForwardFailure : std::uint8_t {
-  not_proposed = 1,  // The receiver is not the leader or is handing over. The write had no effect.
+  not_proposed = 1,  // The receiver is not the leader or is handing over. This attempt had no effect.
   lost = 2,          // The receiver proposed the write but has no result. It may still take effect.
 };
 struct ForwardReply {
@@ -114,9 +115,10 @@ struct ForwardCall {
   bool operator==(const ForwardCall&) const = default;
 };
 
-// Explains why a ForwardCall has no response. In both cases the sender should try the current leader.
+// Explains why a ForwardCall has no response. The sender retries at the current leader, unless the call is
+// not idempotent and may have taken effect.
 enum class CallFailure : std::uint8_t {
-  not_served = 1,  // The receiver is not the leader, or its state is unusable too. The call had no effect.
+  not_served = 1,  // The receiver is not the leader or cannot serve now. This attempt had no effect.
   lost = 2,        // The receiver could not finish the call, and the call's write may have reached a log.
 };
 struct CallReply {
@@ -148,8 +150,9 @@ struct SnapshotPiece {
   bool operator==(const SnapshotPiece&) const = default;
 };
 
-// A follower sends this to the leader to pass on the Hello of a node that has no data and wants to join. It
-// is sent only to peers whose Hello::peer_protocol supports it.
+// A follower sends this to the leader to pass on the Hello of a node that has no data and wants to join, or
+// of a member whose address is not in the log yet. It is sent only to peers whose Hello::peer_protocol
+// supports it.
 struct JoinRequest {
   Hello hello;
   bool operator==(const JoinRequest&) const = default;
@@ -160,7 +163,8 @@ struct JoinRequest {
 //
 // 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
 //    last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that
-//    entry, because a leader that was restored from an old copy may just not know the member.
+//    entry or is compacted beyond it, because a leader that was restored from an old copy may just not know
+//    the member.
 //
 // 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
 //    answers the query with `never_a_member`, and the leader adds it again.
@@ -178,7 +182,8 @@ struct RemovalMessage {
     wipe_and_rejoin
   };
   Kind kind = Kind::commit_query;
-  // The index of the last committed entry of the node whose membership is being decided.
+  // The index of the last committed entry of the node whose membership is being decided. Set only in
+  // `commit_report`, `never_a_member` and `removed`.
   raft::Index commit_index;
   raft::Term term;  // The term of the entry at `commit_index`.
   bool operator==(const RemovalMessage&) const = default;

@@ -60,9 +60,9 @@ class PeerHandler {
   virtual void on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) = 0;
   // Called when this node's link to `peer` becomes usable. Later calls to Transport::send() use that link.
   virtual void on_link_up(const PeerIdentity& peer) = 0;
-  // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not have arrived, and
-  // no more of them will arrive. A brief interruption does not cause this call, if the transport immediately
-  // reconnects to the same process run of the peer and the new connection stays open.
+  // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not arrive. Those
+  // that are still queued are dropped. A brief interruption does not cause this call, if the transport
+  // immediately reconnects to the same process run of the peer and the new connection stays open.
   virtual void on_link_down(const raft::Member& peer, LinkLoss cause) = 0;
 };
 

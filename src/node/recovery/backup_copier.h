@@ -69,8 +69,8 @@ class BackupCopier {
   std::condition_variable_any copy_changed_;
   bool is_copying_ = false;
   std::optional<StateCopied> copied_;
-  // If a backup is cancelled while the state is still being copied for it, this is the name of the copy's
-  // file, which is deleted when the copying ends. Empty otherwise.
+  // If a backup is stopped or cancelled while the state is still being copied for it, this is the name of the
+  // copy's file, which is deleted when the copying ends. Empty otherwise.
   std::string abandoned_file_;
 };
 

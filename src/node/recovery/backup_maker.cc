@@ -25,8 +25,8 @@ constexpr std::chrono::milliseconds kSinkPollInterval{1};
 constexpr std::uint64_t kStreamedCopyNumber = kBackupCopyId;
 constexpr std::uint64_t kScheduledCopyNumber = kBackupCopyId - 1;
 
-// Encodes the source in the format of a backup file, and passes the bytes to `emit`. A blob that no node can
-// supply is recorded as missing, because the rest of the backup is still useful.
+// Encodes the source in the format of a backup file, and passes the bytes to `emit`. A blob that cannot be
+// fetched in time is recorded as missing, because the rest of the backup is still useful.
 backup::Status pack_backup(backup::Source& source, const std::function<backup::Status(std::string)>& emit,
                            const std::stop_token& stop) {
   constexpr std::uint64_t kPieceBytes = 256UL * 1024;

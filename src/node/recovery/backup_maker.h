@@ -1,5 +1,5 @@
-// BackupMaker prepares the backups of a running node. For each backup it passes a read barrier, has the apply
-// thread copy the state, and verifies every row of the copy. Thread-safe.
+// BackupMaker prepares the backups of a running node. For each backup it tries to pass a read barrier, has
+// the apply thread copy the state, and verifies every row of the copy. Thread-safe.
 //
 // A streamed backup (`parley cluster backup`) and a scheduled backup can run side by side, each with its own
 // copy, so a slow upload does not block the operator. They take turns only while the state is being copied
@@ -28,8 +28,8 @@ class BackupMaker {
               std::string sqlite_vfs, BackupCopier::StartCopy copy_state);
 
   // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
-  // backup runs at a time. Until the state is copied, the sink regularly receives an empty piece, so that it
-  // can report that its client has gone away.
+  // backup runs at a time. While the backup waits for its copy of the state, the sink regularly receives an
+  // empty piece, so that it can report that its client has gone away.
   void start(std::shared_ptr<BackupSink> sink);
   // Copies and verifies the state for a scheduled backup. Replica::open_backup_source() has the details.
   [[nodiscard]] backup::SourceResult open_source(const std::stop_token& stop);

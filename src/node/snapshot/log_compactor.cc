@@ -15,8 +15,8 @@ constexpr std::uint64_t kLowSpaceRetention_bytes =
 raft::Index lowest_match_index(const raft::Core& core) {
   raft::Index lowest = core.stored_index();
   for (const raft::PeerStatus& peer : core.status().peers) {
-    // A peer without a match index has no entries. It will get a snapshot, so it does not hold back
-    // compaction.
+    // A peer without a match index has acknowledged no entries to this leader. Such a peer is usually new and
+    // can get a snapshot, so it does not hold back compaction.
     if (peer.recently_active && !peer.match.is_none()) {
       lowest = std::min(lowest, peer.match);
     }

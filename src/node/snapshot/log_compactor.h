@@ -21,7 +21,8 @@ namespace parley::node {
 struct LogRetention {
   std::uint64_t keep_bytes = 160ULL * 1024 * 1024;
   std::uint64_t keep_entries = 1'000'000;
-  // The log may grow to this size while a reachable member lags or is receiving a snapshot.
+  // The log may grow to this size while a reachable member lags. While this node sends a snapshot, the limit
+  // is raised by the snapshot's size.
   std::uint64_t max_bytes = 384ULL * 1024 * 1024;
   // However small the log is, an entry expires in the second purge round after it was written.
   std::chrono::milliseconds purge_interval = kPurgeInterval;

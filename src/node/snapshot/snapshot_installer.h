@@ -4,8 +4,8 @@
 // in one of two ways:
 // - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
 //   after it.
-// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
-//   the name of the new state file.
+// - Any other snapshot can still replace an unusable state, unless it is older than the log's compaction
+//   point. The log then keeps its entries, and only records the name of the new state file.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
@@ -29,8 +29,8 @@ class SnapshotInstaller {
                     std::string state_file);
 
   // Requests a snapshot if the state is unusable, and advances a running download. `may_compact` is true if
-  // all members run a release that supports compaction. `can_leader_send` is true if the leader's release can
-  // send snapshots.
+  // all members are known or assumed to run a release that supports compaction. `can_leader_send` is true if
+  // the leader's release can send snapshots.
   void tick(bool is_bootstrapped, bool may_compact, bool can_leader_send, SteadyTime now);
   // Requests a snapshot because the leader has compacted entries that this node needs.
   void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {

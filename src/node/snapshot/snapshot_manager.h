@@ -26,8 +26,9 @@ class SnapshotManager {
                   SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id,
                   SteadyTime now);
 
-  // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members run a
-  // release that supports compaction. `can_leader_send` is true if the leader's release can send snapshots.
+  // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members are known
+  // or assumed to run a release that supports compaction. `can_leader_send` is true if the leader's release
+  // can send snapshots.
   void tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact, bool can_leader_send,
             SteadyTime now);
   void set_space_level(SpaceLevel level) { compactor_.set_space_level(level); }

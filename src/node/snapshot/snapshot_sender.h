@@ -1,10 +1,11 @@
 // SnapshotSender sends this node's state to peers that cannot catch up from the log.
 //
 // The first request creates a snapshot, which then serves all peers. The snapshot is deleted when no peer has
-// requested it for a while. Until then the log keeps the entries after the snapshot, because otherwise a
-// receiver would immediately need another snapshot.
+// requested it for a while. Until then the log keeps the entries after the snapshot, within the limits of the
+// LogCompactor, because otherwise a receiver would immediately need another snapshot.
 //
-// While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue).
+// While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue), unless the log
+// has grown too much since the snapshot.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
