@@ -1,7 +1,7 @@
 // DeliveryTracker checks that every watch stream receives each of its messages exactly once, and measures the
 // delivery latency. It identifies a message by its position. Streams may receive a message before its sender
-// learns that position. A message is forgotten once all its streams have received it, so memory use is
-// bounded by the messages in flight.
+// learns that position. A message is forgotten once its send has been acknowledged and all its streams
+// have received it.
 //
 // Counting the events of each message is enough, because each stream's StreamChecker first filters out
 // duplicates and events that are meant for other accounts.

@@ -1,7 +1,7 @@
 // LoadGenerator simulates many clients of a cluster, each with at most one unary call in flight. All clients
 // share one thread and one gRPC completion queue, so that they take little CPU time away from nodes on the
-// same machine. Like a real client, the generator retries a failed operation at another node, with the same
-// request id, until the operation times out.
+// same machine. Like a real client, the generator retries an operation after a transient error, at another
+// node and with the same request id, until the operation times out.
 //
 // Not thread-safe. It makes progress only during calls of its methods.
 #pragma once
@@ -60,8 +60,8 @@ class LoadGenerator {
   // flight then stay in flight for the next call.
   void run_until(Time until, LoadStats& stats);
   // Starts no new operations, and waits until those in flight have ended. Returns false if some are still in
-  // flight at `until`. Operations that were due but never started are recorded with the time that they
-  // waited.
+  // flight at `until`. If all clients are busy, the operations that are due but have not started are recorded
+  // with the time that they waited.
   bool drain_until(Time until, LoadStats& stats);
   // Cancels the remaining operations, and records each as an error with the time that it has taken so far.
   void cancel_remaining(LoadStats& stats);

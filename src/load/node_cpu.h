@@ -12,7 +12,7 @@ namespace parley::load {
 using CpuTimes = std::vector<std::chrono::microseconds>;  // Each node's CPU time since its process started.
 
 // Reads each node's CPU time, and blocks until all nodes have responded. Returns nullopt if any node does not
-// respond within `timeout`.
+// report its CPU time within `timeout`.
 [[nodiscard]] std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
                                                      std::chrono::milliseconds timeout);
 // Returns the total CPU time that the nodes used between two readings. Returns nullopt if a reading is

@@ -2,7 +2,7 @@
 // take.
 //
 // If an operation starts late because all clients were busy, its latency includes the time since it was due.
-// Otherwise a server that hangs would look better than one that is merely slow ("coordinated omission").
+// Without that time, a server that hangs would look better than a slow one ("coordinated omission").
 //
 // Passive. Used only on the LoadGenerator's thread.
 #pragma once

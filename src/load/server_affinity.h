@@ -21,8 +21,9 @@ class ServerAffinity {
   explicit ServerAffinity(std::size_t servers, client::SkipTimes skip = {});
 
   // Returns the index of the server for a client's next call: the client's `preferred` server (modulo the
-  // number of servers) or, while that server is failing, the next one that works. `avoid` is the server at
-  // which this operation has just failed, and is chosen only if there is no other.
+  // number of servers) or, while that server is failing, the next one that works. A failing server is chosen
+  // if its probe is due, or if no working server can be chosen. `avoid` is the server at which this operation
+  // has just failed, and is chosen only if there is no other.
   [[nodiscard]] std::size_t choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now);
   void on_response(std::size_t server);
   void on_failure(std::size_t server, Time now);
@@ -30,7 +31,7 @@ class ServerAffinity {
  private:
   struct Server {
     bool is_healthy = true;
-    bool is_being_probed = false;  // True while a call that probes this server is in flight.
+    bool is_being_probed = false;  // Set when a probe starts, and cleared by the next failure.
     Time next_probe_at{};
     std::chrono::milliseconds backoff{};
   };

@@ -16,8 +16,8 @@
 namespace parley::load {
 namespace {
 
-// The most streams that are being opened at one time. This many start together, and whenever one of them has
-// opened, the next stream starts.
+// The most streams that are waiting at once to be served for the first time. This many start together, and
+// whenever one of them is first served, the next stream starts.
 constexpr std::size_t kMaxOpeningStreams = 200;
 constexpr std::chrono::seconds kResolveTimeout{2};
 

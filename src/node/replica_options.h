@@ -22,10 +22,10 @@
 namespace parley::node {
 
 struct ReplicaLimits {
-  // The most writes of this node's own clients that may be in flight. Further writes fail with
+  // The most writes that originate at this node and may be in flight at once. Further writes fail with
   // RESOURCE_EXHAUSTED.
   std::size_t max_writes = 16'384;
-  // The most reads of this node's own clients that may be in flight. Further reads fail with
+  // The most reads through ChatNode::read() that may be in flight at once. Further reads fail with
   // RESOURCE_EXHAUSTED.
   std::size_t max_reads = 16'384;
   // The most peer messages that may be queued for the core thread. Further messages are dropped.
@@ -56,7 +56,8 @@ struct BootstrapGuard {
   std::vector<std::string> rejoin{};
   // The node bootstraps only after each of these nodes has reported an empty log.
   std::vector<base::NodeId> must_be_empty{};
-  // If not empty, the node does not start, and this is the error message.
+  // If not empty, the node does not start, and this is the error message. A node that must rejoin after a
+  // rollback (DataFolder::must_join) ignores this field.
   std::string refusal{};
 };
 

@@ -1,6 +1,6 @@
-// RequestIntake is the entry point for client requests and peer messages. It acquires a permit for each, and
-// queues it for the core loop or, in the case of a stale read, for the apply thread. A request that gets no
-// permit fails at once. Thread-safe.
+// RequestIntake is the entry point for writes, reads, calls to the leader and peer messages. It acquires a
+// permit for each, and queues it for the core loop or, in the case of a stale read, for the apply thread. A
+// request that gets no permit fails at once. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -26,8 +26,8 @@ class RequestIntake {
   // Reads the applied state for the node's own use. Such a read needs no permit.
   void read_applied(ReadCallback done);
   void call_leader(CallToLeader call, ApiCallback done);
-  // Queues a peer's messages for the core loop, or drops them if no permit is free. The peer protocol
-  // tolerates lost messages.
+  // Queues a peer's messages for the core loop, or drops them all if too few permits are free. The peer
+  // protocol tolerates lost messages.
   void deliver_messages(const raft::Member& from, std::vector<PeerMessage> messages);
 
   // From now on, a request that cannot be queued fails as "shutting down" instead of "overloaded". Returns

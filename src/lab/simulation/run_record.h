@@ -22,7 +22,7 @@ struct Transmission {
   bool is_reply = false;
   bool is_periodic = false;
   Duration arrives_at{};  // For a lost message, the time at which it would have arrived.
-  bool is_lost = false;   // The link was cut, or the receiver was down.
+  bool is_lost = false;   // The link was cut, or the receiver had crashed.
 };
 // The messages in a server's chat have changed. Both lists hold message texts.
 struct StoreChange {
@@ -94,8 +94,8 @@ struct RunRecord {
   // time, waits for them to settle, and makes the final reads.
   std::vector<StepOutcome> steps;
   std::vector<Violation> violations;  // At most one for each promise.
-  // Set if the simulator stopped the run because the protocol did not come to rest, as in an election storm.
-  // The later steps then have no events and repeat this step's outcome, and there are no final reads.
+  // Set if the simulator stopped the run because it made no progress, as in an election storm. Any later
+  // steps, including the epilogue, then have no events and repeat this step's outcome.
   std::optional<std::size_t> stopped_in_step;
 };
 

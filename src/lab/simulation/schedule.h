@@ -56,7 +56,7 @@ struct HealStep {
 
 using Action = std::variant<SendStep, ReadStep, CrashStep, RestartStep, CutStep, HealStep>;
 
-// This wait is long enough for any protocol to finish an election and a request.
+// This wait is normally long enough for a protocol to finish an election and a request.
 inline constexpr Duration kSettlingWait{2000};
 
 struct Step {

@@ -31,7 +31,7 @@ class SimulatedServer {
   [[nodiscard]] bool is_running() const { return replica_ != nullptr; }
   // The messages in the database, which can be inspected even while the server is down.
   [[nodiscard]] std::vector<ChatMessage> messages() const;
-  // A counter that grows with every change to the database.
+  // The number of rows that have been inserted, updated or deleted in the database so far.
   [[nodiscard]] int changed_rows() const;
   [[nodiscard]] ServerState state() const;
 

@@ -84,7 +84,7 @@ class Simulation {
     if (!is_stopped()) perform(HealStep{});
     wait(kSettlingWait);
     // Restart the servers in the reverse order of their crashes, as a careful operator would: the server that
-    // crashed last has the newest data.
+    // crashed last probably has the newest data.
     while (!crashed_.empty() && !is_stopped()) {
       perform(RestartStep{.server = crashed_.back()});
       wait(kSettlingWait);

@@ -41,14 +41,14 @@ struct Trace {
   std::string protocol;  // A name that find_protocol() knows.
   std::string title;
   std::string description;
-  std::optional<Promise> broken_promise;  // Set if the trace is a counterexample.
+  std::optional<Promise> broken_promise;  // The value of "breaks", if the file has that field.
   Schedule schedule;
   bool operator==(const Trace&) const = default;
 };
 
 // Parses the text of a trace file, which may have a byte order mark and any line endings. The error is a
-// message for the user that names the step and the field. The texts in the result are valid UTF-8 without
-// control characters.
+// message for the user that says what is wrong and, if possible, where. The texts in the result are valid
+// UTF-8 without control characters.
 [[nodiscard]] std::expected<Trace, std::string> parse_trace(std::string_view text);
 
 // Returns JSON with one line for each step.

@@ -95,8 +95,8 @@ enum class AdminRefusal : std::uint8_t {
   behind,                 // The target has not caught up (transfer).
   not_eligible,           // The target reports that it is not eligible to lead (transfer).
   none_eligible,          // No suitable voter is eligible to lead (transfer).
-  change_in_progress,     // Another change has not finished yet.
-  cannot_commit,          // The leader cannot reach a majority, or its disk is stalled or full.
+  change_in_progress,     // Too many admin operations are in progress.
+  cannot_commit,          // The operation could not start in time, for example for lack of a majority.
   older_release,          // A member does not support state comparison, or its release is unknown (verify).
 };
 struct AdminRefused {

@@ -1,6 +1,6 @@
-// ApiCall is a unary API call in the form in which the client sent it. A node forwards such a call to the
-// leader if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines
-// their size limits.
+// ApiCall is a unary API call with its request encoded as protobuf. A node forwards such a call to the leader
+// if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines their
+// size limits.
 #pragma once
 
 #include <cstddef>
@@ -25,13 +25,13 @@ struct ApiCall {
 inline constexpr std::size_t kMaxMethodBytes = 256;
 inline constexpr std::size_t kMaxAuthorizationBytes = 16UL * 1024;
 inline constexpr std::size_t kMaxUserAgentBytes = 256;
-// The size limit of a response, which is also the most that clients accept. The largest real response is well
-// below it: a page of 1 MiB plus one row.
+// The size limit of a response, which is also the most that gRPC clients accept by default. The largest real
+// response is well below it: a page of 1 MiB plus one row.
 inline constexpr std::size_t kMaxResponseBytes = 4UL * 1024 * 1024;
 
-// Messages above this size count as bulk traffic, which a busy link may reject. A rejected response is
-// replaced by an overload error. That is safe, because only responses to reads get this large, so the error
-// never hides a completed write.
+// Forwarded calls, their responses and blob messages above this size count as bulk traffic, which a busy link
+// may reject. A rejected response is replaced by an overload error. That is safe, because only responses to
+// reads get this large, so the error never hides a completed write.
 inline constexpr std::size_t kBulkMessageBytes = 64UL * 1024;
 
 // Returns false if the call is too large to be forwarded to another node.

@@ -50,8 +50,9 @@ using WriteCallback = std::move_only_function<void(base::Result<chat::CommandRes
 // the call. An error may be delivered on any thread.
 using ReadCallback = std::move_only_function<void(base::Result<chat::Reader*>, const AsOf&)>;
 
-// Receives the events of one watch, in order of position. Calls for one watch never overlap. The first call
-// is a heartbeat with the position at which the watch starts, or a resync followed by such a heartbeat.
+// Receives the events of one watch, in order of position. Calls for one watch never overlap. Unless the watch
+// fails to start, the first call is a heartbeat with the position at which the watch starts, or a resync
+// followed by such a heartbeat.
 //
 // A method returns false if the watcher's queue is full. The node then ends the watch, and the client resumes
 // it.
@@ -67,7 +68,8 @@ class WatchSink {
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
   // Called only for a watch that has caught up. The sink must drop the notice if its client is slow.
   virtual void on_typing(const TypingNotice& /*notice*/) {}
-  // The last call. The watch ends because the session ended, the watcher is too slow or the node shuts down.
+  // The last call. A watch ends, for example, if its session has ended, the watcher is too slow, the state
+  // cannot be read or the node shuts down.
   virtual void on_end(const base::Error& error) = 0;
 };
 
@@ -228,8 +230,8 @@ class BlobAccess {
   // Makes every member compare its blobs with the state, and passes the members' reports to `done`.
   // - If `verify_position` is set, each member reads and verifies the contents of all its blobs. Repeating
   //   the survey with the same position does not make a member read them again.
-  // - Otherwise each member only checks that its blobs exist. If this node knows of no files, no member is
-  //   asked and the result is empty.
+  // - Otherwise each member only checks that its blobs exist. If the state has never had a file, no
+  //   member is asked and the result is empty.
   virtual void survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) = 0;
 };
 
@@ -248,7 +250,8 @@ class ChatNode {
     search.done(std::unexpected(
         base::refused(base::Code::unimplemented, "NO_SEARCH", "This node has no search index.")));
   }
-  // Returns true if the account has an open watch at any node.
+  // Returns true if this node or a peer has reported in the last few seconds that the account has an open
+  // watch.
   [[nodiscard]] virtual bool is_online(chat::AccountId /*account*/) const { return false; }
   // Passes the notice to its recipients' watches at all nodes. Delivery is not guaranteed.
   virtual void publish_typing(const TypingNotice& /*notice*/) {}
@@ -274,8 +277,8 @@ class ChatNode {
   // bootstrapped, when no tokens exist yet.
   [[nodiscard]] virtual std::optional<chat::TokenKey> token_key() const = 0;
   // Returns this node's estimate of the cluster's wall time: the median of the voters' clocks if known, and
-  // otherwise its own clock. A request id that a client creates with this time is refused neither as too old
-  // nor as too new.
+  // otherwise its own clock. A client whose clock is wrong can create request ids with this time, to avoid
+  // having them refused as too old or too new.
   [[nodiscard]] virtual std::int64_t server_time_unix_ms() const = 0;
 };
 
