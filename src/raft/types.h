@@ -80,8 +80,8 @@ struct BootstrapRecord {
   bool operator==(const BootstrapRecord&) const = default;
 };
 
-// The current term and vote. Both must be stored before any message that depends on them is sent (Raft
-// thesis 3.8).
+// The current term and vote. Both must be stored before the node requests or grants a vote, or acknowledges
+// entries (Raft thesis 3.8).
 struct HardState {
   Term term;
   std::optional<Member> voted_for;
@@ -96,13 +96,12 @@ struct CompactionPoint {
   Term term;
   Configuration configuration{};  // The configuration in effect at `index`.
   BootstrapRecord founding{};     // The content of entry 1.
-  // The name of the state file in this node's data folder. Empty for the file that the node started with.
+  // The name of the state file in this node's data folder. Empty for the node's first state file.
   std::string state_file{};
   bool operator==(const CompactionPoint&) const = default;
 };
 
-// One unit of work for the disk, which takes one write and one sync. Batches must be stored in the order of
-// their numbers.
+// One unit of work for the disk. Batches must be stored in the order of their numbers.
 struct StorageBatch {
   // Counts from 1 in each new Core. Pass it to Core::persisted() when the batch is stored.
   std::uint64_t number = 0;

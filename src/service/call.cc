@@ -63,8 +63,8 @@ base::Result<void> parse_request(std::string_view bytes, google::protobuf::Messa
     return std::unexpected(base::request_too_large(bytes.size()));
   }
   if (parsed_request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    // Discard unknown fields now, instead of when the call is destroyed. Freeing very many of them takes
-    // milliseconds, and the call may be destroyed on the network thread, which must not stall.
+    // Discard a large request's unknown fields now, instead of when the call is destroyed. Freeing very many
+    // of them takes milliseconds, and the call may be destroyed on the network thread, which must not stall.
     constexpr std::size_t kLargeRequestBytes = 4'096;
     if (bytes.size() > kLargeRequestBytes) {
       parsed_request.DiscardUnknownFields();
@@ -161,7 +161,8 @@ node::CallToLeader CallBase::make_leader_call() {
 }
 
 // Forwarding is safe even if this node has already proposed the command. The leader's attempt has the same
-// request id, so the write takes effect only once.
+// request id, so the write takes effect only once. A proposed write that is not safe to repeat fails instead
+// of being forwarded.
 void CallBase::forward_to_leader() {
   node().call_leader(make_leader_call(), [self = shared_from_this()](base::Result<std::string> result) {
     self->post([self, result = std::move(result)]() mutable { self->complete(std::move(result)); });

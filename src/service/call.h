@@ -1,6 +1,6 @@
 // Call holds one unary call from parsing its request to sending its response. The callbacks of a call share
-// ownership of it. They may run on different threads, but one after the other, so Call needs no lock.
-// Internal to src/service.
+// ownership of it. They may run on different threads. Call has no lock, so they must not modify it
+// concurrently. Internal to src/service.
 #pragma once
 
 #include <google/protobuf/arena.h>

@@ -1,4 +1,4 @@
-// Errors that both the service and the gateway return, defined once so that their wording is the same.
+// Common errors of the API, defined once so that their wording is the same wherever they are returned.
 #pragma once
 
 #include <cstdint>

@@ -39,7 +39,8 @@ class IntegrationsApi {
   virtual void send_test_push(chat::PushSubscription subscription, node::Deadline deadline,
                               Reply<DeliveryAttempt> reply) = 0;
 
-  // Collects a hook's recent deliveries from all nodes. If `hook` is none, collects the failed pushes.
+  // Collects a hook's recent deliveries from all reachable nodes. If `hook` is none, collects the failed
+  // pushes.
   virtual void list_deliveries(chat::HookId hook, node::Deadline deadline,
                                Reply<v1::ListDeliveriesResponse> reply) = 0;
   // Adds a request for an incoming hook to this node's recent deliveries.

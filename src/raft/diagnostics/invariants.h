@@ -1,5 +1,5 @@
-// Checks the invariants of a single Core, an idea taken from LogCabin. The tests and the simulator run these
-// checks after every step. Call them on the thread that uses the core.
+// Checks the invariants of a single Core, an idea taken from LogCabin. The tests, the simulator and the model
+// checker run these checks. Call them on the thread that uses the core.
 #pragma once
 
 #include <string>

@@ -23,7 +23,8 @@ template <class Body, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<Body, Kinds> || ...);
 
 // These messages are dropped unless their sender is in the configuration (docs/consensus.md, C5). A
-// ReadIndexResponse is not among them, because it comes from a leader, which this node may not know yet.
+// ReadIndexResponse is not among them, because it comes from the leader, which may be missing from this
+// node's configuration.
 template <class Body>
 constexpr bool requires_member_sender =
     is_one_of<Body, PreVoteResponse, VoteResponse, AppendResponse, HeartbeatResponse, ReadIndexRequest>;
@@ -39,8 +40,8 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     return true;  // A pre-vote request never raises the term, and is handled whatever its term is.
   } else if (message.term > state.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
-      // Drop a granted pre-vote from a voter in a newer term. The grant answers an earlier request of this
-      // node, for a term that has already begun.
+      // Drop a granted pre-vote from a voter in a newer term. A voter grants a pre-vote only for a term above
+      // its own, so this grant cannot answer this node's current request.
       if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {
@@ -268,7 +269,7 @@ bool Core::install(const CompactionPoint& point) {
       become_follower(*state_, state_->term(), std::nullopt);
     }
     state_->durability.truncate_from(Index(1));
-    // The messages that are waiting for a disk write refer to the discarded log, so they must not be sent.
+    // The messages that are waiting for a disk write may refer to the discarded log, so drop them.
     state_->durability.drop_held();
   }
   state_->commit = point.index;

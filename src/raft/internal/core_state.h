@@ -1,6 +1,6 @@
 // CoreState holds all the state of a Core, as plain data. The functions in election_and_pre_vote.h,
-// replication.h and linearizable_reads.h implement Raft on top of it. Private to src/raft; tests inspect it
-// through diagnostics/invariants.h and diagnostics/describe.h. Not thread-safe.
+// replication.h and linearizable_reads.h implement Raft on top of it. Private to src/raft; diagnostic code
+// and the model checker inspect it through Core::machine(). Not thread-safe.
 //
 // Each role has its own struct in a std::variant, so a follower cannot hold leftover data of a leader.
 #pragma once
@@ -60,7 +60,8 @@ struct Transfer {
 };
 
 struct Leader {
-  // One for each other member, and for each removed member whose removal is not committed. Sorted by member.
+  // One for each other member, and for each member that this leader has removed, until the removal is
+  // committed. Sorted by member.
   std::vector<Progress> peers;
   Index term_start;         // The index of the no-op entry that began this term.
   std::uint64_t round = 0;  // The number of the newest heartbeat round.
@@ -112,7 +113,7 @@ struct CoreState {
   RoleState role;
   std::uint64_t now = 0;  // The current tick.
   std::uint64_t election_elapsed = 0;
-  std::uint64_t election_timeout = 0;  // In ticks. Drawn at random whenever the election timer restarts.
+  std::uint64_t election_timeout = 0;  // In ticks. restart_election_timer() draws it at random.
   bool campaign_allowed = true;
   bool may_defer_commit_notice = false;
   Random random;

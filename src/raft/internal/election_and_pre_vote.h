@@ -30,9 +30,9 @@ void campaign(CoreState& state);
 // timeout. While the lease holds, the node ignores pre-vote requests, and ignores vote requests for a newer
 // term unless they are part of a leadership transfer.
 [[nodiscard]] bool lease_holds(const CoreState& state);
-// Returns true if any change to the log, term or vote is not stored yet. Such a node does not campaign: with
-// a hanging disk it could win the pre-vote and depose the leader, but never request votes (docs/consensus.md,
-// C11).
+// Returns true if any change to the log, term or vote is not stored yet. Such a node does not start a
+// pre-vote: with a hanging disk it could win the pre-vote and depose the leader, but never request votes
+// (docs/consensus.md, C11).
 [[nodiscard]] bool disk_is_behind(const CoreState& state);
 
 // Advances the election timer. Called on every tick in all roles except leader.

@@ -144,9 +144,9 @@ bool is_recently_active(const CoreState& state, const Progress& peer) {
   return state.now - peer.last_heard < state.config.timing.election_timeout_ticks;
 }
 
-// Returns true if the peer is at most one append behind the commit index, and needs no snapshot. A peer with
-// an empty log is never caught up, however short the leader's log is, because a node without entry 1 does not
-// vote.
+// Returns true if the peer is at most max_append_entries behind the commit index, and needs no snapshot. A
+// peer with an empty log is never caught up, however short the leader's log is, because a node without entry
+// 1 does not vote.
 bool is_caught_up(const CoreState& state, const Progress& peer) {
   return !peer.match.is_none() && state.log.term_at(peer.match).has_value() &&
          state.commit <= index_plus(peer.match, state.config.flow.max_append_entries);

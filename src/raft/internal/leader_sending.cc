@@ -68,7 +68,8 @@ void send_appends(CoreState& state, Progress& peer) {
 }
 
 // Sends a new commit index without waiting for the next periodic heartbeat, because the follower needs the
-// index to apply entries and to serve reads. The message depends on what the follower has acknowledged:
+// index to apply entries and to serve reads. Does nothing while commit notices may be deferred. The message
+// depends on what the follower has acknowledged:
 //   - If newly committed entries were pipelined to the follower and are still unacknowledged, this schedules
 //     an empty append. A heartbeat must not carry a commit index above the acknowledged index.
 //   - Otherwise it sends a heartbeat of round 0, which needs no response, with the highest index that is both

@@ -12,8 +12,8 @@ void start_read(CoreState& state, std::uint64_t read_id);
 void fail_reads(CoreState& state);
 // On a leader, answers the reads whose heartbeat round a quorum has acknowledged.
 void release_confirmed_reads(CoreState& state);
-// On a follower, sends the leader one request for all waiting reads. Called each time the core produces an
-// Output.
+// On a follower, sends the leader one request for all waiting reads, unless a request is in flight. Called
+// each time the core produces an Output.
 void request_reads(CoreState& state);
 // On a follower, resends an unanswered request at the heartbeat interval, and fails its reads after an
 // election timeout.

@@ -17,9 +17,9 @@ namespace parley::raft {
 // Turns a candidate that has won its election into the leader, and appends the no-op entry of the new term.
 void become_leader(CoreState& state);
 
-// Returns true if the peer has responded within the election timeout.
+// Returns true if the peer has responded within the election timeout. A new peer counts as just heard from.
 [[nodiscard]] bool is_recently_active(const CoreState& state, const Progress& peer);
-// Returns true if one append could bring the peer up to the commit index.
+// Returns true if the peer is at most max_append_entries behind the commit index, and needs no snapshot.
 [[nodiscard]] bool is_caught_up(const CoreState& state, const Progress& peer);
 [[nodiscard]] bool is_quorum_active(const CoreState& state, const Leader& leader);
 // Returns true if the newest configuration is joint or not yet committed.
@@ -33,11 +33,12 @@ void become_leader(CoreState& state);
                                                                  const Configuration& target);
 void start_transfer(CoreState& state, const Member& target, bool by_operator);
 
-// On a leader, raises the commit index to the highest index that a quorum has stored. If that commits a
-// configuration, takes the next step of the membership change.
+// On a leader, raises the commit index to the highest index that a quorum has stored, provided that the entry
+// there is of the leader's own term. If that commits a configuration, takes the next step of the membership
+// change.
 void advance_commit(CoreState& state);
 // On a leader, sends all appends, snapshot offers and commit notices that are due, and starts a heartbeat
-// round if reads are waiting for one. Called for each Output.
+// round if one is due for waiting reads (see LeaderReads::wants_round()). Called for each Output.
 void replicate(CoreState& state);
 // Steps down if the leader has lost its quorum, expires a leadership transfer, and sends periodic heartbeats.
 void tick_leader(CoreState& state);

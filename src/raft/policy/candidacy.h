@@ -15,8 +15,8 @@ struct Candidacy {
   std::uint32_t priority = 0;  // Config::priority. The highest priority should lead.
   // Whether the node's disk and state machine are healthy enough to lead (LeaderEligibility::is_fit()).
   bool is_fit = true;
-  // True if the node has enough free disk space and an intact state. A leader that is not sound hands over to
-  // a sound voter, if there is one. Empty if the current leader has not received this value yet.
+  // True if the node has enough free disk space and an intact state. A leader that is not sound tries to hand
+  // over to a sound voter. Empty if the current leader has not received this value yet.
   std::optional<bool> is_sound{};
   bool operator==(const Candidacy&) const = default;
 };

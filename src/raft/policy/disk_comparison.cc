@@ -78,8 +78,8 @@ void DiskComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index l
   if (!disk.sample && peer.match < last) disk.sample = TimedEntry{last, now_ticks_};
 }
 
-// Returns true if the follower's disk is at least twice as fast as the leader's blocked disk. Both of these
-// must hold:
+// Returns true if the follower's disk counts as better than the leader's blocked disk. Both of these must
+// hold:
 //   - The follower has stored the probe, and the leader has since stayed blocked for as long as the follower
 //     took to store it, and for at least kMinLeadTicks.
 //   - The leader has been blocked for twice as long as the follower's slowest recent write. This keeps

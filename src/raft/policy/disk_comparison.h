@@ -27,7 +27,7 @@ class DiskComparison {
 
   // Returns true if the voters with a better disk form a majority without this node. A smaller group could
   // not elect a new leader, because each voter must write its vote to disk, and the remaining voters' disks
-  // are blocked too.
+  // may be blocked too.
   [[nodiscard]] bool are_others_better() const { return are_others_better_; }
 
  private:

@@ -32,7 +32,7 @@ class DurablePositions {
   DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
 
   // Call this periodically. On a leader, records how far each member has stored the log. In every role,
-  // forgets nodes that are no longer members.
+  // forgets other nodes that are no longer members.
   void look(const Core& core);
   // Merges in the records that a peer has sent.
   void hear(const std::vector<DurablePosition>& known);

@@ -2,9 +2,9 @@
 // (docs/protocol.md, rules 11 and 16). An ineligible node does not campaign, and if it is the leader,
 // MembershipPolicy hands leadership over.
 //
-// A disk is stalled if a log write has taken more than half an election timeout. A stall makes a follower
-// ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
-// DiskComparison) or if the stall lasts very long.
+// A disk is stalled while an unfinished log write is older than half an election timeout. A stall makes a
+// follower ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
+// DiskComparison) or if its disk completes no write for 16 election timeouts.
 //
 // Core works without this class. The Core's owner may create one beside it. Used only on the core thread.
 #pragma once

@@ -59,7 +59,7 @@ std::size_t tolerable_failures(const Status& status, const std::vector<Member>& 
   return healthy > needed ? healthy - needed : 0;
 }
 
-// Checks the preconditions that all changes of membership or leadership share.
+// Returns the reason why this node cannot start a membership change now, or nullopt if it can.
 std::optional<PolicyError> check_preconditions(const Status& status) {
   if (status.role != Role::leader || status.is_transferring) return PolicyError::not_leader;
   if (!status.lease_holds || !status.term_has_commit) return PolicyError::cannot_commit;
@@ -153,7 +153,8 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
 
 // Notices each new term that has a leader, and counts a loss of leadership for the previous leader, even if
 // that node was re-elected. Each loss doubles the time that a node must wait before its priority makes it
-// leader again. Every node keeps these counts, because any node may become the leader that needs them.
+// leader again, up to kMaxDoublings times. Every node keeps these counts, because any node may become the
+// leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
   if (!leader || (tenure_ && tenure_->term == core.term())) return;

@@ -4,7 +4,7 @@
 //   - demotes unresponsive voters to learners,
 //   - moves leadership away from a node that is not eligible to lead, or that lacks free disk space or an
 //     intact state, and
-//   - moves leadership to the healthy voter with the highest priority.
+//   - moves leadership to the healthy voter with the highest priority, unless an operator chose the leader.
 //
 // The policy never removes a node id on its own; only an operator does. It does let a new incarnation replace
 // an inactive member with the same id. A member is "healthy" if it has responded within the election timeout
@@ -40,13 +40,13 @@ struct MembershipPolicyLimits {
   std::size_t min_voters = 3;   // Automatic demotion never leaves fewer voters than this.
   // A new incarnation may replace a member only after that member has been inactive for this long.
   std::uint64_t lives_ticks = 250;
-  // A new member becomes a voter after it has kept up for this long without a break. A demoted voter that
-  // returns does not wait: it is promoted as soon as its log is current.
+  // A member that this leader has added must keep up for this long without a break before it can become a
+  // voter. Other learners, such as a demoted voter that returns, need only catch up.
   std::uint64_t settled_ticks = 100;
   // A voter that has been inactive for this long may be demoted.
   std::uint64_t gone_ticks = 500;
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
-  // doubles each time that the node loses leadership.
+  // doubles each time that the node loses leadership, up to six times.
   std::uint64_t patience_ticks = 1'500;
   // Once a node has led for this long, its earlier losses of leadership no longer lengthen the wait of
   // `patience_ticks`.
@@ -89,7 +89,7 @@ enum class PolicyError : std::uint8_t {
 };
 struct PolicyRefusal {
   PolicyError why = PolicyError::not_leader;
-  std::vector<NodeId> nodes{};  // For `loses_majority`: the voters that are not healthy.
+  std::vector<NodeId> nodes{};  // For `loses_majority`: the remaining voters that are not healthy.
   bool operator==(const PolicyRefusal&) const = default;
 };
 // The result of a request: a decision, a refusal, or nullopt if the cluster is already as requested.
@@ -110,8 +110,8 @@ class MembershipPolicy {
   // log again.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
-  // Admits `applicant`, a running node with an empty log, as a learner. If an inactive member has the same
-  // id, the applicant replaces it. Repeating the request is harmless.
+  // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been
+  // inactive for `lives_ticks`, the applicant replaces it. Repeating the request is harmless.
   [[nodiscard]] PolicyResult take_in(const Core& core, const Member& applicant) const;
 
   // The next four methods handle an operator's requests.
@@ -121,8 +121,8 @@ class MembershipPolicy {
   // Removes a member. Unless `force` is set, fails if the cluster would lose its ability to tolerate a
   // failure.
   [[nodiscard]] PolicyResult remove(const Core& core, NodeId id, bool force) const;
-  // Declares that this member's log is permanently lost, and demotes the member to a learner. The next node
-  // that joins with the same id and an empty log replaces it.
+  // Declares that this member's log is permanently lost, and demotes the member to a learner. A node with the
+  // same id and an empty log can then replace the member through take_in().
   [[nodiscard]] PolicyResult replace(const Core& core, NodeId id) const;
   // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader is not
   // displaced by higher priorities for as long as it leads.

@@ -70,8 +70,8 @@ bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
     return false;
   }
   // A new term means that an election is in progress, possibly this node's own. Skip this attempt and wait at
-  // least half an election timeout. That lets a node with a slow disk finish the election, and still resolves
-  // a split vote sooner than the core's timer would.
+  // least half an election timeout, or until the final attempt if that comes first. That lets a node with a
+  // slow disk finish the election, and still resolves a split vote sooner than the core's timer would.
   const bool has_term_changed = core.term() != term_;
   term_ = core.term();
   if (is_last) {

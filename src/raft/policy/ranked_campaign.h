@@ -21,8 +21,8 @@ namespace parley::raft {
 class RankedCampaign {
  public:
   // `election_timeout_us` is the core's minimum election timeout, and determines when the early attempts end.
-  // A follower that still has its connection to the leader refuses pre-votes until its lease expires, which
-  // takes that long. So the last early attempt comes shortly after this timeout. From then on, only the
+  // A follower that still has its connection to the leader ignores pre-vote requests until its lease expires,
+  // which takes that long. So the last early attempt comes shortly after this timeout. From then on, only the
   // core's own election timer applies.
   RankedCampaign(std::uint64_t seed, std::int64_t election_timeout_us);
 

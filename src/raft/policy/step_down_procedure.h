@@ -1,6 +1,7 @@
 // StepDownProcedure decides how a leader that is no longer eligible gives up leadership (docs/protocol.md,
 // rules 11 and 16). The leader tries to hand over to each active voter in turn, starting with the best. If
-// none takes over, the leader steps down. Private to MembershipPolicy. Used only on the core's thread.
+// none takes over and none is still catching up, the leader steps down. Private to MembershipPolicy. Used
+// only on the core's thread.
 #pragma once
 
 #include <cstdint>
