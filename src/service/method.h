@@ -18,8 +18,8 @@ struct MethodInfo {
   std::string_view service;  // For example "parley.v1.MessageService".
   std::string_view name;     // For example "SendMessage".
   MethodKind kind = MethodKind::unary;
-  // True if the method may change the state, or is an admin operation. Such a call may have taken effect
-  // despite an error, unless the error says that it was refused.
+  // True if the method may change the state or the cluster. Such a call may have taken effect despite an
+  // error, unless the error says that it was refused.
   bool is_write = false;
   // Only the node that was called can serve this method, so the call is never forwarded.
   bool is_node_local = false;
