@@ -15,8 +15,8 @@
 
 namespace parley::wal {
 
-// Segments have version 1 until the log is first compacted, and version 2 from then on. Their records are the
-// same. The higher version only keeps older programs from opening a compacted log.
+// New segments get version 1 until the log is first compacted, and version 2 from then on. Their records are
+// the same. The higher version only keeps older programs from opening a compacted log.
 inline constexpr std::uint32_t kFormatVersion = 2;
 inline constexpr std::uint32_t kFirstVersion = 1;
 inline constexpr std::size_t kSegmentHeaderBytes = 64;

@@ -39,7 +39,7 @@ struct Segment {
 
 // Preallocates segments. Each is filled with zeros under a temporary name, synced and renamed, and then the
 // folder is synced. A background thread normally does this work. Without that thread, ensure_created() does
-// it. The public methods are called only on the disk thread.
+// it. The public methods are called by one thread at a time: first in Log::open(), then on the disk thread.
 class SegmentAllocator {
  public:
   struct Settings {
@@ -47,7 +47,7 @@ class SegmentAllocator {
     raft::Incarnation incarnation;
     std::uint64_t seed = 0;
     std::uint64_t max_size_bytes = 0;
-    std::uint64_t min_free_bytes = 0;       // Disk space that must remain free after creating a segment.
+    std::uint64_t min_free_bytes = 0;       // See Options::min_free_bytes in wal/log.h.
     std::uint32_t version = kFirstVersion;  // The format of new segments, until set_version().
     bool in_thread = true;
   };

@@ -27,7 +27,8 @@ struct RecoveryResult {
   std::vector<Segment> unused;                    // Preallocated segments, with only zeros after the header.
   std::uint64_t end_bytes = kSegmentHeaderBytes;  // Where the batches end in the last used segment.
   std::uint64_t next_batch_number = 1;
-  std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
+  // The segment that holds the newest compaction record, or the oldest segment if there is no such record.
+  std::uint64_t compaction_segment = 0;
   bool ends_with_seal = false;
   bool dropped_torn_tail = false;
 };

@@ -1,5 +1,5 @@
-// Encodes a notification as the JSON of declarative Web Push. Safari shows that JSON by itself, and other
-// browsers pass it to the service worker. Any thread may call these functions.
+// Encodes a notification as the JSON of declarative Web Push. Newer releases of Safari show that JSON by
+// themselves, and other browsers pass it to the service worker. Any thread may call these functions.
 #pragma once
 
 #include <cstddef>

@@ -25,7 +25,7 @@ enum class PushOutcome : std::uint8_t {
 
 struct PushResult {
   PushOutcome outcome = PushOutcome::retry_later;
-  unsigned status = 0;  // The HTTP status, or zero if no response arrived.
+  unsigned status = 0;  // The HTTP status, or zero if no complete response was read.
   // For retry_later, the shortest wait that the push service asks for. Zero if it names none.
   std::int64_t retry_after_s = 0;
   // A description of the failure, for people to read. It never contains the path of the subscription's URL,

@@ -38,7 +38,7 @@ inline constexpr std::int64_t kTokenRenewal_s = 6 * 3'600;
 // Users choose the origins, so the cache needs a limit. Browsers use only a few push services.
 inline constexpr std::size_t kMaxCachedTokens = 256;
 
-// Signs tokens, and reuses each for all pushes to the same push service. Thread-safe.
+// Signs tokens, and reuses each for pushes to the same push service for up to kTokenRenewal_s. Thread-safe.
 class VapidSigner {
  public:
   VapidSigner(VapidKey key, Contact contact) : key_(std::move(key)), contact_(std::move(contact)) {}

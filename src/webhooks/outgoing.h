@@ -46,7 +46,7 @@ struct Call {
 enum class OutcomeKind : std::uint8_t {
   delivered,  // The status is 2xx.
   gone,       // The status is 410: the receiver wants no more calls, so the hook should be switched off.
-  retry,      // Any other status, including a redirect, or no response.
+  retry,      // Any other status, including a redirect, or no complete response was read.
 };
 
 struct Outcome {
@@ -59,8 +59,9 @@ struct Outcome {
 [[nodiscard]] Outcome classify(const outbound::Result& result, std::int64_t now_unix_s);
 
 // Returns the message with which a bot replied: a JSON object in the format of incoming webhooks, or a body
-// of the type text/markdown. Returns nullopt for any other response, such as "OK" or {"success": true}, with
-// which a receiver only acknowledges the call. A refused reply does not make the delivery a failure.
+// of the type text/markdown. Returns nullopt for a response such as "OK" or {"success": true}, with which a
+// receiver only acknowledges the call. Returns a Refusal if the body begins like a JSON object but is not a
+// valid payload. A refused reply does not make the delivery a failure.
 [[nodiscard]] std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Response& response,
                                                                         const IdResolver& resolver = {});
 

@@ -1,9 +1,9 @@
 // Keeps literal text from acting as markup.
 //
-// Parley's Markdown has no general escape character: a backslash is ordinary text (docs/markdown.md). Markup
-// is therefore broken up with an invisible word joiner. That does not work for backticks, which are replaced
-// by a character that looks the same. Both would get in the way of someone who copies the text, so they are
-// used only where the web app or the node could otherwise find markup.
+// Parley's Markdown has no general escape character: a backslash is usually ordinary text (docs/markdown.md).
+// Markup is therefore broken up with an invisible word joiner. That does not work for backticks, which are
+// replaced by a character that looks the same. Both would get in the way of someone who copies the text, so
+// they are used only where the web app or the node might otherwise find markup.
 #pragma once
 
 #include <string>

@@ -80,7 +80,7 @@ void append_named_link(MarkedLine& line, std::string_view label, const std::stri
   line.append("](" + destination + ")", {.is_attached = true, .style = style});
 }
 
-// Whether the web app would detect all of `url` as a link if the URL had a space on each side.
+// Whether the web app is certain to detect all of `url` as a link if the URL had a space on each side.
 bool is_detected_as_link(std::string_view url) {
   return starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
          std::ranges::all_of(url, [](char c) { return is_name_character(c) || is_one_of(c, ":/?#&=%+~"); }) &&
@@ -141,8 +141,8 @@ std::string render_line(std::span<const Span> spans) {
     const Span& span = spans[index];
     std::string_view following;
     if (index + 1 < spans.size()) {
-      // If the next span is not literal text, it starts with a markup character or with a letter of a URL.
-      // "[" is used as a stand-in for either.
+      // If the next span is not literal text, its first character is not known until it is rendered. "[" is
+      // a safe stand-in, because it counts neither as a space nor as the end of a name.
       following = spans[index + 1].kind == SpanKind::literal ? std::string_view(spans[index + 1].text) : "[";
     }
     switch (span.kind) {

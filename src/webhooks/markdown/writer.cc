@@ -183,8 +183,8 @@ void MarkdownWriter::add_code_block(std::string_view code, std::string_view lang
   });
 }
 
-// Passes each fenced code block to add_code_block(), which always writes a closing fence. So no block stays
-// open if the message is truncated, or if the input lacks the closing fence.
+// Passes the code blocks whose fence starts a line to add_code_block(), which always writes a closing fence.
+// So such a block does not stay open if the message is truncated, or if the input lacks the closing fence.
 void MarkdownWriter::add_markdown(std::string_view markdown) {
   const std::string cleaned = is_full() ? "" : clean_text(markdown);
   if (base::is_blank(cleaned)) {

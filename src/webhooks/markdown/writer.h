@@ -28,8 +28,9 @@ struct LinePrefix {
   std::string others;
 };
 
-// The methods accept any bytes as text. The writer removes control characters, and replaces bytes that are
-// not valid UTF-8 with visible escape sequences. It drops blank lines at both ends of the message.
+// The methods accept any bytes as text. The writer removes the control characters below U+0020 other than
+// line breaks and tabs, and replaces bytes that are not valid UTF-8 with visible escape sequences. It drops
+// blank lines at both ends of the message.
 class MarkdownWriter {
  public:
   // `max_bytes` must leave space for kCutNotice.

@@ -6,8 +6,8 @@
 
 namespace parley::webhooks {
 
-// Writes the attachment as one paragraph. A colored circle stands in for the bar that Slack draws beside it.
-// Returns false if the attachment has blocks that could not be converted.
+// Writes the attachment, and ends the paragraph. A colored circle stands in for the bar that Slack draws
+// beside the attachment. Returns false if the attachment has blocks that could not be converted.
 bool write_attachment(const Conversion& conversion, const Json& attachment);
 
 }  // namespace parley::webhooks

@@ -1,5 +1,6 @@
 // Lenient access to the members of a payload. Senders write null for what they leave out, and numbers for
-// text and for flags, so a missing member or one of another type counts as empty and is not an error.
+// text and for flags. These functions therefore never fail: a member that is missing or cannot be converted
+// counts as empty.
 #pragma once
 
 #include <nlohmann/json.hpp>

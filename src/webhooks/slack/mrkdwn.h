@@ -14,7 +14,7 @@ namespace parley::webhooks {
 
 struct MrkdwnOptions {
   // If false, emphasis, code and quotes stay as they were typed. References in angle brackets, entities and
-  // shortcodes are converted in any case.
+  // shortcodes are still converted.
   bool has_formatting = true;
   // If true, a plain "@name" is a mention, as with Slack's parameter `link_names`.
   bool links_names = false;
