@@ -29,7 +29,8 @@ class BlockingConnection {
   // Returns the connection's TLS stream, which exists only after start_tls() has been called.
   [[nodiscard]] const Stream& stream() const { return *stream_; }
 
-  // Sends `request`, and returns the bytes that the server sends until it closes. Stops reading after 1 MiB.
+  // Sends `request`, and returns the bytes that arrive until the connection closes or breaks. Stops reading
+  // after 1 MiB.
   [[nodiscard]] std::expected<std::string, Failure> round_trip(std::string_view request);
 
  private:

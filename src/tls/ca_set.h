@@ -10,7 +10,7 @@
 // Each of these extra files holds a certificate and its key, so that one rename stores both. After a crash in
 // any step, load() returns the set from before or after the step, and the step can be repeated.
 //
-// Not thread-safe. The methods that change the set block on disk I/O.
+// Not thread-safe. The methods that return a Result block on disk I/O.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // CertificateAuthority is the cluster's private CA (docs/security.md). A machine belongs to the cluster if it
 // holds a certificate from this CA. Every node has the CA's private key and issues its own certificate, so no
-// machine is special and the operator never has to renew a certificate. The object is immutable.
+// machine is special and the operator never has to renew a node's certificate. The object is immutable.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace parley::tls {
 
 class CertificateAuthority {
  public:
-  // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the CA to those
-  // domains, their subdomains and localhost.
+  // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the host names that the
+  // CA may certify to those domains, their subdomains and localhost. IP addresses are not restricted.
   [[nodiscard]] static Result<CertificateAuthority> create(const std::vector<std::string>& domains,
                                                            std::int64_t now_unix_s);
   // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.

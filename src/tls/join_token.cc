@@ -47,7 +47,7 @@ void remove_expired_tokens(const std::string& folder, std::int64_t now_unix_s) {
   }
 }
 
-// Returns the fingerprint of the CA in `folder`. Fails during a CA rotation.
+// Returns the first bytes of the fingerprint of the CA in `folder`. Fails during a CA rotation.
 Result<std::string> fingerprint_for_token(const std::string& folder) {
   const auto cas = CaSet::load(folder);
   if (!cas) {

@@ -51,7 +51,7 @@ struct JoinToken {
                                                       std::string_view request, std::int64_t now_unix_s);
 
 // Redeems `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
-// The secret is sent only after the node's certificate has matched the token's fingerprint.
+// The secret is sent only if the CA with the token's fingerprint has signed the node's certificate.
 [[nodiscard]] std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
                                                                     const JoinToken& token,
                                                                     BlockingConnection::Time deadline);

@@ -36,7 +36,7 @@ CertificateProblem Keyring::problem() const {
 
 CertificateProblem Keyring::check_files(const Credential& files, const Context& serving,
                                         std::int64_t now_unix_s) const {
-  // The new certificate is verified against the system's roots, the cluster's CA, and any root in the chain
+  // The chain in `files` is verified against the system's roots, the cluster's CA, and any root in the chain
   // that is being served. Clients that accept that chain already trust its root, so the renewed file may omit
   // the root.
   const std::string roots =

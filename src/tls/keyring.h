@@ -42,7 +42,8 @@ class Keyring {
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
 
-  // The most severe problem with the certificates in use, as of the last refresh() or change of certificate.
+  // The first problem that the last refresh() or set_public_certificate() found. They check the cluster's CA,
+  // then the public certificate, and then the certificate that other clients get.
   [[nodiscard]] CertificateProblem problem() const;
 
   // Renews the node's own certificate if that is due, and rereads the operator's certificate files. Returns
@@ -77,7 +78,8 @@ class Keyring {
   // Records whether a CA rotation is still in progress in the cluster. While it is, refuses_joins() returns
   // true, even after this node has completed its own steps of the rotation.
   void set_rotation_unfinished(bool is_unfinished) { is_rotation_unfinished_ = is_unfinished; }
-  // Returns true during a CA rotation. A machine that joined then would not have the new CA.
+  // Returns true during a CA rotation, and for a few seconds after store_offered_ca(). A machine that joined
+  // then would not have the new CA.
   [[nodiscard]] bool refuses_joins(std::int64_t now_unix_s) const;
 
   // Redeems the join token whose secret is in `request`, and returns the response to send to the joining
@@ -99,7 +101,8 @@ class Keyring {
   std::atomic<bool> are_files_refused_{false};
   std::atomic<bool> is_rotation_unfinished_{false};
 
-  // Serializes all changes, and guards the fields up to mutex_. It is held during disk I/O.
+  // Serializes changes of the certificates and CAs, and guards the fields up to mutex_. It is held during
+  // disk I/O.
   std::mutex update_mutex_;
   std::optional<std::int64_t> renewed_unix_s_;
   std::optional<Credential> file_credential_;

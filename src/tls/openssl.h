@@ -26,7 +26,7 @@ using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
 // The common name of a node's certificate is this prefix followed by the node id.
 inline constexpr std::string_view kNodeCommonNamePrefix = "node ";
 
-// Returns the reason for this thread's last failed OpenSSL call, and clears the thread's error queue.
+// Returns the reason for the oldest error in this thread's OpenSSL error queue, and clears the queue.
 [[nodiscard]] std::string last_error();
 // Aborts unless `succeeded`. For OpenSSL calls that can fail only if memory or random numbers run out.
 void ensure_openssl(bool succeeded);

@@ -24,7 +24,7 @@ enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, faile
 struct Failure {
   enum class Kind : std::uint8_t { disconnected, not_tls, unknown_ca, other };
   Kind kind = Kind::disconnected;
-  std::string message;  // A message for the user about the other end, such as "it has no certificate".
+  std::string message;  // A message for the user about the other end, such as "it does not use TLS".
 };
 
 class Stream {

@@ -16,7 +16,7 @@ inline constexpr std::size_t kGcmTagBytes = 16;
                                       std::size_t size_bytes);
 
 // Returns the ciphertext, followed by the authentication tag. Never use one key and nonce twice, because that
-// reveals both plaintexts and allows forgery.
+// reveals the XOR of the two plaintexts and allows forgery.
 [[nodiscard]] std::string encrypt_aes128_gcm(std::string_view key, std::string_view nonce,
                                              std::string_view plaintext);
 

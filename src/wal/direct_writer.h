@@ -1,5 +1,5 @@
 // DirectWriter writes to a file with O_DIRECT and O_DSYNC. Such a write bypasses the page cache and is on
-// stable storage when it returns, so one system call and one disk command replace a write and a sync.
+// stable storage when it returns, so one system call replaces a write and a sync.
 //
 // Direct writes must cover whole blocks. The existing bytes at the start of the first block are therefore
 // taken from the previous write's buffer, or read from the file. Private to src/wal. Not thread-safe.
@@ -19,7 +19,8 @@ namespace parley::wal {
 
 class DirectWriter {
  public:
-  // Returns nullopt if the file system or the kernel does not support direct writes.
+  // Returns nullopt if the file cannot be reopened for direct writes, for example because its file system
+  // does not support them.
   [[nodiscard]] static std::optional<DirectWriter> open(const base::FileDescriptor& file);
 
   // Writes `bytes` at `offset_bytes`, and fills the rest of the last block with zeros. Returns an errno, or 0
@@ -44,7 +45,7 @@ class DirectWriter {
   [[nodiscard]] int write_buffer(std::uint64_t at, std::size_t size_bytes);
 
   base::FileDescriptor descriptor_;
-  std::vector<Block> blocks_{kBlocks};  // The aligned buffer, which still holds the last write.
+  std::vector<Block> blocks_{kBlocks};  // The aligned buffer, which still holds the end of the last write.
   std::size_t last_block_ = 0;          // The byte offset of that write's last block in the buffer.
   // The offset in the file of the last block that was written, or nullopt if the buffer holds no valid copy
   // of that block.

@@ -111,7 +111,7 @@ struct Log::State {
   const std::string folder;
   const std::unique_ptr<FolderLock> lock;
 
-  // The batch that is being built. All members from here down to `mutex` are used only on the disk thread.
+  // The batch that is being built. The members from here down to `error` are used only on the disk thread.
   BatchBuilder batch;
   // The locations of the batch's entries, with offsets relative to the start of the batch.
   std::vector<EntryLocation> entries;
@@ -213,7 +213,7 @@ DiskResult<void> Log::State::store_batch(BatchKind kind) {
   if (pending_peer_positions && *pending_peer_positions == index.peer_positions())
     pending_peer_positions.reset();
   // The peers' durable positions (rule 14) are added only to a batch with entries or a seal, so that they
-  // never use up the space that is reserved for votes and compactions.
+  // do not enlarge a batch with only a vote or a compaction, which may have to fit in the reserve.
   batch_has_peer_positions = pending_peer_positions && (is_seal || !entries.empty());
   if (batch_has_peer_positions) batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
   if (is_seal) batch.add(RecordType::seal, {});

@@ -22,8 +22,8 @@
 namespace parley::wal {
 
 struct Options {
-  // The size of a segment. A log's first segments are smaller, starting at 1 MiB and doubling, so that a new
-  // node starts quickly.
+  // The usual size of a segment. A log's first segments are smaller, starting at 1 MiB and doubling, so that
+  // a new node starts quickly.
   std::uint64_t segment_size_bytes = 16ULL * 1024 * 1024;
   // How many bytes of the newest entries open() returns in memory.
   std::size_t recovered_tail_bytes = 64 * 1024 * 1024;

@@ -54,8 +54,8 @@ class LogIndex {
   [[nodiscard]] const std::vector<raft::TermRun>& terms() const { return terms_; }
   [[nodiscard]] raft::Index last() const { return last_; }
   [[nodiscard]] raft::Term last_term() const { return last_term_; }
-  // Returns nullopt if the entry is not in the log, or if it was in a segment that was deleted before
-  // recovery.
+  // Returns the term of an entry or of the compaction point. Returns nullopt for any other index, or if the
+  // entry was in a segment that was deleted before recovery.
   [[nodiscard]] std::optional<raft::Term> term_at(raft::Index index) const;
   [[nodiscard]] SegmentStart segment_start() const;
 
@@ -66,8 +66,8 @@ class LogIndex {
   // Returns the last uncompacted entry that is stored before the given segment, or none if there is no such
   // entry.
   [[nodiscard]] raft::Index last_before(std::uint64_t segment) const;
-  // Returns consecutive extents, starting with the one that contains `first`, until their total size reaches
-  // `max_size_bytes`.
+  // Returns consecutive extents, starting with the one that contains `first`, until the total size of those
+  // after that one reaches `max_size_bytes`.
   [[nodiscard]] std::vector<Extent> locate(raft::Index first, std::size_t max_size_bytes) const;
 
  private:

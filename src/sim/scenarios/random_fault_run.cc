@@ -121,8 +121,8 @@ bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 // raise the state format at once, so the other half run without it to test the older formats.
 bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
 
-// Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
-// a joint configuration.
+// Half of the seeds keep new nodes as learners for longer. Several can then be promoted at once, which
+// requires a joint configuration.
 raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
   raft::MembershipPolicyLimits limits = changes_members(seed) ? kQuickPolicy : kPatientPolicy;
   if (changes_members(seed / 2)) {
@@ -263,7 +263,7 @@ void RandomFaultRun::require_all_files() {
   }
 }
 
-// Checks that every voter of the now idle cluster deletes all log segments that hold a message.
+// Checks that every voter of the idle cluster deletes all log segments that hold an acknowledged message.
 void RandomFaultRun::require_purged_logs() {
   const auto has_message_in_log = [this](const SimulatedNode* node) {
     return std::ranges::any_of(node->copy_disk(), [this](const auto& file) {

@@ -1,8 +1,8 @@
 // The simulator's main scenario: one seed of random faults, while clients write and read. It has three
 // phases:
 //   1. The nemesis injects faults. No progress is required, but no checker may find a violation.
-//   2. A majority is healed while the other nodes stay broken, and every client must make progress. Seeds
-//      that change the membership skip this phase.
+//   2. A majority is healed and the other nodes are cut off in one or both directions. Every client must make
+//      progress. Seeds that change the membership skip this phase.
 //   3. All nodes are healed. They must reach the same state, with every acknowledged message and file. Some
 //      seeds run planned maintenance first (planned_maintenance.h).
 //

@@ -30,7 +30,7 @@ struct SeedFailure {
 struct RunTotals {
   // The failure with the lowest seed. Later seeds may not have been run.
   std::optional<SeedFailure> failure;
-  std::uint64_t seeds = 0;  // The number of seeds that passed.
+  std::uint64_t seeds = 0;  // The number of seeds in the child processes that finished without a failure.
   // The seed from which an interrupted run can continue. All lower seeds of the range have passed.
   std::uint64_t resume_seed = 0;
   std::uint64_t writes = 0;
@@ -48,8 +48,8 @@ struct RunTotals {
                                        const std::function<void(const RunTotals&)>& progress = {},
                                        const TraceListener& listener = {});
 
-// Given the options of a failing run, finds by bisection the lowest `max_faults` with which the run still
-// fails.
+// Given the options of a failing run, searches by bisection for a low `max_faults` with which the run still
+// fails. The result need not be the lowest such value, because a further fault can also hide a failure.
 [[nodiscard]] std::uint64_t min_faults_to_fail(const RunOptions& failing);
 
 [[nodiscard]] std::string_view name(PlantedBug bug);
