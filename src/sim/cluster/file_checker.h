@@ -1,6 +1,6 @@
 // FileChecker checks the rules for files (docs/protocol.md, rules 20 to 23) against the actual content of the
-// simulated disks. It never trusts a node's own count of its blobs. It reports violations to the
-// HistoryChecker. Not thread-safe.
+// simulated disks. It counts the copies of each chunk itself. It reports violations to the HistoryChecker.
+// Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +21,13 @@ class FileChecker {
   void on_acknowledged(const blobs::Blob& chunk) { acknowledged_[chunk.hash] = chunk; }
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
-  // Called when `node` publishes its status. When the node first reports ready, checks that it has every
-  // chunk that it could have copied.
+  // Called when `node` publishes its status. When the node reports ready after becoming a voter in contact
+  // with the leader, checks that it has the chunks that were acknowledged before then and that it could have
+  // copied.
   void on_status(const SimulatedNode& node);
 
-  // Returns true if /readyz and `parley cluster doctor` would show an operator no problem on any member.
+  // Returns true if all members report ready, report no missing blobs, and agree on the voters. Returns false
+  // during a membership change.
   [[nodiscard]] bool are_all_members_ready() const;
   // If are_all_members_ready(), checks that every chunk would survive the loss of any minority of the voters.
   void check_copies();
@@ -47,7 +49,8 @@ class FileChecker {
   [[nodiscard]] std::vector<const SimulatedNode*> members() const;
   [[nodiscard]] Arrival record_arrival(const SimulatedNode& node) const;
   void check_ready_node(const SimulatedNode& node, const Arrival& arrival);
-  // Returns true if the nodes know each other as members and their links have had no fault since `since`.
+  // Returns true if `from` is running, the nodes know each other as members, and their links have been
+  // undisturbed since `since`.
   [[nodiscard]] bool could_copy(const SimulatedNode& from, const SimulatedNode& to, Time since) const;
 
   SimulatedCluster& cluster_;

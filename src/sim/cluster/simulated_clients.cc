@@ -300,7 +300,7 @@ void SimulatedClients::search(const Client& client, chat::SearchIndex& index, ch
   }
 }
 
-// Checks that the read includes this client's last acknowledged message, or a newer one.
+// Checks that the read includes this client's last acknowledged direct message, or a newer one.
 void SimulatedClients::on_read(Client& client, chat::Reader& reader) {
   context_.history.on_read(client.observed_at_start, reader.applied());
   if (!client.newest_sent.is_none()) {

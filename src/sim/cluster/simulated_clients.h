@@ -28,8 +28,8 @@ class SimulatedClients {
   // Sends all further requests to these nodes. `nodes` must not be empty.
   void use_only(std::vector<SimulatedNode*> nodes) { nodes_ = std::move(nodes); }
   void also_use(SimulatedNode& node) { nodes_.push_back(&node); }
-  // Adds "extra commands" to the workload: random changes to rooms, profiles and files. The first of them
-  // raises the state format.
+  // Adds "extra commands" to the workload: random changes to rooms, profiles and files. They need a newer
+  // state format than the rest of the workload.
   void enable_extra_commands() { extra_commands_enabled_ = true; }
   // Lets the clients finish their current operations without starting new ones.
   void stop() { is_stopping_ = true; }
@@ -52,14 +52,14 @@ class SimulatedClients {
     bool has_progressed = false;
     chat::Command command;
     std::size_t recipient = 0;
-    base::Position newest_sent;        // The position of its last acknowledged message, sent to `recipient`.
-    std::string body;                  // The text of the message being sent. Empty for any other operation.
+    base::Position newest_sent;        // The position of its last acknowledged direct message.
+    std::string body;                  // The text of the direct message being sent. Otherwise empty.
     base::Position observed_at_start;  // HistoryChecker::highest_observed() when the operation began.
     bool is_extra_command = false;
-    chat::FileId file;    // The file that this client created last.
+    chat::FileId file;    // The client's current file, or none if it must create one.
     int chunk_notes = 0;  // How many NoteChunk commands this client has sent for `file`.
-    // The result of an earlier attempt at the client's current extra command (a random change to a room,
-    // profile or file). Each retry must return the same result.
+    // The final verdict and position from an earlier attempt at the client's current extra command, if that
+    // command has a request id. A retry that gets a final verdict must return the same pair.
     std::optional<std::pair<chat::Verdict, base::Position>> previous_result;
   };
 

@@ -18,14 +18,15 @@ class SimulatedOperator {
   SimulatedOperator(SimulatedCluster& cluster, Rng rng, FileChecker* files = nullptr)
       : cluster_(cluster), rng_(rng), files_(files) {}
 
-  // Each of these returns false if the operation cannot be requested right now.
+  // Each of these returns false if the operator decides against the operation. True does not mean that a
+  // leader has received or accepted the request.
   bool add_node();
   bool remove_node();
   bool transfer_leadership();
   // Asks the cluster to compare the states of all nodes, and reports a violation if they differ.
   void verify_states();
-  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. In half of the cases,
-  // it later asks the leader to replace the member. The caller must restart the node.
+  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. It may later ask the
+  // leader to replace the member. The caller must restart the node.
   bool replace_disk(SimulatedNode& node);
 
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
@@ -34,7 +35,7 @@ class SimulatedOperator {
   // Returns true if a disk can be wiped now without losing uploaded files. As in the operator's manual, this
   // requires that all members report ready.
   [[nodiscard]] bool files_allow_wipe() const { return files_ == nullptr || files_->are_all_members_ready(); }
-  // Returns a random set of nodes that is just large enough to make progress.
+  // Draws random nodes until they include a majority of the voters, and returns the drawn nodes.
   [[nodiscard]] std::vector<SimulatedNode*> draw_majority();
   // Returns all nodes except those whose removal was requested.
   [[nodiscard]] std::vector<SimulatedNode*> members() const;
@@ -45,9 +46,9 @@ class SimulatedOperator {
 
  private:
   void submit(const node::AdminOperation& operation);
-  // Submits an operation that takes node `leaving` out of the cluster. Like the real handler in
-  // service/handlers/admin_operation_handlers.cc, it first lets the leader check whether uploaded files could
-  // be lost without that node, and submits nothing if they could.
+  // Submits an operation that takes node `leaving` out of the cluster. In a run with uploads, it first checks
+  // whether files could be lost without that node, as service/handlers/admin_operation_handlers.cc does, and
+  // submits nothing if they could.
   void submit_departure(const node::AdminOperation& operation, base::NodeId leaving,
                         node::NodeDeparture departure);
   // Returns true if a member other than `other_than` still counts as a voter although its log is lost.

@@ -1,7 +1,7 @@
 // FaultyFileSystem is an in-memory disk for tests and the simulator. It can fail in the ways that a real disk
 // can:
 //   - A power failure loses a random subset of the unsynced 512-byte sectors.
-//   - A new, renamed or removed file or folder is durable only after its parent folder has been synced.
+//   - A power failure can undo a creation, rename or removal until the parent folder has been synced.
 //   - Any operation can be made to fail.
 //   - After a failed fdatasync, the unwritten data counts as clean, so the next sync succeeds without writing
 //     it. Linux behaves in the same way.
@@ -73,7 +73,7 @@ class FaultyFileSystem final : public wal::FileSystem {
 
   // --- Inspection and damage by tests. These calls do not count as operations. ---
   [[nodiscard]] std::uint64_t operation_count() const;
-  [[nodiscard]] std::uint64_t sync_count() const;  // The number of successful sync_data() calls.
+  [[nodiscard]] std::uint64_t sync_count() const;  // The number of successful syncs of a file's data.
   // The number of writes and free-space queries that found the disk full.
   [[nodiscard]] std::uint64_t times_full() const;
   [[nodiscard]] std::vector<std::string> files() const;

@@ -1,5 +1,5 @@
-// Rng is the seeded source of every random choice in a simulation. It avoids the standard library's
-// distributions, so that a seed gives the same results on every platform. Not thread-safe.
+// Rng is the simulator's seeded random number generator. It avoids the standard library's distributions, so
+// that a seed gives the same results on every platform. Not thread-safe.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,7 @@
-// SimulatedNetwork connects the simulated nodes in virtual time. It provides only the guarantees of
-// node/peer/transport.h: a connection delivers messages in order and at most once, and a partition shows only
-// as silence. A link is the connection from one node to another, so two nodes have two links. Not
-// thread-safe.
+// SimulatedNetwork connects the simulated nodes in virtual time. It follows node/peer/transport.h: a
+// connection delivers messages in order and at most once, unless delay_and_duplicate() is in effect. A
+// partition shows only as silence until the keepalive times out. A link is the connection from one node to
+// another, so two nodes have two links. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -63,7 +63,7 @@ class SimulatedNetwork {
   void heal_all();
 
   // Returns true if both directions have been connected and free of faults, with neither node frozen, since
-  // `since`.
+  // `since`. A reset() after which the nodes reconnect at once does not count as a fault.
   [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
   // Returns how many snapshot pieces delay_and_duplicate() has affected.
   [[nodiscard]] std::uint64_t disturbed_pieces() const { return disturbed_pieces_; }

@@ -24,7 +24,7 @@ struct OpenFile {
   std::string path;
   std::unique_ptr<RandomAccessFile> file;
   int lock = SQLITE_LOCK_NONE;
-  bool syncs_folder = false;  // The file is new, so its first sync also syncs the folder.
+  bool syncs_folder = false;  // The first sync of a new SQLite WAL or journal also syncs the folder.
 };
 
 // The data that all handles of one file share: the shared-memory regions and their locks.

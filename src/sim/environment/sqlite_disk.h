@@ -21,8 +21,8 @@ class SqliteDisk {
 
   // Returns the name of the VFS, for chat::StateOptions::vfs.
   [[nodiscard]] const std::string& vfs() const;
-  // While `is_full` is true, SQLite can neither create nor change files. The log is unaffected, as if it had
-  // its own disk.
+  // While `is_full` is true, SQLite can neither create files nor write new data. The log is unaffected, as if
+  // it had its own disk.
   void set_full(bool is_full);
   // Makes the next sync of any of SQLite's files fail.
   void fail_next_sync();

@@ -153,7 +153,7 @@ void Nemesis::restart_later(SimulatedNode& node) {
   });
 }
 
-// Kills each of the next two to five leaders shortly after its election. Each short-lived leader leaves
+// Kills up to five successive leaders, each shortly after its election. A short-lived leader can leave
 // entries on only some of the nodes, which a later leader must keep or overwrite (Raft thesis, figure 3.7).
 bool Nemesis::kill_new_leaders() {
   const SimulatedNode* const old = leader();
@@ -406,7 +406,7 @@ bool Nemesis::degrade_links(std::uint64_t loss_percent) {
   return true;
 }
 
-// Shrinks a node's send queues, so that at most the first two messages of each loop iteration are sent.
+// Shrinks the send queues of some of a node's links, so that each accepts at most two messages per flush.
 bool Nemesis::limit_send_queues() {
   const SimulatedNode& node = leader_or_any();
   const std::size_t max_unsent = rng_.between(0, 2);
@@ -479,8 +479,8 @@ bool Nemesis::fill_state_disk() {
   return true;
 }
 
-// Makes a node's next sync of its state file fail, and later cuts the node's power. The power failure loses
-// the data of the failed sync, unless the node has written the data again by then.
+// Makes a node's next sync of its state file fail, and later cuts the node's power. The power failure can
+// lose the data of the failed sync, unless the node has written the data again by then.
 bool Nemesis::fail_state_sync() {
   SimulatedNode& node = leader_or_any();
   context_.trace.record_for(node.id(), "will fail the next sync of its state");
@@ -514,9 +514,10 @@ void Nemesis::heal(SimulatedNode& node) {
   }
 }
 
-// Ends all faults except the crashes that are still waiting for their trigger
-// (SimulatedNode::crash_during()). Most snapshots are transferred after healing, so crashes during a snapshot
-// would otherwise rarely happen. Each such crash happens once, and the node restarts soon.
+// Heals the network and every node, but leaves wall clocks as they are. Crashes that are still waiting for
+// their trigger (SimulatedNode::crash_during()) stay armed. Most snapshots are transferred after healing, so
+// crashes during a snapshot would otherwise rarely happen. Each such crash happens once, and the node
+// restarts soon.
 void Nemesis::heal_all() {
   context_.trace.record("== all faults are healed");
   context_.network.heal_all();

@@ -32,7 +32,7 @@ class Nemesis {
           const NemesisOptions& options);
 
   void start();
-  // Stops injecting faults. The faults that are active are no longer undone automatically.
+  // Stops injecting faults. Most faults that are active then last until they are healed.
   void stop() {
     has_stopped_ = true;
     restorer_.stop();
@@ -116,8 +116,9 @@ class Nemesis {
   bool freeze_node(SimulatedNode* node);
   bool degrade_links(std::uint64_t loss_percent);
   bool change_speed(std::uint64_t percent);
-  // Shuffles the nodes, with `first` at the front if it is given. Then calls `allowed` for each link, with
-  // the indexes that its two nodes have in the shuffled list, and cuts the link if the result is false.
+  // Ends all earlier network faults, and shuffles the nodes, with `first` at the front if it is given. Then
+  // calls `allowed` for each link, with the indexes that its two nodes have in the shuffled list, and cuts
+  // the link if the result is false.
   void partition(const Allowed& allowed, const SimulatedNode* first = nullptr);
   void heal(SimulatedNode& node);
   [[nodiscard]] SimulatedNode* random_node() { return nodes_[rng_.below(nodes_.size())].get(); }
@@ -130,8 +131,8 @@ class Nemesis {
   Rng rng_;
   OldCopyRestorer restorer_;
   const std::uint64_t max_faults_;
-  const Duration pause_max_;     // The longest pause between two faults.
-  const Duration max_duration_;  // The longest duration of a fault.
+  const Duration pause_max_;     // The longest pause between two attempts to inject a fault.
+  const Duration max_duration_;  // The upper bound of random_duration().
   std::vector<Fault> enabled_faults_;
   Counts counts_;
   std::uint64_t fault_count_ = 0;

@@ -8,7 +8,7 @@ namespace {
 constexpr Duration kMinCopyAge{400'000};
 constexpr Duration kMaxCopyAge{2'000'000};
 constexpr Duration kStallTime{400'000};
-// After this long, the nodes have certainly saved their peers' durable positions in their logs.
+// The time that the nodes are given to save their peers' durable positions in their logs.
 constexpr Duration kPositionsSavedWithin{2'500'000};
 constexpr Duration kOutageTime{800'000};
 

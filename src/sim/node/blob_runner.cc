@@ -10,8 +10,8 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kBlobTaskDelay{100};
-// The virtual time that one step of the blob service takes. It stands in for the disk's latency.
-// If steps took no time, every catch-up would be too short for faults to hit it.
+// The shortest time after which one step of the blob service schedules the next. It stands in for the disk's
+// latency. If steps took no time, every catch-up would be too short for faults to hit it.
 constexpr Duration kBlobStepTime{2'000};
 
 }  // namespace

@@ -141,7 +141,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override;
   [[nodiscard]] bool apply(node::ApplyBatch& batch) override;
   // A follower defers applying entries only if it has no watchers. Nodes with even ids pretend to have
-  // watchers, so that each run covers both behaviours.
+  // watchers, so that the simulator tests both behaviours.
   [[nodiscard]] bool has_watchers() const override { return self_.id.value() % 2 == 0; }
   [[nodiscard]] bool serve_call(const raft::Member&, node::ForwardCall&) override { return false; }
   void on_bootstrapped(const raft::BootstrapRecord& record) override;

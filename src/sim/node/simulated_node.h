@@ -47,7 +47,8 @@ class SimulatedNode {
   // Ends the process at once. Its pending requests never get a response.
   void crash(CrashKind kind);
   // Arms a crash for the next time that the node does `work`. The node crashes at the disk operation with the
-  // zero-based number `operation`, or at a random one, and restarts shortly afterwards.
+  // zero-based number `operation`, or at a random one, and restarts shortly afterwards. Does nothing if a
+  // crash is already armed.
   void crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation = std::nullopt);
   // Disarms crash_during(). If the disk fault has already fired, completes the crash and schedules the
   // restart.
@@ -91,8 +92,7 @@ class SimulatedNode {
   [[nodiscard]] bool is_running() const { return process_ != nullptr; }
   // Returns the status that the process last published. The node must be running.
   [[nodiscard]] const node::NodeStatus& status() const;
-  // Returns status() plus the fields that node::Replica adds to it: the age of the state, and the blob
-  // status.
+  // Returns status() plus the age of the state and the blob status, which node::Replica adds in production.
   [[nodiscard]] node::NodeStatus full_status() const;
   // Returns true if /readyz would respond with 200 now.
   [[nodiscard]] bool is_ready() const;

@@ -13,7 +13,7 @@
 namespace parley::sim {
 
 struct FailoverResult {
-  std::uint64_t terms = 0;  // How many terms the failover took. More than 1 means a split vote.
+  std::uint64_t terms = 0;  // How many terms the failover took. A split vote makes it more than 1.
   Duration downtime{0};     // The time from the fault until an entry of the new leader was applied.
 };
 
@@ -26,8 +26,8 @@ enum class LeaderFault : std::uint8_t {
 struct FailoverOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  // The peers notice a closed connection at different times. This is the longest time between the first peer
-  // and the last.
+  // The peers notice a closed connection at different times. Each is delayed by a random time of up to this
+  // long, in addition to the network's latency.
   Duration close_notice_spread{500};
   WriteLatency log_write{Duration(100), Duration(500)};
   TraceListener listener{};  // Receives the trace.
@@ -64,7 +64,7 @@ enum class Traffic : std::uint8_t {
   single_write,  // The cluster is idle, except for one write at time 0.
 };
 // Stalls the disks as `stalls` specifies, and returns the time until the leader resigns. Returns nullopt if
-// the leader is still in the same term after all stalls have ended.
+// the node still leads in the same term two seconds after all stalls have ended.
 [[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
                                                                 Traffic traffic,
                                                                 const std::vector<DiskStall>& stalls);
