@@ -43,8 +43,8 @@ export function barsOf(values: readonly number[], box: Box): Bar[] {
   });
 }
 
-// Returns the x coordinate of a time, or null if it is too old for the chart. Times come from the cluster's
-// clock. If that clock is ahead, they are drawn at the right edge.
+// Returns the x coordinate of a time, or null if it is too old for the chart. `atMs` comes from the reporting
+// node's clock and `nowMs` from the browser's. A time after `nowMs` is drawn at the right edge.
 export function timeToX(atMs: number, nowMs: number, box: Box): number | null {
   const ageS = Math.max(0, (nowMs - atMs) / 1_000);
   if (ageS > kSeconds) return null;

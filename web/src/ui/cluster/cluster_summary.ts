@@ -16,8 +16,8 @@ export interface Quorum {
   readonly needed: number;
 }
 
-// Whether the node is running. The node that reported the status always is, although it reports itself as
-// unhealthy when it has no majority.
+// Whether the node counts as running. The node that reported the status always does, even if it reports
+// itself as unhealthy, for example because it cannot reach a majority.
 export function isUp(node: ClusterNode): boolean {
   return node.healthy || node.isReporter;
 }
@@ -44,7 +44,7 @@ function describeTolerance(spare: number): string {
     : `The cluster can tolerate ${String(spare)} more failures.`;
 }
 
-// Describes the nodes that are up but are not voters, because they are new or have been down.
+// Describes the nodes that are up but are not voters.
 function describeLearners(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';

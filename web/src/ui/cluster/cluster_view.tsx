@@ -12,7 +12,7 @@ import { ClusterChart } from './write_rate_chart';
 const indexLabel = (index: bigint): string => index.toLocaleString('en');
 // Only the leader knows the other nodes' progress, and only for nodes that have responded to it.
 const isKnown = (node: ClusterNode): boolean => node.isReporter || node.matchIndex > 0n;
-// The lag, in log entries, that counts as high. A healthy follower trails by a few entries at most.
+// A lag of more than this many log entries is highlighted.
 const kHighLag = 100;
 
 function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {

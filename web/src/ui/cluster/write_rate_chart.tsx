@@ -1,4 +1,4 @@
-// The chart of acknowledged writes in the last minute, with markers for leader changes.
+// The chart of log entries committed per second in the last minute, with markers for leader changes.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterView, LeaderChange } from '../../model/contract/cluster';
 import { plural } from '../text/labels';

@@ -44,8 +44,8 @@ function LengthNote({ draft }: { readonly draft: string }) {
   );
 }
 
-// Shows the warning that the browser cannot save the outbox, once the problem has lasted for
-// kProblemDelay_ms. The delay avoids a needless warning if the unsaved message reaches the server within that
+// Shows a warning that the browser cannot save or update the outbox, once the problem has lasted for
+// kProblemDelay_ms. The delay avoids a needless warning if an unsaved message reaches the server within that
 // time.
 function StorageProblem({ text }: { readonly text: string | null }) {
   const [shown, setShown] = useState<string>();

@@ -74,9 +74,9 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
   return input;
 }
 
-// Delays a send until the emoji catalog has been downloaded, so that the shortcodes in the text can be
-// replaced. The delay is at most kLongestWaitForEmojis_ms. The returned `flush` performs a delayed send at
-// once, so that text that the user types next cannot become part of that message.
+// If a text may contain shortcodes, `sendSoon` delays its send until the emoji catalog has been downloaded,
+// so that they can be replaced. The delay is at most kLongestWaitForEmojis_ms. `flush` performs a delayed
+// send at once, so that text that the user types next cannot become part of that message.
 function useWaitForEmojis() {
   const waiting = useRef<() => void>();
   const flush = (): void => {

@@ -18,8 +18,8 @@ interface AvatarProps extends Named {
   readonly gone?: boolean;
 }
 
-// The avatar is decorative, because the name is always shown beside it. CSS draws the initials, so that they
-// are not part of the document's text.
+// The avatar is decorative, so screen readers skip it. CSS draws the initials, so that they are not part of
+// the document's text.
 export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
   const profile = useProfile(id);
   const measures = {

@@ -1,5 +1,5 @@
-// The default avatar: initials on a colored background. Both are derived from the name alone, so an account
-// looks the same everywhere.
+// The default avatar: initials on a colored background. The initials come from the display name if there is
+// one. The color depends only on the account name, so an account has the same color everywhere.
 
 export const kAvatarColors = 12; // The number of --avatar-N colors in tokens.css.
 

@@ -1,4 +1,5 @@
-// All icons. They are hidden from assistive technology, so the surrounding element must provide the label.
+// The shared icons. They are hidden from assistive technology, so the surrounding element must provide the
+// label.
 import type { ComponentChildren } from 'preact';
 import type { DeliveryStatus } from '../../model/contract/messages';
 
@@ -226,7 +227,8 @@ export const MoreIcon = () => (
   </Stroke>
 );
 
-// All unsent states share one icon, because rapid changes between them would be distracting.
+// The states `queued`, `sending` and `retrying` share one icon, because rapid changes between them would be
+// distracting.
 const clock = (): ComponentChildren => (
   <>
     <circle cx="8" cy="8" r="5.3" />

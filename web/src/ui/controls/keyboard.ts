@@ -19,8 +19,8 @@ export function isQuestionMark({ key }: KeyPress): boolean {
   return ['?', '؟', '？', '՞'].includes(key);
 }
 
-// Whether the key press types a character or pastes text. Ctrl with Alt counts as typing and not as a
-// shortcut, because browsers report the AltGr key that way.
+// Whether the key press types a character other than a space, or pastes text. Ctrl with Alt counts as typing
+// and not as a shortcut, because browsers report the AltGr key that way.
 export function isTextInput({
   key,
   keyCode,

@@ -1,5 +1,5 @@
-// Marks the end of a list that has more pages, and calls `load` when it scrolls into view. Give it a new key
-// after each page, so that it calls `load` again.
+// Marks the end of a list that has more pages, and calls `load` when the marker scrolls into view. Give the
+// marker a new key after each page, so that it calls `load` again even if it is still in view.
 import { useEffect, useRef } from 'preact/hooks';
 
 export function LoadMore({ load }: { readonly load: () => Promise<void> }) {

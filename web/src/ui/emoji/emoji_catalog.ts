@@ -1,4 +1,5 @@
-// All emoji, with their names and shortcodes from Emojibase. This module is loaded on demand.
+// The emoji that the system's font can draw, with their names and shortcodes from Emojibase. This module is
+// loaded on demand.
 import data from 'emojibase-data/en/data.json';
 import githubCodes from 'emojibase-data/en/shortcodes/github.json';
 import slackCodes from 'emojibase-data/en/shortcodes/iamcal.json';

@@ -1,4 +1,5 @@
-// The emoji picker. The focus starts in the search field, and the arrow keys lead from there into the emoji.
+// The emoji picker. Except on a touch device, the focus starts in the search field. The arrow keys lead from
+// there into the emoji.
 import { useRef, useState } from 'preact/hooks';
 import { Dialog } from '../controls/dialog';
 import { isComposingInput } from '../controls/keyboard';

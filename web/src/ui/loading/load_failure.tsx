@@ -23,8 +23,9 @@ function Notice() {
   );
 }
 
-// Reports that a part of the app could not be downloaded. The component renders nothing where it is placed. While at
-// least one instance is mounted, the page shows a single shared notice with a Reload button.
+// Reports that a part of the app could not be downloaded. The component renders nothing where it is placed.
+// All mounted instances share one notice with a Reload button, which stays until the user dismisses it or the
+// last instance unmounts.
 export function LoadFailure() {
   useEffect(() => {
     if (reporters === 0) {

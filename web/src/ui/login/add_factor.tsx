@@ -17,7 +17,8 @@ export function useAddFactor({ logins, methods }: OwnLogins, closed: () => void)
   const { guard, loginDialog } = useRecentLogin();
   const [begun, setBegun] = useState<{ enrollment: Enrollment; kind: FactorKind | undefined }>();
   const interrupted = (kind?: FactorKind) => ({ name: 'add_factor', argument: kind ?? '' }) as const;
-  // In a chat that requires a second factor, logging in again has already added the first one.
+  // In a chat that requires a second factor, the user may have added the first one while logging in again.
+  // The setup is then skipped.
   const openAfterLogin = async (enrollment: Enrollment, kind?: FactorKind): Promise<void> => {
     const now = await logins.methods();
     if (methods.factors.length === 0 && now.ok && now.value.factors.length > 0) closed();

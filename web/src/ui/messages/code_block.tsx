@@ -51,8 +51,8 @@ function useHighlighting(block: Block): readonly CodePiece[] | undefined {
 const renderPiece = (piece: CodePiece): ComponentChild =>
   typeof piece === 'string' ? piece : <span class={piece.class}>{piece.pieces.map(renderPiece)}</span>;
 
-// If the word after the opening fence is not a known language, it is shown above the code, because the author
-// may have meant it as part of the code, such as a command.
+// If the word after the opening fence names neither a known language nor plain text, it is shown above the
+// code, because the author may have meant it as part of the code, such as a command.
 export function CodeBlock({ block }: { readonly block: Block }) {
   const pieces = useHighlighting(block);
   const hasCaption = block.info !== '' && !languageOf(block.info) && !/^(?:te?xt|plain)/u.test(block.info);

@@ -2,8 +2,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
 
-// Lets the arrow keys move the focus between messages. Only the focused message's buttons are in the tab
-// order.
+// Lets the arrow keys move the focus between messages. `active` is the key of the message that has the focus
+// or had it last. The other messages keep their toolbars and reactions out of the tab order.
 export function useArrowNavigation(scroller: { readonly current: HTMLElement | null }) {
   const [active, setActive] = useState<string | null>(null);
   const keys = (event: KeyboardEvent): void => {

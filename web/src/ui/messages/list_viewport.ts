@@ -15,7 +15,8 @@ const kLowRow_px = 38;
 // If all of a conversation's messages are loaded, they are all rendered after this time, even without
 // scrolling, so that the browser's "Find in page" can search them.
 const kGrowAtRest_ms = 1_000;
-// The next page is requested once fewer than this many loaded messages remain to be rendered.
+// After the user has scrolled, the next page is requested when the viewport is near an end of the list and
+// fewer than this many loaded messages remain to be rendered at that end.
 const kPrefetchBelow = 50;
 const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 

@@ -2,7 +2,7 @@
 import type { ComponentChild, ComponentChildren } from 'preact';
 import { Dialog } from '../controls/dialog';
 
-// Up and down move between the items, and treat a row of emoji as one item.
+// The arrow keys move the focus between the buttons. Down skips the rest of a row of emoji.
 function moveFocusWithArrows(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const buttons = [...event.currentTarget.querySelectorAll('button')];
   const at = buttons.findIndex((button) => button === event.target);

@@ -24,9 +24,9 @@ export interface MessageProps extends MessagePartProps {
   readonly beginsGroup: boolean;
   readonly endsGroup: boolean;
   readonly isSaved: boolean;
-  // True for the newest few messages, whose toolbar is always rendered so that a screen reader or voice
-  // control finds its buttons. Other messages render their toolbar only on hover or focus, because it is most
-  // of a row's rendering cost.
+  // True for the last few rendered messages, whose toolbar is always rendered so that a screen reader or
+  // voice control finds its buttons. Other messages put off rendering their toolbar, usually until hover or
+  // focus, because it is most of a row's rendering cost.
   readonly isNewest: boolean;
 }
 
@@ -87,7 +87,7 @@ function replyContext({ message, active, actions, rules }: MessageProps) {
   );
 }
 
-// The name is not in the tab order, because the message's menu also leads to the profile.
+// The name is not in the tab order. In a room, the menu of another user's message also leads to the profile.
 function senderLine({ message, sender, actions }: MessageProps) {
   return (
     <div class="sender">
@@ -161,7 +161,8 @@ function MessageView(props: MessageProps) {
   );
 }
 
-// The list holds up to 300 messages and changes often, so a message renders again only if its props changed.
+// The list can hold hundreds of messages and changes often, so the list renders a message again only if its
+// props changed.
 export class Message extends Component<MessageProps> {
   override shouldComponentUpdate(next: MessageProps): boolean {
     return (Object.keys(next) as (keyof MessageProps)[]).some((name) => next[name] !== this.props[name]);
