@@ -1,5 +1,5 @@
 // Decides which actions to offer for a message. The cluster enforces the rules. This file only hides the
-// actions that it would refuse.
+// actions that the cluster would refuse.
 import type { ShownMessage } from '../../model/contract/messages';
 import { kEditWindow_ms, type Room } from '../../model/contract/team';
 

@@ -1,4 +1,4 @@
-// A quoted message: its sender and its first line.
+// A quoted message: its sender and the beginning of its text.
 import type { QuotedMessage } from '../../model/contract/messages';
 import { Name } from '../controls/avatar';
 import { plainText } from '../text/plain_text';

@@ -71,7 +71,7 @@ export class RenderedRange<Item extends Keyed> {
     this.#set(isFar ? wanted : { first: Math.min(first, wanted.first), last: Math.max(last, wanted.last) });
   }
 
-  // Renders kStep more messages. If messages are hidden both above and below, each end gets half of them.
+  // Renders up to kStep more messages. If messages are hidden both above and below, each end gets half.
   grow(): void {
     const step = this.hiddenAbove > 0 && this.hiddenBelow > 0 ? kStep / 2 : kStep;
     this.#set({ first: this.range_.first - step, last: this.range_.last + step });

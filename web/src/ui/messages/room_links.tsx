@@ -1,4 +1,4 @@
-// Turns #name into a link if a room has or had that name. Any other #word stays text.
+// Turns #name into a link if a room that the user can see has or had that name. Any other #word stays text.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import type { ComponentChild } from 'preact';
 import { pathOf } from '../../model/common/names';
@@ -9,8 +9,8 @@ import { useView } from '../state/view_state';
 
 const kRoomSign = /(?<![\w&/#])#(?=[^\s#])/gu;
 const kMostWordsInFormerName = 5;
-// Matches text that continues a word, so that "#dev" is not found in "#devops". Chinese, Japanese and Korean
-// characters do not match, because those languages may follow a name without a space.
+// Matches text that continues a word, so that "#dev" is not found in "#devops". Han, Hiragana and Hangul
+// characters do not match, because Chinese, Japanese and Korean text may follow a name without a space.
 const kContinuesName = /^-?(?![\p{sc=Han}\p{sc=Hiragana}\p{sc=Hangul}])[\p{L}\p{M}\p{N}_]/u;
 const kLongestName = 80;
 const kMostLinksInText = 50;
@@ -47,8 +47,9 @@ class RoomNames {
     });
   }
 
-  // Finds the rooms that `candidates`, the possible room names in messages, refer to. Loads the list of open rooms,
-  // which has their current names, and also asks the server for each candidate, which may be a room's former name.
+  // Finds the rooms that `candidates`, the possible room names in messages, refer to. Loads the list of
+  // rooms, which has their current names, at most once a minute. Also asks the server about new candidates,
+  // up to kMostLookupsPerMinute, because a candidate may be a room's former name.
   lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {

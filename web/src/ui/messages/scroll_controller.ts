@@ -6,8 +6,8 @@
 // are. After the DOM has changed, but before the frame is painted, `restore` scrolls by the difference.
 import { anchorsOf, scrollCorrection, isAtEnd, type Anchor, type ItemPosition } from './scroll_anchoring';
 
-// Returns the positions of the visible messages. A binary search finds the first, so that the cost does not
-// grow with the list.
+// Returns the positions of the visible messages. A binary search finds the first, so that few of the
+// messages outside the viewport need to be measured.
 function visiblePositions(scroller: HTMLElement): ItemPosition[] {
   const elements = scroller.querySelectorAll<HTMLElement>('[data-key]');
   const { top: edge, bottom: end } = scroller.getBoundingClientRect();

@@ -17,7 +17,8 @@ export function useSeen(
   const isLoaded = timeline.loading.value !== 'first';
   const isPaused = timeline.isReadingPaused.value;
   // When the window regains the focus, put the "New messages" divider above the messages that arrived
-  // meanwhile. This listener is added before the watcher's, which marks those messages as seen.
+  // meanwhile, if the user had seen all earlier ones. This listener is added before the watcher's, which
+  // marks the visible messages as seen.
   useEffect(() => {
     const lifetime = new AbortController();
     const { signal } = lifetime;

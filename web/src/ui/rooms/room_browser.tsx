@@ -1,4 +1,4 @@
-// The dialogs for browsing all rooms and for creating one.
+// The dialogs for browsing the rooms that the user can see, and for creating a room.
 import { useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
 import { Avatar } from '../controls/avatar';

@@ -42,7 +42,7 @@ export function useUserSearch(
 ): SearchResults & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
   const [found, setFound] = useState<SearchResults>({ pattern: '', people: [], hasMore: true, error: '' });
-  // The last pattern whose search took more than a second. It counts as settled even without results.
+  // The last pattern that stayed unchanged for a second. Its search counts as settled even without results.
   const [late, setLate] = useState('');
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {

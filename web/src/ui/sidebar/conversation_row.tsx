@@ -17,8 +17,8 @@ interface RowProps {
   readonly isOpen: boolean;
 }
 
-// Returns a click handler that calls `act` instead of following the link. A click with a modifier key is left
-// to the browser, which opens the link in a new tab or window.
+// Returns a click handler that calls `act` instead of following the link. A click with Ctrl, Cmd or Shift is
+// left to the browser, which opens the link in a new tab or window.
 export const onPlainClick = (act: () => void) => (event: MouseEvent) => {
   if (event.metaKey || event.ctrlKey || event.shiftKey) return;
   event.preventDefault();

@@ -14,7 +14,7 @@ export interface PlacedRow {
 // A list of up to this many rows fits on the screen, so its unread rows need no section of their own.
 const kShortList = 10;
 
-// A conversation that is muted completely never asks for attention. Activity still lists its messages.
+// A conversation that is muted completely never asks for attention. It can still appear in Activity.
 export const isUnread = (row: ConversationRow): boolean =>
   row.level !== 'nothing' && (row.unread > 0 || row.forMe > 0);
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;
@@ -96,7 +96,7 @@ export function arrange(
 }
 
 // Returns the current `rows` at the places that they had in `before`, so that no row moves or is hidden. New
-// rows are added at the very end.
+// rows are added at the end of the Rooms or the Direct messages section.
 export function keepPlaces(rows: readonly ConversationRow[], before: readonly PlacedRow[]): PlacedRow[] {
   const current = new Map(rows.map((row) => [row.key, row]));
   const kept = before.flatMap((placed) => {

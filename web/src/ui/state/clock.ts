@@ -5,8 +5,8 @@ import { msToNextDay } from '../text/time_format';
 
 export const nowSignal = signal(new Date());
 
-// Returns the exact time, which is used to lay out an unsent message as it will look with its timestamp. It
-// also reads `nowSignal`, so a component that calls it renders again when date labels such as "Today" change.
+// Returns the exact time, for example to decide whether a message can still be edited. It also reads
+// `nowSignal`, so a component that calls it renders again when date labels such as "Today" change.
 export const exactNow = (): Date => new Date(Math.max(Date.now(), nowSignal.value.getTime()));
 
 export function startClock(): () => void {

@@ -47,7 +47,7 @@ export interface ShownProfile {
   readonly near: DOMRect | undefined;
 }
 
-// The actions that change what the main pane shows. Each adds an entry to the browser's history.
+// The actions that change what the main pane shows. Each also updates the URL.
 interface Navigation {
   open(peer: Peer, messageId?: bigint): void;
   openRow(row: ConversationRow): void;
@@ -87,7 +87,7 @@ export interface View extends Navigation, Transient {
   // The open screen, such as Activity. Null while a conversation or a message link is open.
   readonly screen: ReadonlySignal<Screen | null>;
   readonly lastScreen: ReadonlySignal<Screen>; // The screen that a conversation's Back button returns to.
-  readonly isNarrow: ReadonlySignal<boolean>; // Whether the window has room for only one pane.
+  readonly isNarrow: ReadonlySignal<boolean>; // Whether the window fits only one pane.
   readonly linkedMessage: ReadonlySignal<bigint | null>; // Set while a message link is being looked up.
   readonly clusterShown: ReadonlySignal<boolean>;
   readonly toast: ReadonlySignal<string>;

@@ -9,8 +9,8 @@ import list from 'markdown-it/lib/rules_block/list.mjs';
 import type StateBlock from 'markdown-it/lib/rules_block/state_block.mjs';
 import table from 'markdown-it/lib/rules_block/table.mjs';
 
-// The deepest nesting of quotes and lists. It is limited because markdown-it drops the content of blocks that
-// are nested deeper than its `maxNesting`.
+// The nesting level from which no further quote or list may start. A quote adds one level, and a list two. The
+// limit exists because markdown-it drops the content of blocks that are nested deeper than its `maxNesting`.
 const kDeepestContainer = 12;
 const kMostTableCells = 1_500; // The most table cells in one message.
 const kMostColumns = 100;
@@ -53,8 +53,8 @@ function hasNeighboringItem(state: StateBlock, start: number, step: 1 | -1, limi
   return false;
 }
 
-// A list needs at least two items, because a single one is more often a date, a signature or a line of a
-// diff.
+// A list that is not inside another list needs at least two items, because a single one is more often a date,
+// a signature or a line of a diff.
 const listOfSeveral: RuleBlock = (state, start, limit, silent) =>
   kItem.test(contentOf(state, start)) &&
   mayOpenContainer(state, start) &&
@@ -91,8 +91,9 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
   return table(state, start, end, silent);
 };
 
-// Two or more # always start a heading. A single # also starts a comment in a script or a root shell prompt,
-// so it starts a heading only if the line looks like a title, and the next line does not look like code.
+// A heading is not indented and does not end in #. It starts with one to six # and a space. A single # also
+// starts a comment in a script or a root shell prompt, so it starts a heading only if the line looks like a
+// title, and the next line does not look like code.
 const title: RuleBlock = (state, start, limit, silent) => {
   const line = contentOf(state, start);
   if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;

@@ -94,7 +94,7 @@ export function findCodeBlocks(text: string): { blocks: CodeBlockRange[]; isOpen
 }
 
 // Splits a line into pieces. The code spans, with their backticks, are at the odd indexes. A backtick
-// directly after a letter does not open a code span.
+// directly after a digit or a Latin or Cyrillic letter does not open a code span.
 export function splitAtCodeSpans(line: string): string[] {
   const pieces: string[] = [];
   const runs = [...line.matchAll(/`+/gu)];

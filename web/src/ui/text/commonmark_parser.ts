@@ -129,8 +129,8 @@ function appendInlines(line: MarkdownNode[], tokens: readonly Token[], code: Hid
     const closed = token.nesting < 0 ? open.pop() : undefined;
     const siblings = open.at(-1)?.children ?? line;
     if (token.nesting > 0) {
-      // Markup that is nested more than kDeepestInline levels deep gets no element. Its content is added
-      // directly to its parent.
+      // Emphasis or strikethrough that is nested more than kDeepestInline levels deep gets no element. Its
+      // content is added directly to its parent.
       const isTooDeep = open.length >= kDeepestInline && token.type !== 'link_open';
       open.push({ token, children: isTooDeep ? siblings : [] });
     } else if (closed?.token.type === 'link_open') {

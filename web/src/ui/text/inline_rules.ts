@@ -21,7 +21,8 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
   '*': sticky(
     String.raw`${kBeforeWord}\*{1,3}(?:~~|_)?${kWordStart}`,
     String.raw`${kBeforeWord}\*{2,3}[-+.<]+[\p{L}\p{N}]`,
-    // One character between single asterisks is not emphasized, because it is usually a factor in a product.
+    // Directly after a character of kUnspaced, one character between single asterisks is not emphasized,
+    // because it is usually a factor in a product.
     String.raw`(?<=${kUnspaced})(?!\*[^*]\*)\*{1,3}${kWordStart}`,
     String.raw`\*{2,3}${kUnspaced}`,
   ),

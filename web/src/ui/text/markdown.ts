@@ -37,7 +37,8 @@ function remember(text: string, nodes: readonly MarkdownNode[]): void {
   cachedChars += text.length;
 }
 
-// Returns undefined while the parser is loading. A component that calls this renders again once it has loaded.
+// Returns undefined if the text needs the parser, and the parser has not loaded yet. A component that calls
+// this function renders again once the parser has loaded.
 export function markdownOf(text: string): readonly MarkdownNode[] | undefined {
   const cached = cache.get(text);
   if (cached) return cached;

@@ -29,7 +29,8 @@ export interface MarkdownElement {
 export interface Link {
   readonly kind: 'link';
   readonly href: string; // Always http, https or mailto.
-  readonly host: string; // In ASCII (Punycode), which exposes names made of look-alike letters.
+  // The host in ASCII (Punycode), which exposes names made of look-alike letters. For mailto, the address.
+  readonly host: string;
   readonly isNamed: boolean; // The children are a label, and not the URL.
   readonly children: MarkdownNode[];
 }

@@ -8,7 +8,7 @@ export interface Reference {
 }
 
 export const kUrlStart = /(?<![a-zA-Z\d])(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][iI][lL][tT][oO]:|[wW]{3}\.)/u;
-// A URL ends at spaces, quotation marks, directional controls, and the punctuation of other scripts.
+// A URL ends at spaces, double quotation marks, directional controls, and common Arabic and CJK punctuation.
 const kUrlChar =
   /[^\p{Cc} "<>`|\u00a0«»\u060c\u061b\u2000-\u200b\u200e\u200f\u201c-\u201e\u2026-\u202f\u2066-\u2069\u3000-\u3004\u3008-\u303f\uff01-\uff0f\uff1a-\uff1f\ufdd0\ufdd1]/u
     .source;
@@ -18,9 +18,9 @@ const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 const kAccentedLetter = /[\u00c0-\u024f]/u;
 
-// Whether the "@" at index `at` can start a mention. It cannot after a word or a dot, where it is part of an
-// email address, or after a slash, where it is part of a path. It can after an ellipsis, and in a list of
-// names such as "@ann/@bob".
+// Whether the "@" at index `at` can start a mention. It cannot after an ASCII letter, a digit or one of "_.-",
+// where it is part of an email address, or after a slash, where it is part of a path. It can after an
+// ellipsis, and in a list of names such as "@ann/@bob".
 export function mayStartMention(text: string, at: number, previousMentionEnd: number): boolean {
   const before = text.charAt(at - 1);
   if (before === '/') return previousMentionEnd === at - 1;
