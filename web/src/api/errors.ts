@@ -61,8 +61,8 @@ export function isRetryable(error: AttemptError): boolean {
     case Code.Internal:
     case Code.Unknown:
       return true;
-    // This code means either overload, which is temporary, or a request that exceeds a limit, which would
-    // fail again. Only the second kind of error names a field.
+    // If the error names a field, the request has exceeded a limit and would fail again. Otherwise the cause
+    // is usually temporary, such as overload, a rate limit or a full disk.
     case Code.ResourceExhausted:
       return error.info.field === '';
     default:

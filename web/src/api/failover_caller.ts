@@ -136,9 +136,10 @@ export class FailoverCaller {
     }
   }
 
-  // Makes a write, and retries it after failures. `request` builds the request for a given request id. If no
-  // node has responded recently, the write first looks for a live node, because the outcome of a write sent
-  // to a dead node would be unknown. If no node accepts writes, the write is refused without further retries.
+  // Makes a write, and retries it after failures. `request` builds the request for a given request id. If the
+  // next node has not responded recently, the write first looks for a live node, because the outcome of a
+  // write sent to a dead node would be unknown. After NO_LEADER, the write is refused at once if no other
+  // node accepts writes and no attempt can have taken effect.
   async write<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (requestId: string) => MessageInitShape<I>,
@@ -151,8 +152,7 @@ export class FailoverCaller {
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
     // Before login, do not probe for a live node first. The probe needs a session, so it would be rejected,
-    // and browsers log the rejection to the console. It is also unnecessary, because the current node has
-    // just served the web app and so is known to be up.
+    // and browsers log the rejection to the console.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
     let found = mayBeDead ? await this.#findLiveNode(leaderless) : undefined;
     if (found === null)
@@ -186,7 +186,7 @@ export class FailoverCaller {
   }
 
   // Probes the nodes in parallel, and returns the first that responds, or null. If `leaderless` lists nodes
-  // that have reported NO_LEADER, only another node that accepts writes qualifies.
+  // that have reported NO_LEADER, those nodes are skipped, and so is any node whose status is not writable.
   async #findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
     const probes = this.nodes
@@ -212,7 +212,8 @@ export class FailoverCaller {
     return node;
   }
 
-  // Makes a single attempt at `node`, and records whether the node responded.
+  // Makes a single attempt at `node`, and records in `nodes` if the attempt succeeded or the node seems to be
+  // down.
   async callOnce<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,

@@ -1,7 +1,7 @@
 // Tracks the known nodes and chooses which one to call next. A node is identified by the address of its web
 // app: an origin, plus a path if a proxy serves it under one. The node that served the web app is preferred
-// at first, and later the node that responded last. A node that failed is avoided for a growing backoff
-// period.
+// at first, and later the node that last responded successfully. A node that failed is avoided for a growing
+// backoff period.
 const kFirstBackoff_ms = 1_000;
 const kMaxBackoff_ms = 15_000;
 const kRecentResponse_ms = 5_000;
@@ -9,7 +9,7 @@ const kRecentResponse_ms = 5_000;
 interface Health {
   failures: number; // Consecutive failures.
   backoffUntil_ms: number;
-  respondedAt_ms?: number; // The time of the last response.
+  respondedAt_ms?: number; // The time of the last successful response.
 }
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');
@@ -90,7 +90,7 @@ export class Nodes {
     this.preferred = origin;
   }
 
-  // Whether the node that would be called next has responded in the last few seconds.
+  // Whether the node that would be called next has responded successfully in the last few seconds.
   get hasRespondedRecently(): boolean {
     return this.now() - (this.health.get(this.pick())?.respondedAt_ms ?? -Infinity) < kRecentResponse_ms;
   }

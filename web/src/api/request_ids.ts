@@ -1,6 +1,6 @@
 // Creates request ids, which are UUIDv7 values and so contain the time of a write's first attempt. If a node
-// reports that this machine's clock is wrong (REQUEST_ID_AHEAD carries server_time), later ids use the node's
-// time.
+// reports that this machine's clock is wrong (REQUEST_ID_AHEAD and REQUEST_ID_FORGOTTEN carry server_time),
+// later ids use the node's time.
 const kMaxAhead_ms = 60_000; // The cluster refuses ids that are further ahead of its clock than this.
 
 export class RequestIds {

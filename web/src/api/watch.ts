@@ -69,7 +69,7 @@ export class Watch {
     this.switchNode();
   }
 
-  // Drops the current stream and resumes at another node immediately.
+  // Drops the current stream, or ends the current pause, so that the watch resumes at the next node.
   switchNode(): void {
     this.stream?.abort();
     this.backoff?.abort();

@@ -418,8 +418,9 @@ export class AccountModel implements FeedHandler {
     this.#reloadSoon();
   }
 
-  // Deletes the cached pages of messages once a day, and after #discardCopies(). No event reports the messages that
-  // were erased while the web app was closed.
+  // Deletes the cached pages of messages if a day has passed since their last deletion, or #discardCopies()
+  // has been called. The age limit is needed because no event reports the messages that were erased while the
+  // web app was closed.
   #expireMessageCache(): void {
     const {
       platform: { keyValue },

@@ -35,7 +35,8 @@ export class Profiles implements People {
     private readonly reader: ClusterReader,
     store: Store,
     private readonly account: bigint,
-    // Called when a node reports an account's name for the first time, or reports a new name.
+    // Called when a node reports a name that differs from the known one. `oldName` is undefined if no name
+    // was known.
     private readonly onName: (profile: api.Profile, oldName: string | undefined) => void,
   ) {
     const profiles = () =>
@@ -146,7 +147,8 @@ export class Profiles implements People {
     if (due.length === 0) return;
     if (due.length === kMaxIds) this.refresh();
     for (const [, entry] of due) entry.fetched_ms = Date.now();
-    // If the call fails, the views show account names until the next refresh.
+    // If the call fails, these profiles stay as they are. A refresh fetches them again once kFresh_ms has
+    // passed.
     const response = await this.reader
       .read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale }))
       .catch(() => undefined);

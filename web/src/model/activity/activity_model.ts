@@ -89,8 +89,8 @@ export class ActivityModel implements Activity {
     lifetime.addEventListener('abort', stopPruning);
   }
 
-  // Reloads all activity lists from a state that is at least as new as `position`. Called at the start and
-  // after missed events.
+  // Reloads all activity lists from a state that is at least as new as `position`. Called by
+  // AccountModel.reload(), for example at the start and after missed events.
   restart(position: bigint): void {
     this.changedAt = position;
     this.events.reset();

@@ -104,8 +104,8 @@ export class StoredPreferences implements Preferences {
     };
   }
 
-  // Reloads the preferences from a state that is at least as new as `position`. Called at the start and after
-  // missed events.
+  // Reloads the preferences from a state that is at least as new as `position`. Called by
+  // AccountModel.reload(), for example at the start and after missed events.
   restart(position: bigint): void {
     void this.refetcher.restart(position);
   }

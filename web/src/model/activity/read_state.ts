@@ -88,7 +88,8 @@ export class ReadState {
     return this.#senders.some((sender) => sender.isPending);
   }
 
-  // Sends all waiting marks now. Resolves when all writes in flight have ended.
+  // Sends the next batch of each kind of read mark now, if writes are possible. Resolves when all writes in
+  // flight have ended.
   async flush(): Promise<void> {
     await Promise.all(this.#senders.map((sender) => sender.flush()));
   }
@@ -134,8 +135,8 @@ export class ReadState {
     this.threads.forgetConfirmed();
   }
 
-  // Drops the local read marks that the cluster has confirmed. Called after missed events, which may have
-  // marked any message as unread.
+  // Drops the local read marks that the cluster has confirmed. This is needed after missed events, which may
+  // have marked any message as unread.
   forgetConfirmed(): void {
     this.rooms.forgetConfirmed();
     this.threads.forgetConfirmed();

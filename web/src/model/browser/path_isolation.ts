@@ -1,5 +1,5 @@
 // One origin can serve the web apps of several clusters under different paths. This wrapper prefixes the
-// names of all storage and channels with the path, so that those apps do not share data.
+// names of localStorage keys, databases and channels with the path, so that those apps do not share data.
 import type { Platform } from './platform';
 
 export function isolateByPath(platform: Platform): Platform {

@@ -35,7 +35,8 @@ export interface Platform {
   channel(name: string): Channel; // Opens a channel to the other tabs of this origin.
   // Calls `asleep` when the browser suspends this tab or navigates away, and `awake` when the tab resumes.
   onSleep(asleep: () => void, awake: () => void): () => void;
-  // Calls `leaving` when the tab is hidden or closed, which may be the last chance to send a request.
+  // Calls `leaving` when the tab closes or its visibility changes, which may be the last chance to send a
+  // request.
   onLeave(leaving: () => void, lifetime: AbortSignal): void;
   isOnline(): boolean;
   onOnlineChange(changed: () => void): () => void;

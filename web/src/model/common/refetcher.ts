@@ -46,8 +46,8 @@ export class Refetcher<T> {
     });
   }
 
-  // Like `request`, but `position` may be lower than in earlier calls. Called after missed events, when the
-  // cluster may have been restored from a backup, which moves its log position back.
+  // Like `request`, but `position` may be lower than in earlier calls. This is needed after missed events,
+  // because the cluster may have been restored from a backup, which moves its log position back.
   restart(position: bigint): Promise<void> {
     this.notBefore = position;
     return this.request();

@@ -186,7 +186,8 @@ export class EventFeed implements WatchHandler {
     this.handler.onSessionEnd();
   }
 
-  // Reports that no node responds, or that the stream cannot be started at any node.
+  // Reports that the cluster seems unreachable, because the stream has not started or resumed in time, or
+  // calls have failed.
   reportUnreachable(): void {
     const { kind } = this.state.peek();
     if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
@@ -202,8 +203,8 @@ export class EventFeed implements WatchHandler {
     if (this.state.peek().kind === 'connecting' && !this.lifetime.signal.aborted) this.reportUnreachable();
   }
 
-  // If a call fails at the node that serves the stream, move the stream now instead of waiting for its
-  // timeout.
+  // If a call finds that the node which serves the stream is down, move the stream now instead of waiting for
+  // its timeout.
   onNodeFailed(node: string): void {
     if (node === this.node) this.watch?.switchNode();
   }
@@ -330,7 +331,9 @@ export class EventFeed implements WatchHandler {
   }
 
   #onForwardedEvent(from: bigint, response: WatchResponse): void {
-    if (this.position === undefined) return; // The lists are still loading, and will include this event.
+    // Ignore events while the lists are still loading. If the lists miss this event, the next forwarded
+    // response reveals the gap.
+    if (this.position === undefined) return;
     if (from > this.position) this.#resync(response.position);
     else this.#deliver(response);
   }

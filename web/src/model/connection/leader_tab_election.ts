@@ -1,7 +1,7 @@
 // Elects a leader among the tabs of one browser that show the same account. The leader tab holds the watch
 // and sends the outbox, and informs the other tabs over a BroadcastChannel. The election uses only that
 // channel, which is available even over plain HTTP. Two tabs may both lead for a moment, which request ids
-// make safe. The tab that took over later then remains the leader.
+// make safe. The tab with the higher term then remains the leader, and the tab ids break a tie.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { TypingNotice } from '../../api/watch';
@@ -16,7 +16,8 @@ export type TabMessage =
   | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
   | { readonly kind: 'resync'; readonly position: bigint }
   | { readonly kind: 'connection'; readonly connection: Connection }
-  | { readonly kind: 'hello' } // A tab has opened or resumed. The leader replies with the connection state.
+  // A tab is looking for the leader tab, or is back online. The leader tab replies with the connection state.
+  | { readonly kind: 'hello' }
   // The outbox has changed. `begun` names the entry and request id of the next attempt. `sent` is the message
   // that has just been committed.
   | {
@@ -27,8 +28,8 @@ export type TabMessage =
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
   | { readonly kind: 'typing'; readonly notice: TypingNotice }
   | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
-  // A chat message arrived while the posting tab was in the foreground. The user has seen it, so the leader tab drops
-  // its pending notifications.
+  // A chat message arrived while the posting tab was in the foreground. The user is looking at the web app,
+  // so the leader tab drops its pending notifications.
   | { readonly kind: 'in_front' }
   | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
   | { readonly kind: 'left' }; // The leader tab is closing or being suspended.

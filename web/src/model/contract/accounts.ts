@@ -28,7 +28,7 @@ export interface ManagedAccount extends Person {
 
 export interface DeletedAccount extends Person {
   readonly createdAt: Date | undefined;
-  readonly erased: boolean; // False if the account's owner has only deleted it.
+  readonly erased: boolean; // False if the account was only deleted.
   readonly messagesErased: boolean;
   readonly inProgress: boolean;
 }

@@ -36,7 +36,8 @@ export interface ActivityList {
   readonly items: ReadonlySignal<readonly ActivityItem[]>;
   readonly isLoaded: ReadonlySignal<boolean>;
   readonly hasMore: ReadonlySignal<boolean>;
-  readonly error: ReadonlySignal<string | null>; // Why the last load failed. It is retried automatically.
+  // Why the last load failed. The load is retried automatically if the cause is temporary.
+  readonly error: ReadonlySignal<string | null>;
   loadMore(): Promise<void>;
   close(): void;
 }
