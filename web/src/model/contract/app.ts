@@ -22,7 +22,7 @@ export interface Peer {
 // view can skip rendering that row.
 export interface ConversationRow {
   readonly key: string;
-  readonly id?: bigint; // Absent until the first message is committed.
+  readonly id?: bigint; // For a direct conversation, absent until the first message is committed.
   readonly peer: string; // An account name, or # followed by a room name.
   readonly room?: Room;
   readonly peerId?: bigint;
@@ -45,14 +45,14 @@ export interface ConversationRow {
   // For a group, the ids of the other members. Show their names instead of `peer`, which for a group is only
   // a generated room name.
   readonly group?: readonly bigint[];
-  readonly queued: number; // The number of messages in the outbox.
+  readonly queued: number; // The number of messages in the outbox that have not failed.
 }
 
 // The state of the connection. Brief interruptions are not reported to the views.
 // - connecting: no stream has started yet.
 // - live: a node has confirmed that the cluster accepts writes.
 // - read_only: a node responds, but the cluster accepts no writes.
-// - reconnecting: no node responds.
+// - reconnecting: no node responds, or the watch has not been restarted yet.
 // - offline: the browser reports that it has no network.
 export type Connection =
   | { readonly kind: 'connecting' }

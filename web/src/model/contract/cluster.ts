@@ -20,7 +20,7 @@ export interface LeaderChange {
   readonly term: bigint;
   readonly leaderId: number;
   readonly at: Date;
-  readonly gapMs?: number; // How long the cluster accepted no writes.
+  readonly gapMs?: number; // The time from the last contact with the previous leader until `at`.
 }
 
 export interface ClusterView {

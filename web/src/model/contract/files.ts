@@ -3,7 +3,7 @@ import type { ReadonlySignal, Signal } from '@preact/signals';
 
 import type { ListPage, Outcome } from './common';
 
-// A file's metadata. Only the size is verified. The other fields are whatever the sender claimed.
+// A file's metadata. Only the sizes in bytes are verified. The other fields are whatever the sender claimed.
 export interface FileMetadata {
   readonly name: string;
   readonly mediaType: string;
@@ -14,7 +14,7 @@ export interface FileMetadata {
 }
 
 export interface ShownFile extends FileMetadata {
-  readonly id: bigint; // Zero while the file is in the outbox.
+  readonly id: bigint; // Zero in the outbox, and until the event of the sent message arrives.
   readonly gone?: boolean;
   // While the file is in the outbox: the key of its entry, and its index among the entry's files.
   readonly outboxRef?: { readonly key: string; readonly index: number };
@@ -64,15 +64,15 @@ export interface Files {
   // Loads a picture and calls `show` with its blob: URL, or with null if it cannot be loaded. The URL stays
   // valid until the returned function is called.
   picture(source: PictureSource, show: (url: string | null) => void): () => void;
-  // Whether this tab has found the file to be deleted. Reactive: reads a signal.
+  // Whether `file.gone` is set, or this tab has found the file to be deleted. Reactive: reads a signal.
   isGone(file: ShownFile): boolean;
   // How many bytes of an unsent message's files have been uploaded. Reactive: reads a signal.
   sentBytes(messageKey: string): number;
   hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
   // Fetches a download URL that points to a node that has just responded.
   fetchUrl(id: bigint): Promise<Outcome<string>>;
-  // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired.
-  // Reactive: reads a signal.
+  // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired or
+  // belongs to an earlier session. Reactive: reads a signal.
   cachedUrl(id: bigint): string | undefined;
   listShared(conversationId: bigint, page: string): Promise<Outcome<ListPage<SharedFile>>>;
   listUploads(page: string): Promise<Outcome<ListPage<ShownFile>>>;

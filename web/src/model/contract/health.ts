@@ -17,7 +17,7 @@ export interface NodeHealth {
   readonly version: string;
   readonly freeBytes: number;
   readonly totalBytes: number; // 0 if the node does not report the size of its disk.
-  readonly certificateLeft_s: number | undefined; // Undefined if the node does not use TLS.
+  readonly certificateLeft_s: number | undefined; // Undefined if the node has not responded or uses no TLS.
 }
 
 export interface BackupHealth {
@@ -41,5 +41,5 @@ export interface ClusterHealth {
   readonly nodes: readonly NodeHealth[];
   readonly backups: BackupHealth | undefined; // Undefined if no backups are scheduled.
   readonly certificate: CertificateHealth | undefined; // Undefined if the cluster does not use ACME.
-  readonly isRehearsal: boolean; // The cluster was restored from a backup, and that is not confirmed yet.
+  readonly isRehearsal: boolean; // The cluster was restored or recovered, and that is not confirmed yet.
 }

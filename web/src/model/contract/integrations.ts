@@ -13,7 +13,8 @@ export interface Delivery {
   readonly nodeId: number;
 }
 
-// Whether this browser receives pushes. 'off' means that the user has not asked for them.
+// Whether this browser receives pushes. 'off' means that the user has not asked for them, or that the
+// browser does not permit notifications.
 export type PushState =
   | { readonly kind: 'off' | 'subscribing' | 'on' }
   | { readonly kind: 'failed'; readonly problem: string };

@@ -4,15 +4,16 @@ import type { Outcome } from './common';
 import type { ShownFile, Tray } from './files';
 
 // The delivery status of one of the user's own messages.
-// - queued: it waits in the outbox, for a connection or for earlier messages.
-// - sending: the first attempt is in flight.
-// - retrying: an attempt got no response, so it is being retried with the same request id.
+// - queued: it waits in the outbox, for a connection, for earlier messages or for its files to upload.
+// - sending: it is being sent, and no earlier attempt can have taken effect.
+// - retrying: the outcome of an attempt is unknown, so it is being retried with the same request id.
 // - committed: a response or an event has confirmed it, so it is on a majority of the disks.
 // - read: the recipient has read it.
 // - failed: it was refused or given up, and `failure` holds the reason.
 export type DeliveryStatus = 'queued' | 'sending' | 'retrying' | 'committed' | 'read' | 'failed';
 
-// The beginning of a quoted message. `sender` is empty if that message no longer exists.
+// The beginning of a quoted message. `sender` is empty if that message no longer exists, or if the user
+// cannot see it.
 export interface QuotedMessage {
   readonly messageId: bigint;
   readonly sender: string;
@@ -107,8 +108,9 @@ export interface EditInProgress {
 }
 
 export interface JumpOptions {
-  // True if the user chose the message in Activity or with the "Next mention" button. The message's activity
-  // item then becomes read once the message is on screen, although the jump pauses reading.
+  // True if the user chose the message in Activity, in a notification or with the "Next mention" button. The
+  // message's activity item then becomes read once the message is on screen, although the jump pauses
+  // reading.
   readonly isActivity?: boolean;
 }
 
@@ -132,8 +134,8 @@ export interface UnseenMessages {
   readonly below: number;
 }
 
-// One open conversation. It shows a window of at most 300 messages, oldest first, followed by its messages in
-// the outbox.
+// One open conversation. It shows a window of at most 300 messages, oldest first. If the window reaches the
+// newest message, the conversation's messages in the outbox come last.
 export interface Timeline {
   // The key of this conversation's ConversationRow. For a new direct conversation it changes once, when the first
   // message is committed and the conversation gets its id.
@@ -154,10 +156,10 @@ export interface Timeline {
   readonly unseen: ReadonlySignal<UnseenMessages>;
   readonly newBelow: ReadonlySignal<number>; // Equal to unseen.below.
   readonly loading: ReadonlySignal<'older' | 'newer' | 'first' | null>;
-  // Why the last load failed. The load is retried automatically.
+  // Why the last load failed. A first load or a reload is retried automatically, unless it was refused.
   readonly error: ReadonlySignal<string | null>;
   // The key of the message above which the "New messages" divider is drawn. This is the first message that
-  // was unread on opening, or at the last jumpToFirstUnread().
+  // was unread on opening, until jumpToFirstUnread() or markUnread() moves the divider.
   readonly firstUnreadKey: ReadonlySignal<string | null>;
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;
@@ -167,11 +169,11 @@ export interface Timeline {
   jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;
   // Like `jumpTo`, for the first message at or after `time`, or else the last message. Returns its id.
   jumpToDate(time: Date): Promise<Outcome<bigint>>;
-  // The conversation's unread mentions and replies, oldest first. A thread's timeline lists only those in the
-  // thread.
+  // The room's unread mentions and replies, oldest first. A thread's timeline lists only those in the thread.
   readonly unreadMentions: ReadonlySignal<readonly UnreadMention[]>;
-  // While reading is paused, `markSeen` marks nothing as read. A jump pauses it until `resumeReading`.
-  // `markUnread` pauses it until the timeline closes or `markAllSeen` is called.
+  // While reading is paused, `markSeen` marks nothing as read, except as `JumpOptions.isActivity` describes.
+  // A jump pauses reading until `resumeReading`. `markUnread` pauses it until the timeline closes or
+  // `markAllSeen` is called.
   readonly isReadingPaused: ReadonlySignal<boolean>;
   // Ends the pause in reading that a jump began. Call it when the user scrolls, but not when the app scrolls
   // the list, and then call `markSeen` again. `jumpToNewest`, `jumpToFirstUnread` and `send` end that pause
@@ -189,7 +191,7 @@ export interface Timeline {
   // off or reading is paused.
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
-  readonly draft: Signal<string>; // Saved per conversation. It survives reloads and is shared between tabs.
+  readonly draft: Signal<string>; // Saved per conversation or thread. It survives reloads, and tabs share it.
   // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
@@ -208,8 +210,8 @@ export interface Timeline {
 // once `hasOlder` is false.
 export interface ThreadTimeline extends Timeline {
   readonly threadId: bigint;
-  // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message,
-  // in which case `error` has the reason.
+  // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message.
+  // In a room, `error` then has the reason.
   readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
   // False for a thread in a direct conversation. Such a thread cannot be followed.
   readonly isInRoom: boolean;

@@ -38,7 +38,9 @@ export interface Room extends RoomSettings {
   readonly memberCount: number;
   readonly owner: boolean; // Whether the user is an owner.
   readonly muted: boolean;
-  readonly mentions: number; // The number of the user's unread activity items in the room.
+  // In App.conversations, the number of the user's unread activity items in the room. Elsewhere, the number of
+  // unread mentions.
+  readonly mentions: number;
   readonly pictureId: bigint;
   readonly isDefault?: boolean; // Every new account, except for bots, joins the room.
   readonly retentionDays?: number; // Set only by Rooms.find() and openGroup(). Zero means forever.
@@ -78,7 +80,7 @@ export interface Rooms {
 
 export interface MessageHistory {
   readonly edits: readonly { readonly body: string; readonly at: Date | undefined }[];
-  readonly readBy: readonly string[]; // The first 20 readers.
+  readonly readBy: readonly string[]; // The names of up to 20 readers.
   readonly readByCount: number;
 }
 

@@ -93,7 +93,7 @@ export class Conversations {
     this.isLoaded.value = true;
   }
 
-  // Reloads as many conversations as are already loaded, and at least one page.
+  // Reloads as many conversations as are already loaded, but at least kPageSize and at most kMaxPageSize.
   async load(): Promise<LoadResult> {
     const load = ++this.loads;
     const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMaxPageSize);
@@ -287,7 +287,7 @@ export class Conversations {
         queued: newest ? countWaiting(queued ?? []) : 0,
       };
     });
-    // Add rows for conversations whose first message is still in the outbox.
+    // Add rows for the recipients in the outbox that have no loaded conversation, such as those of a first message.
     const unconfirmed = [...waiting].map(
       ([peer, entries]): BasicRow => ({
         key: `p${peer}`,

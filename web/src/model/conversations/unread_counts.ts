@@ -61,7 +61,7 @@ export class UnreadCounts {
     this.cached.changed();
   }
 
-  // Loads all counts. The result includes the id of the cluster that served them.
+  // Loads the counts, in at most kMaxPages pages. The result includes the id of the cluster that served them.
   async load(): Promise<LoadResult & { readonly clusterId: string }> {
     const load = ++this.loads;
     const counts = new Map<bigint, number>();

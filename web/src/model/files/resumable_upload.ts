@@ -20,7 +20,7 @@ export interface Upload {
   readonly onProgress: (sentBytes: number) => void;
 }
 
-// Deletes a file that will not be sent. If the call fails, the cluster deletes the file a day later.
+// Deletes a file that will not be sent. If the call fails, the cluster deletes the file when it expires.
 export function deleteUnsentFile(caller: FailoverCaller, fileId: bigint): void {
   caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })).catch(() => undefined);
 }

@@ -1,5 +1,5 @@
 // An excerpt is a range of older messages that is not adjacent to the loaded end of the conversation. It is
-// opened by a jump to a search result, a pinned message or a quote. It grows in both directions as the user
+// opened by a jump, for example to a search result or a quote. It grows in both directions as the user
 // scrolls, and is merged into the main window when the two meet.
 import { batch, type Signal } from '@preact/signals';
 

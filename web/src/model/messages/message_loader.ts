@@ -28,8 +28,8 @@ import type { TimelinePeer } from './timeline_peer';
 export const kMaxPageSize = 500;
 const kRetryDelay_ms = 1_500;
 const kMaxRetryDelay_ms = 6_000;
-// Cached messages are shown only if the first load takes longer than this. Otherwise every conversation would
-// be rendered twice, from the cache and then from the response, which is slow.
+// Cached messages are shown only if the first load fails or takes longer than this. Otherwise every conversation
+// would be rendered twice, from the cache and then from the response, which is slow.
 const kCacheFallback_ms = 150;
 
 export interface LoaderContext {

@@ -1,5 +1,5 @@
 // The loaded messages of one conversation, and the range of them that is shown. A MessageWindow is immutable:
-// each change returns a new window, or the same one if nothing changed.
+// each change returns a new window.
 //
 // `all` is sorted by id and has no gaps. It ends with the conversation's newest message, except in an excerpt
 // (see excerpt.ts). The range [first, last) is shown, and holds at most kMaxShownMessages. A range that
@@ -65,13 +65,13 @@ export class MessageWindow {
     return !this.hasOlderPages || id >= (this.all[0]?.id ?? 0n);
   }
 
-  // Moves the range so that it includes message `id` and some messages before it.
+  // Moves the range to message `id` and some messages before it, unless that message is already shown.
   around(id: bigint): MessageWindow {
     const at = countUpTo(this.all, id - 1n);
     return at >= this.first && at < this.last ? this : this.startingAt(id);
   }
 
-  // Returns a window that shows a short range around message `id`, or the newest page if `id` is absent.
+  // Returns a window that shows a short range around message `id`, or the newest page if `id` is undefined.
   startingAt(id?: bigint): MessageWindow {
     const { length } = this.all;
     const at = id === undefined ? length : countUpTo(this.all, id - 1n);

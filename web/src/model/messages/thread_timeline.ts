@@ -84,8 +84,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     if (!this.refetcher.isCurrent(position)) void this.refetcher.request();
   }
 
-  // Returns the user's read position in the thread. Only followers have one, so nothing is unread for anybody
-  // else.
+  // Returns the user's read position in the thread. Only followers have one, so in a room's thread nothing is
+  // unread for anybody else.
   protected override readUpTo(): bigint {
     const { following, readUpTo } = this.state.value;
     if (!following) return kMaxPosition;

@@ -2,11 +2,11 @@
 //
 // An entry is saved before its first attempt, and is removed when its message is committed or the user
 // discards it. The leader tab sends the entries of all tabs, in order and one at a time. A retry uses the
-// same request id, unless it is certain that no attempt with that id can take effect. So each message arrives
-// exactly once and in order, despite reloads, lost responses and a change of leader tab.
+// same request id, unless it is certain that no attempt with that id can take effect. So reloads, lost
+// responses and a change of leader tab neither lose, duplicate nor reorder messages.
 //
-// A message with files is sent once its files are uploaded. An entry that could not be saved stays in memory,
-// and the tab that holds it sends it.
+// A message with files is sent once its files are uploaded, and later messages do not wait for it. An entry that
+// could not be saved stays in memory, and the tab that holds it sends it.
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
@@ -32,8 +32,8 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// How long after it started an attempt to send a message could still take effect. This allows for the attempt
-// itself, for the delay of a response, and for the difference between two nodes' clocks.
+// The time within which an attempt to send a message can take effect, counted from its start. This allows for the
+// attempt itself, for the delay of a response, and for the difference between two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
@@ -254,7 +254,7 @@ export class Outbox {
     }
   }
 
-  // Sends one entry, and retries until its outcome is known. Returns false if sending must stop for now.
+  // Sends one entry, and retries until it is committed or has failed. Returns false if sending must stop for now.
   async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
@@ -284,7 +284,7 @@ export class Outbox {
       if (progress.isUnknown && current.state !== 'asking') await this.#saveStep(current, 'lose');
       await this.#backOff(attemptCount, attempt, current);
     }
-    // No attempt can have taken effect, and none is possible now, so put the entry back in the queue.
+    // No attempt is possible now. If no earlier attempt can have taken effect, put the entry back in the queue.
     if (!progress.isUnknown) await this.#saveStep(current, 'give_back');
     return false;
   }
@@ -398,8 +398,8 @@ export class Outbox {
   }
 
   // Queues the entry again, so that its files are uploaded again and the message is sent with a new request id. Called
-  // when the send was refused because a file had expired. That refusal is final for the old request id, so the new id
-  // cannot duplicate the message.
+  // when the send was refused because a file had expired or was deleted. That refusal is final for the old request id,
+  // so the new id cannot duplicate the message.
   async #uploadAgain(entry: OutboxEntry): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
