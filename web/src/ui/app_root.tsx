@@ -125,7 +125,7 @@ function Shell() {
   // keeps the effect below from running each time.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => {
-    // The status is looked up by name, so the lookup is repeated when the session's name changes.
+    // The admin status is looked up by account name, so the lookup is repeated when that name changes.
     if (isLive.value && view.app.session.value.kind === 'signed_in')
       void view.app.access.refreshAdminStatus();
   });
@@ -169,8 +169,8 @@ function Screens() {
     showInTab(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0, app.access.chatName.value);
   });
   // Reset the view only when a session ends, and not whenever nobody is logged in. A link to a room or message that is
-  // opened before logging in then still works after the login. If the session ended without a logout, which `notice`
-  // indicates, the open room or message stays in the URL for the next login.
+  // opened before logging in then still works after the login. If the session ended with a `notice`, for example
+  // because it expired, the open room or message stays in the URL for the next login.
   const wasSignedIn = useRef(false);
   useSignalEffect(() => {
     const now = app.session.value;

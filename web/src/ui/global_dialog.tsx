@@ -1,5 +1,5 @@
-// Shows the open dialog or profile card. Each is downloaded when it is first needed.
-// The switcher is not loaded on demand, because people type into it right after pressing its shortcut.
+// Shows the open dialog or profile card. Each is loaded on demand, except the switcher, because people type
+// into the switcher right after pressing its shortcut.
 import { QuickSwitcher } from './search/quick_switcher';
 import { lazyComponent } from './state/on_demand';
 import { useView } from './state/view_state';

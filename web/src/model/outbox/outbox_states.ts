@@ -1,7 +1,8 @@
-// The state machine of an outbox entry. All tabs share the entries, so each step runs in one transaction on the stored
-// entry. The state 'sending' means that only one tab has used the current request id. The state 'asking' means that an
-// earlier attempt may have taken effect. A second tab changes the state to 'asking' before it sends, because the
-// outcome of the first tab's attempt is unknown to it.
+// The state machine of an outbox entry. All tabs share the saved entries, so each step runs in one transaction on the
+// stored entry. The state 'sending' means that one tab is sending the entry, and that no earlier attempt with the
+// current request id can have taken effect. The state 'asking' means that an earlier attempt may have taken effect. A
+// second tab changes the state to 'asking' before it sends, because the outcome of the first tab's attempt is unknown
+// to it.
 import { namesOf } from '../common/file_types';
 import type { OutboxEntry } from '../storage/store';
 
@@ -10,11 +11,11 @@ type State = OutboxEntry['state'];
 export type Step =
   | 'try' // Before an attempt, when no earlier attempt is known to have an unknown outcome.
   | 'ask' // Before a retry, when an earlier attempt may have taken effect.
-  | 'join' // Before an attempt, when another tab has already started sending.
+  | 'join' // Before an attempt, when `isStartedElsewhere` is true for the entry.
   | 'lose' // An attempt ended with an unknown outcome.
-  | 'give_back' // An attempt was refused, and no retry is possible for now.
+  | 'give_back' // No attempt can have taken effect, and none is possible for now.
   | 'renew' // The entry gets a new request id, because it was never executed with the old one.
-  | 'fail' // The message was refused for good, or given up.
+  | 'fail' // The message was refused or given up, and is not retried automatically.
   | 'retry' // The user retries a failed message.
   | 'discard';
 
@@ -65,8 +66,8 @@ export const kTransitions: Readonly<Record<State, Readonly<Record<Step, State | 
   },
 };
 
-// Whether another tab, or this tab before a reload, has started sending the entry. `ownIds` holds the request ids with
-// which this tab has started sending.
+// Whether another tab, or an earlier run of this tab's retry loop, has started sending the entry. `ownIds` holds the
+// request ids with which the current run has started sending.
 export const isStartedElsewhere = (entry: OutboxEntry, ownIds: ReadonlySet<string>): boolean =>
   (entry.state === 'sending' || entry.state === 'asking') && !ownIds.has(entry.requestId ?? '');
 
@@ -79,7 +80,7 @@ export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'fail
 export const isThreadOnly = ({ threadId, alsoToRoom }: OutboxEntry): boolean =>
   threadId !== undefined && !alsoToRoom;
 
-// Returns the text that the recipients will see.
+// Returns the entry's text, or the names of its files if it has no text.
 export const textOf = (entry: OutboxEntry | undefined): string | undefined =>
   entry && (entry.body || namesOf(entry.files));
 

@@ -17,7 +17,7 @@ const kChanges = {
 const rooms = RoomService.method;
 
 // Finds a room by its id, or else by its current or a former name. `allowMissing` makes the call succeed for
-// an unknown room. Every #word in a message is looked up here, and many name no room. Without the flag, the
+// an unknown room. A #word in a message may be looked up here, and many name no room. Without the flag, the
 // browser would log each such lookup as an error.
 async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): Promise<Outcome<Room>> {
   const found = await toOutcome(
@@ -42,8 +42,8 @@ export function createRooms(
   profiles: Profiles,
   refresh: () => Promise<void>,
 ): Rooms {
-  // Reload the room list before an action returns. The view may then open the changed room at once, before
-  // the watch has delivered the event that would update the list.
+  // The actions that create or join a room reload the room list before they return. The view may then open
+  // that room at once, before the watch has delivered the event that would update the list.
   const afterRefresh = <T>(response: T): Promise<T> => refresh().then(() => response);
   return {
     isLoaded: list.isLoaded,

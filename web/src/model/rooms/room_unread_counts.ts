@@ -1,5 +1,4 @@
-// Pure functions that apply events to the user's membership of a room, including its unread and mention
-// counts.
+// Functions that apply events to the user's membership of a room, including its unread and mention counts.
 import {
   MemberChange,
   PersonalChangeKind,

@@ -3,7 +3,7 @@
 
 export type DatabaseFactory = Pick<IDBFactory, 'open'>;
 
-// The database failed even on a new connection.
+// An operation on the database failed, and so did its retry.
 export class DatabaseError extends Error {}
 
 // Swallows a DatabaseError and rethrows any other error. Pass it to a promise's `catch` where the caller can

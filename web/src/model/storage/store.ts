@@ -40,7 +40,7 @@ export interface OutboxEntry {
   // Created and saved before the first attempt. Retries from all tabs use this id. It is replaced only if no
   // attempt with it can take effect.
   readonly requestId?: string;
-  // 'sending' means that the first attempt has started. 'asking' means that the outcome is unknown and the
+  // 'sending' means that a tab has started sending. 'asking' means that the outcome is unknown and the
   // message is being retried. 'failed' means that it was refused or given up.
   readonly state: 'queued' | 'sending' | 'asking' | 'failed';
   readonly failure?: string;
@@ -58,7 +58,7 @@ export interface Change {
   readonly after: OutboxEntry | undefined;
 }
 
-// `add` and `list` always succeed. The other methods reject with a DatabaseError while IndexedDB fails.
+// `add` and `list` always succeed. The other methods can reject with a DatabaseError while IndexedDB fails.
 export interface Store {
   readonly isShared: boolean; // Whether all tabs of this browser see the same data.
   // True while the saved outbox entries cannot be read or updated.

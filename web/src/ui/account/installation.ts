@@ -8,7 +8,7 @@ interface InstallPrompt extends Event {
 // Set while the browser lets the web app open its installation dialog. Only browsers based on Chromium do that.
 export const installPrompt = signal<InstallPrompt | undefined>(undefined);
 
-// Call this at startup, because the browser fires `beforeinstallprompt` only once, soon after the page loads.
+// Call this at startup, because the browser fires `beforeinstallprompt` soon after the page loads.
 export function watchInstallPrompt(): void {
   addEventListener('beforeinstallprompt', (event) => {
     installPrompt.value = event as InstallPrompt;

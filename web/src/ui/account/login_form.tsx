@@ -60,7 +60,8 @@ function validate({ name, password }: Credentials, isNew: boolean): Problems {
   };
 }
 
-// Validates and submits the form. `attempts` counts the failures, each of which moves the focus to a field.
+// Validates and submits the form. `attempts` counts the failures, so that a field with an error takes the
+// focus again after each one.
 function useLoginSubmit({ typed, onSubmit }: Pick<LoginFormProps, 'typed' | 'onSubmit'>, isNew: boolean) {
   const [problems, setProblems] = useState<Problems>({});
   const [busy, setBusy] = useState(false);

@@ -138,7 +138,7 @@ export function LoginLayout({ children }: { readonly children: ComponentChildren
         </p>
       </section>
       <main class="login-form">
-        {/* "door-card" is the class name of earlier releases, which browser scripts still select. */}
+        {/* "door-card" is the class name of earlier releases. It stays for external scripts that select it. */}
         <div class="login-card door-card">
           <div class="login-brand">
             <Logo size={30} />

@@ -256,8 +256,8 @@ export function SettingsDialog() {
   const session = view.app.session.value;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
-  // Counts the changes to the account's sessions, so that the sections below reload their data after each
-  // one. A new password is such a change too, because it ends the other sessions.
+  // Counts the changes that this dialog makes to the account's sessions, password and login methods, so that
+  // the sections below reload their data after each one. A new password also ends the other sessions.
   const [count, setCount] = useState(0);
   const sessions = { count, changed: () => setCount((before) => before + 1) };
   useEffect(() => {

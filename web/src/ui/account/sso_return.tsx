@@ -13,7 +13,8 @@ import { useView, type View } from '../state/view_state';
 import { kNameRule, nameProblem, normalizeName } from './account_validation';
 import { LoginLayout } from './login_screen';
 
-// Returns to the place from which the user left for the provider.
+// Returns to the place from which the user left for the provider. If that was an invitation or reset link that
+// the login has used, goes to the start screen.
 function leave(view: View, request: SsoRequest | undefined, hasSucceeded: boolean): void {
   const isLinkUsedUp = hasSucceeded && request?.linkCode !== undefined;
   history.replaceState(null, '', (!isLinkUsedUp && request?.fragment) || '#/');

@@ -60,9 +60,9 @@ const commandProblem = (typed: string): string | undefined =>
 
 export type HookProblems = Partial<Record<'bot' | 'room' | 'command' | 'url', string | undefined>>;
 
-// Returns an error text for each invalid field of a new hook. The cluster checks these fields too, but only
-// after the hook's bot has been created and added to the room. Checking first keeps a typing mistake from
-// leaving that bot behind.
+// Returns an error text for each invalid field of a new hook. The cluster checks the hook too, but only after
+// the hook's bot has been created and added to the room. Checking first keeps a typing mistake from leaving
+// that bot behind.
 export function hookProblems({ kind, bot, room, command, url }: HookSettings): HookProblems {
   return {
     bot: botNameProblem(bot),
