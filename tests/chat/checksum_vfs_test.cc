@@ -13,6 +13,7 @@
 #include "chat/query/reader.h"
 #include "chat/state_machine.h"
 #include "tests/chat/chat_harness.h"
+#include "tests/chat/fault_vfs.h"
 
 namespace parley::chat {
 namespace {
@@ -68,6 +69,7 @@ class ChecksumVfsTest : public ::testing::Test {
     return reader.execAndGet("PRAGMA integrity_check").getString() == "ok";
   }
 
+  testing::FaultVfs faulty_disk_{"faulty-checksum-file"};
   test::TestFolder folder_;
   StateOptions options_{.path = folder_.path() + "/state.db", .checkpoint_wal_size_bytes = 4096};
   std::unique_ptr<StateMachine> machine_;
@@ -155,6 +157,21 @@ TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   }
   open();
   apply(10);  // Writes new checksums into the file that held the discarded ones.
+  open();
+  EXPECT_TRUE(can_read_all());
+}
+
+TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedIfEmptyingTheirFileFailedAtFirst) {
+  grow_database();
+  machine_.reset();
+  SQLite::Database(options_.path, SQLite::OPEN_READWRITE).exec("UPDATE filler SET bytes = randomblob(3000)");
+  options_.vfs = faulty_disk_.name();
+  faulty_disk_.fail_only_paths_ending_in("-sums");
+  faulty_disk_.fail_truncations(true);
+  open();
+  ASSERT_GT(faulty_disk_.failures(), 0U);
+  faulty_disk_.heal();
+  apply(10);
   open();
   EXPECT_TRUE(can_read_all());
 }

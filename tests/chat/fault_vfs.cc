@@ -58,6 +58,11 @@ struct FaultVfs::Methods {
     return real(f)->pMethods->xWrite(real(f), from, size, at);
   }
   static int truncate(sqlite3_file* f, sqlite3_int64 size) {
+    FaultVfs& self = *file(f).owner;
+    if (self.truncations_fail_ && file(f).can_fail) {
+      ++self.failures_;
+      return SQLITE_IOERR_TRUNCATE;
+    }
     return real(f)->pMethods->xTruncate(real(f), size);
   }
   static int sync(sqlite3_file* f, int flags) {
@@ -134,6 +139,7 @@ void FaultVfs::fail_writes_after(std::int64_t writes, int code) {
 void FaultVfs::heal() {
   writes_left_ = -1;
   syncs_fail_ = false;
+  truncations_fail_ = false;
 }
 
 }  // namespace parley::chat::testing

@@ -1,5 +1,5 @@
-// FaultVfs is a SQLite VFS that wraps the default VFS and makes writes or syncs fail on demand. It must
-// outlive every connection that was opened through it. Not thread-safe.
+// FaultVfs is a SQLite VFS that wraps the default VFS and makes writes, syncs or truncations fail on demand.
+// It must outlive every connection that was opened through it. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>
@@ -25,6 +25,8 @@ class FaultVfs {
   // counted. This affects only files that are opened after the call.
   void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
+  // Like write failures, these affect only the files that fail_only_paths_ending_in() selects.
+  void fail_truncations(bool fail) { truncations_fail_ = fail; }
   void heal();
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
@@ -42,6 +44,7 @@ class FaultVfs {
   std::int64_t writes_left_ = -1;
   int write_code_ = 0;
   bool syncs_fail_ = false;
+  bool truncations_fail_ = false;
   std::uint64_t failures_ = 0;
   std::uint64_t writes_ = 0;
   std::string path_suffix_;

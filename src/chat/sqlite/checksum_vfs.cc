@@ -70,6 +70,8 @@ struct DatabaseChecksums {
   std::atomic<bool> is_checked = false;
   std::atomic<bool> clears_pages = false;
   std::atomic<bool> is_damaged = false;
+  // The checksum file holds discarded checksums, because the attempt to empty it has failed.
+  std::atomic<bool> must_empty_file = false;
   // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
   std::atomic<void volatile*> wal_index = nullptr;
 };
@@ -455,8 +457,8 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
   }
   if (!header.empty()) {
     // The stored checksums are outdated, so empty the checksum file. An error can be ignored: the file's
-    // header does not match the current WAL, and a file that cannot be emptied cannot be given a matching
-    // header either. Its checksums are therefore never loaded.
+    // header does not match the current WAL, and try_to_save() writes a matching one only into an emptied
+    // file.
     [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }
@@ -464,13 +466,20 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
 int ChecksumVfs::State::discard_checksums(const std::string& path, DatabaseChecksums& database) const {
   database.pages.invalidate(0, kAllPages);
   const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
-  return file ? file->truncate_and_sync() : SQLITE_OK;
+  const int code = file ? file->truncate_and_sync() : SQLITE_OK;
+  database.must_empty_file = code != SQLITE_OK;
+  return code;
 }
 
 int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& database) const {
   const auto blocks = database.pages.take_dirty_blocks();
   const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix), VfsFile::IfMissing::create);
-  int code = file ? file->write(0, checksum_file_header(database.salt)) : SQLITE_CANTOPEN;
+  int code = file ? SQLITE_OK : SQLITE_CANTOPEN;
+  if (file && database.must_empty_file) {
+    code = file->truncate_and_sync();
+    database.must_empty_file = code != SQLITE_OK;
+  }
+  code = code == SQLITE_OK ? file->write(0, checksum_file_header(database.salt)) : code;
   for (const PageChecksums::Block& block : blocks) {
     code = code == SQLITE_OK ? file->write(kChecksumHeaderBytes + block.offset_bytes, block.bytes) : code;
   }
