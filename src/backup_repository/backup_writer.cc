@@ -17,6 +17,9 @@ namespace {
 // What the backup still has to do for a blob.
 enum class BlobPlan : std::uint8_t { upload, check, nothing, report_missing };
 
+// What reading an object from the repository has shown.
+enum class ObjectState : std::uint8_t { intact, damaged, missing };
+
 struct PlannedBlob {
   ObjectId id;
   base::BlobHash hash;
@@ -174,20 +177,19 @@ class BackupWriter {
     if (blob.plan == BlobPlan::nothing) {
       return {};
     }
-    if (blob.plan == BlobPlan::check) {
-      if (const auto is_intact = check_object(blob.id); !is_intact || *is_intact) {
-        return is_intact ? Result<void>() : std::unexpected(is_intact.error());
-      }
+    const auto state = blob.plan == BlobPlan::check ? check_object(blob.id) : ObjectState::missing;
+    if (!state || *state == ObjectState::intact) {
+      return state ? Result<void>() : std::unexpected(state.error());
     }
     const auto contents = source_.read_blob(blob.hash, repository_.stop());
     if (!contents) {
       return fail(contents.error());
     }
     if (contents->empty()) {
-      repaired_objects_ -= blob.plan == BlobPlan::check ? 1U : 0U;
       blob.plan = BlobPlan::report_missing;
       return {};
     }
+    repaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
     // Blobs are not compressed, because most files are compressed already. It also lets plan_blobs() predict
     // each object's size, and so detect a truncated object in a listing.
     return write_object(blob.id, *contents, Compression::none);
@@ -239,26 +241,27 @@ class BackupWriter {
     return done;
   }
 
-  // Returns whether the object is stored and intact. A damaged object is already counted in
-  // `repaired_objects_` here, because the caller then writes it again.
-  Result<bool> check_object(const ObjectId& id) {
+  Result<ObjectState> check_object(const ObjectId& id) {
     if (const auto alive = keep_lock_alive(); !alive) {
       return std::unexpected(alive.error());
     }
     const auto stored = repository_.read_object(id);
-    if (!stored && !stored.error().is_data_loss()) {
+    if (stored) {
+      return ObjectState::intact;
+    }
+    if (!stored.error().is_data_loss()) {
       return std::unexpected(stored.error());
     }
-    repaired_objects_ += !stored && stored.error().kind == ErrorKind::damaged ? 1U : 0U;
-    return stored.has_value();
+    return stored.error().kind == ErrorKind::damaged ? ObjectState::damaged : ObjectState::missing;
   }
 
   Result<void> write_unless_intact(const ObjectId& id, std::string_view contents, Compression compression) {
-    const auto is_intact = check_object(id);
-    if (!is_intact) {
-      return std::unexpected(is_intact.error());
+    const auto state = check_object(id);
+    if (!state || *state == ObjectState::intact) {
+      return state ? Result<void>() : std::unexpected(state.error());
     }
-    return *is_intact ? Result<void>() : write_object(id, contents, compression);
+    repaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
+    return write_object(id, contents, compression);
   }
 
   Result<void> write_object(const ObjectId& id, std::string_view contents, Compression compression) {

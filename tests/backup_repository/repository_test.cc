@@ -392,6 +392,23 @@ TEST_F(RepositoryTest, SpotCheckFindsARottenBlobWithinOneRoundAndTriggersAFullCh
   expect_restores(first, chat);
 }
 
+TEST_F(RepositoryTest, BlobThatDisappearsAndCannotBeReplacedDoesNotCountAsRepaired) {
+  ASSERT_EQ(outcome_of(write(monday)), "success");
+  const Repository repository = open();
+  ASSERT_EQ(outcome_of(repository.request_full_check()), "success");
+  const std::string name = object_name(repository.codec().id_of(ObjectKind::blob, "blob 2"));
+  s3.intercept = [&name](const outbound::Request& request) {
+    return request.url.contains(name) ? std::optional<outbound::Result>(FakeS3::error(404, "NoSuchKey"))
+                                      : std::nullopt;
+  };
+  FakeSource source(monday, kOurCluster, 2);
+  source.lost_blobs = {"blob 2"};
+  const auto written = write_from(repository, source);
+  ASSERT_EQ(outcome_of(written), "success");
+  EXPECT_EQ(written->summary.contents.missing_blobs, 1U);
+  EXPECT_EQ(written->repaired_objects, 0U);
+}
+
 TEST_F(RepositoryTest, BackupFailsIfTheStoreDamagesWhatItIsGiven) {
   const std::string first = write(monday)->name;
   s3.intercept = [this](outbound::Request request) -> std::optional<outbound::Result> {
