@@ -234,6 +234,11 @@ void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
     fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     return;
   }
+  if (is_diverged_) {
+    fail(read, base::NodeProblem::state_unreadable,
+         "This node's state differs from that of the other nodes.");
+    return;
+  }
   // Commit first, so that the read sees every applied entry. If the commit fails, the read still runs. It
   // then sees older data, and its response reports that age.
   if (state_ && state_->uncommitted_entries() > 0 && commit()) {

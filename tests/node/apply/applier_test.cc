@@ -394,6 +394,11 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_EQ(position.value(), kEntries + 1);
   applier_->discard_state(position, std::chrono::steady_clock::now());
   EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
+  // The readers would find no mark in the file if writing the mark had failed, so no read may reach them.
+  const auto answer = std::make_shared<ReadOutcome>();
+  applier_->serve_stale_read(make_read(ReadMode::stale, answer), std::chrono::steady_clock::now());
+  EXPECT_EQ(*answer, "STATE_UNREADABLE");
+  EXPECT_THAT(ports_.reads, IsEmpty());
   reopen();
   EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
   applier_->switch_state({.file = "state-2.db", .position = {}}, std::chrono::steady_clock::now());
