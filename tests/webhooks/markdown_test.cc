@@ -88,6 +88,8 @@ TEST(MarkdownWriter, WritesOnlyLinksThatParleyShows) {
   EXPECT_EQ(written({link_span("Run", "javascript:alert(1)")}), "Run (javascript:alert(1))");
   EXPECT_EQ(written({link_span(repeated("a", 201), "https://a.org")}),
             repeated("a", 201) + " [link](https://a.org)");
+  EXPECT_EQ(written({link_span(repeated("😀", 101), "https://a.org")}),
+            repeated("😀", 101) + " [link](https://a.org)");
 }
 
 TEST(MarkdownWriter, CutsOnlyAMessageThatExceedsTheLimit) {

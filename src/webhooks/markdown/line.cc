@@ -13,10 +13,18 @@
 namespace parley::webhooks {
 namespace {
 
-// The web app shows no link whose label exceeds 200 UTF-16 units. This limit is lower, because an emoji takes
-// two units, and escaping may insert word joiners (U+2060) into the label.
-constexpr std::size_t kLongestLabelChars = 150;
+// The web app shows no link whose label exceeds 200 UTF-16 units. This limit is lower, because escaping may
+// insert word joiners (U+2060) into the label.
+constexpr std::size_t kLongestLabelUnits = 150;
 constexpr std::size_t kShortenedUrlChars = 60;
+
+// Returns the number of UTF-16 units in the UTF-8 `text`. A character of four bytes takes two units.
+std::size_t utf16_length(std::string_view text) {
+  const auto starts_character = [](unsigned char byte) { return (byte & 0xC0U) != 0x80U; };
+  const auto starts_four_bytes = [](unsigned char byte) { return byte >= 0xF0U; };
+  return static_cast<std::size_t>(std::ranges::count_if(text, starts_character) +
+                                  std::ranges::count_if(text, starts_four_bytes));
+}
 
 void append_literal(MarkedLine& line, std::string_view text, Style style) {
   line.append(text, {.is_literal = true, .style = style});
@@ -94,7 +102,7 @@ void append_link(MarkedLine& line, const Span& span, bool is_before_space) {
     return;
   }
   const std::string destination = encode_destination(span.url);
-  if (has_label && base::utf8_prefix(span.text, kLongestLabelChars) == span.text) {
+  if (has_label && utf16_length(span.text) <= kLongestLabelUnits) {
     append_named_link(line, span.text, destination, span.style);
   } else if (has_label) {
     append_literal(line, span.text + " ", span.style);
