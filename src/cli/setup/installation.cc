@@ -507,26 +507,31 @@ class Installation {
     const std::string record_before = read_record();
     auto started = service_.start(reporter_.stop);
     has_asked_to_join_ = started || reporter_.stop.stop_requested();
-    if (!started) {
+    if (!has_asked_to_join_) {
       return started;
     }
-    reporter_.begin_step(
-        fmt::format("Asking the cluster to add this machine as node {}", request_.join->node.value()));
-    const auto contacted = wait_for_leader_contact(
-        request_, machine_, plan_, reporter_,
-        [](const NodeState& node) { return node.knows_leader || !node.cluster_id.empty(); });
+    auto contacted = started ? wait_for_first_contact() : started;
     if (contacted) {
       return {};
     }
-    // The wait has failed, but the node may have joined the cluster just after it was last polled, and then
-    // its data must be kept. A node that has joined rewrites the membership record, at the latest while it
-    // stops. So stop the node, and if the record has changed, restart it and count the join as successful.
+    // The start or the wait was cut short, but the node may have joined the cluster at the last moment, and
+    // then its data must be kept. A node that has joined rewrites the membership record, at the latest while
+    // it stops. So stop the node, and if the record has changed, restart it and count the join as successful.
     // complete_setup() reports a failed restart.
     if (service_.stop() && read_record() != record_before) {
       std::ignore = service_.start({});
       return {};
     }
-    return std::unexpected(contacted.error());
+    return contacted;
+  }
+
+  base::Result<void> wait_for_first_contact() const {
+    reporter_.begin_step(
+        fmt::format("Asking the cluster to add this machine as node {}", request_.join->node.value()));
+    const auto node = wait_for_leader_contact(
+        request_, machine_, plan_, reporter_,
+        [](const NodeState& state) { return state.knows_leader || !state.cluster_id.empty(); });
+    return node ? base::Result<void>() : std::unexpected(node.error());
   }
 
   const Request& request_;
