@@ -38,7 +38,8 @@ std::optional<Endpoints> endpoints_of(int accepted) {
 }
 
 // Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
-// no longer exists, and nullopt if the kernel does not support the query.
+// has been closed, and nullopt after an error. The kernel reports the same error, ENOENT, for a socket that
+// no longer exists and for a missing tcp_diag module.
 std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   struct {
     nlmsghdr header{};
@@ -58,10 +59,7 @@ std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   request.wanted.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   struct {
     nlmsghdr header{};
-    union {
-      inet_diag_msg found{};
-      nlmsgerr error;
-    };
+    inet_diag_msg found{};
     std::array<char, 1024> more{};
   } response;
   const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
@@ -74,9 +72,7 @@ std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
       response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY) {
     return response.found.idiag_inode;
   }
-  const bool is_gone = received >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(nlmsgerr)) &&
-                       response.header.nlmsg_type == NLMSG_ERROR && response.error.error == -ENOENT;
-  return is_gone ? std::optional(0U) : std::nullopt;
+  return std::nullopt;
 }
 
 // Finds the socket's inode if inode_from_netlink() cannot. It scans the kernel's list of all sockets, which
