@@ -24,7 +24,7 @@ constexpr std::size_t kMaxInFlight = 4'096;
 constexpr milliseconds kTimeSlice{50};
 constexpr milliseconds kMetricsTimeout{5'000};
 // Gaps between acknowledgements are recorded if they are at least this long, because a change of leader may
-// have caused them.
+// have caused them. A lower --over lowers this threshold.
 constexpr milliseconds kMinRecordedGap{5};
 constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
 // How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also
@@ -191,7 +191,9 @@ void Measurement::measure(load::LoadGenerator& load, BenchReport& report) {
   };
   auto cpu_before = read_cpu();
   const Time began = steady_clock::now();
-  load::LoadStats figures(load::GapTracker(began, kMinRecordedGap));
+  load::LoadStats figures(load::GapTracker(
+      began,
+      std::min<std::chrono::nanoseconds>(kMinRecordedGap, to_nanoseconds(options_.min_outage_ms / 1'000))));
   LiveProgress line(began);
   progress_.set_text("measuring");
   const Time end = options_.seconds > 0 ? began + to_nanoseconds(options_.seconds) : Time::max();
