@@ -44,7 +44,7 @@ test('Enter sends on a physical keyboard and adds a line on a touch screen, and 
 });
 
 test('letters and pasting count as text input, and other keys do not', () => {
-  const plain = { key: 'a', keyCode: 65, ctrlKey: false, metaKey: false, altKey: false };
+  const plain = { code: '', key: 'a', keyCode: 65, ctrlKey: false, metaKey: false, altKey: false };
   for (const more of [
     {},
     { key: 'é' },
@@ -54,6 +54,7 @@ test('letters and pasting count as text input, and other keys do not', () => {
     { key: '@', ctrlKey: true, altKey: true },
     { key: 'v', ctrlKey: true },
     { key: 'V', metaKey: true },
+    { key: 'м', code: 'KeyV', ctrlKey: true },
   ])
     expect(isTextInput({ ...plain, ...more }), JSON.stringify(more)).toBe(true);
   for (const more of [

@@ -168,6 +168,15 @@ test('the cluster summary includes learners, both catching up and down', () => {
   ).toEqual(['Leader', 'Down', 'Down', 'Learner']);
 });
 
+test('a reporting node that is unhealthy does not count as healthy in a writable cluster', () => {
+  const nodes = clusterView().nodes.map((node) => ({
+    ...node,
+    healthy: node.id !== 1,
+    isReporter: node.id === 1,
+  }));
+  expect(summarizeCluster({ ...clusterView(), nodes }).headline).toBe('Degraded: 4 of 5 nodes are healthy');
+});
+
 test('the cluster summary explains why the second of two nodes is not a voter', () => {
   const nodes = clusterView()
     .nodes.slice(0, 2)

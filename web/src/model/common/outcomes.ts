@@ -46,7 +46,7 @@ export function toFailure(error: unknown): Outcome<never> {
     reason: error.reason,
     message:
       error.kind === 'unknown'
-        ? "The server didn't respond, so this may or may not have worked. Check before trying again."
+        ? "The server didn't confirm this, so it may or may not have worked. Check before trying again."
         : errorMessage(error),
     ...(field === '' ? {} : { field }),
   };

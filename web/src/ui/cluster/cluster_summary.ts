@@ -25,7 +25,7 @@ export function isUp(node: ClusterNode): boolean {
 export function stateName(node: ClusterNode): string {
   if (node.diskFull) return 'Disk full';
   if (node.healthy) return 'Healthy';
-  return node.isReporter ? 'No majority' : 'No contact';
+  return node.isReporter ? 'Unhealthy' : 'No contact';
 }
 
 export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
@@ -64,7 +64,7 @@ export function summarizeCluster(view: ClusterView | null): ClusterSummary {
     return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
   if (view.writable) {
     const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
-    const up = view.nodes.filter(isUp).length;
+    const up = view.nodes.filter((node) => node.healthy).length;
     const headline =
       up === all
         ? all === 1

@@ -23,18 +23,18 @@ export function isQuestionMark({ key }: KeyPress): boolean {
 // and not as a shortcut, because browsers report the AltGr key that way.
 export function isTextInput({
   key,
+  code,
   keyCode,
   ctrlKey,
   metaKey,
   altKey,
-}: {
-  readonly key: string;
+}: KeyPress & {
   readonly keyCode: number;
   readonly ctrlKey: boolean;
   readonly metaKey: boolean;
   readonly altKey: boolean;
 }): boolean {
-  if ((ctrlKey || metaKey) && !altKey) return key.toLowerCase() === 'v';
+  if ((ctrlKey || metaKey) && !altKey) return isLetter({ key, code }, 'v');
   return key !== ' ' && (Array.from(key).length === 1 || key === 'Dead' || keyCode === kInputMethodKeyCode);
 }
 
