@@ -30,9 +30,10 @@ std::string shared_delivery_subject(const DeliveryState& state) {
 // TLS is the operator's choice and not a fault, so the caller appends the remark to an `ok` finding instead
 // of reporting a warning.
 std::string remark_about_keys(const DeliveryState& state) {
-  return state.keys == DeliveryState::Keys::unsealed ? "; the signing keys are not encrypted in the data "
-                                                       "folders, because the cluster runs without TLS"
-                                                     : "";
+  return state.keys == DeliveryState::Keys::unsealed
+             ? "; the signing keys are not encrypted in the data "
+               "folders, because the cluster accepts connections without TLS"
+             : "";
 }
 
 void add_push_findings(const DeliveryState& state, std::vector<Finding>& findings) {

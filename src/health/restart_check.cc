@@ -126,7 +126,8 @@ void check_file_copies(const RestartSituation& situation, const NodeObservation&
   }
   if (has_ready_peer) {
     obstacles.emplace_back(
-        "every other node is missing file chunks, so some files may exist only on this node; run parley "
+        "every other ready node is missing file chunks, so some files may exist only on this node; run "
+        "parley "
         "cluster verify to copy them");
   }
 }

@@ -46,9 +46,9 @@ std::string format_line(spdlog::formatter& formatter, const spdlog::details::log
 }
 
 std::string dropped_lines_message(std::uint64_t dropped) {
-  return dropped == 1
-             ? "1 log line was dropped because standard error was not being read"
-             : fmt::format("{} log lines were dropped because standard error was not being read", dropped);
+  return dropped == 1 ? "1 log line was dropped because standard error was blocked or failing"
+                      : fmt::format("{} log lines were dropped because standard error was blocked or failing",
+                                    dropped);
 }
 
 // The spdlog sink that feeds the writer. Its mutex guards the formatter.

@@ -49,9 +49,10 @@ TEST(Logging, ReportsDroppedLines) {
   const std::string last = fmt::format("line {}.\n", kMaxQueuedLines - 1);
   const std::size_t at = text.find(last);
   ASSERT_NE(at, std::string::npos) << text.substr(text.size() - std::min<std::size_t>(text.size(), 300));
-  EXPECT_THAT(text.substr(at + last.size()),
-              MatchesRegex(std::string(kTime) +
-                           "warning 3 log lines were dropped because standard error was not being read\n"));
+  EXPECT_THAT(
+      text.substr(at + last.size()),
+      MatchesRegex(std::string(kTime) +
+                   "warning 3 log lines were dropped because standard error was blocked or failing\n"));
 }
 
 [[noreturn]] void fail_to_start() {

@@ -146,7 +146,7 @@ void CommandValidator::require_password_hash(const std::string& hash) {
 
 void CommandValidator::require_line(const std::string& text) {
   require(is_valid_text(text, kMaxBytesPerChar * base::kMaxLineChars),
-          "a topic or profile text is too long or not UTF-8");
+          "a name, label, topic or description is too long or not UTF-8");
 }
 
 void CommandValidator::require_import_key(const std::string& key) {

@@ -2,7 +2,8 @@
 //
 // All queries between begin() and end() see the same read snapshot, so a caller's token is checked against
 // the same state as the data that it reads (rule 4). Only one thread may use a Reader at a time. A snapshot
-// must not be held for more than 1 second, because it keeps SQLite from restarting its WAL.
+// keeps SQLite from restarting its WAL, so it must be brief. A page of a search, the longest query, gets 2
+// seconds.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
   if (report.watch && report.watch->errors() > 0) {
     lines.push_back(note_row("  missing", format_count(report.watch->missing), "events that never arrived"));
     lines.push_back(note_row("  duplicate", format_count(report.watch->duplicated),
-                             "events that arrived more than once"));
+                             "events that arrived twice or out of order"));
     lines.push_back(
         note_row("  foreign", format_count(report.watch->foreign), "events meant for other accounts"));
     lines.push_back(note_row("  resyncs", format_count(report.watch->resyncs),
@@ -55,7 +55,7 @@ void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
   }
   if (report.watch && report.watch->connection_losses > 0) {
     lines.push_back(note_row("disconnects", format_count(report.watch->connection_losses),
-                             "times that a watcher lost its connection"));
+                             "times that a watcher lost its connection or failed to connect"));
     lines.push_back("last reason " + base::escape_line(report.watch->last_connection_error));
   }
   if (report.watch && report.watch->disconnected > 0) {

@@ -158,11 +158,10 @@ void warn_about_silent_voters(const CliContext& context, const std::string& data
   }
   for (const v1::Node& node : status->nodes()) {
     if (node.id() != status->node_id() && node.suffrage() == v1::SUFFRAGE_VOTER && !node.healthy()) {
-      print_warning("VOTER_DOWN",
-                    fmt::format("node {} does not respond; the cluster keeps its majority during this "
-                                "restart, but it is safer to bring that node back first",
-                                node.id()),
-                    context.json());
+      print_warning(
+          "VOTER_DOWN",
+          fmt::format("node {} does not respond; it is safer to bring that node back first", node.id()),
+          context.json());
     }
   }
 }

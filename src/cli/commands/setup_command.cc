@@ -81,7 +81,8 @@ base::Result<void> ask_missing(const CliContext& context, const SetupArgs& args,
   if (request.restore && !request.restore->is_real && !args.is_rehearsal &&
       !ask_operator(context,
                     "Does this chat replace the original (real), or is it a test beside it (rehearsal)?\n"
-                    "A rehearsal sends nothing out, and leaves the backups alone. Type real or rehearsal: ",
+                    "A rehearsal sends no pushes or webhook calls, and leaves the backups alone. Type real "
+                    "or rehearsal: ",
                     accept_purpose)) {
     return std::unexpected(
         usage_error("add --real if the restored chat replaces the original, or --rehearsal if "

@@ -202,28 +202,30 @@ std::vector<Option> backup_setup_options(SetupArgs& args) {
 }
 
 std::vector<Option> restore_setup_options(SetupArgs& args) {
-  return {{.name = "--restore",
-           .value_name = "LOCATION",
-           .help = "Create the chat from the newest backup in this folder or s3:// location, or from a file",
-           .parse = parsed_into(args.restore.location, parse_location)},
-          {.name = "--restore-name",
-           .value_name = "NAME",
-           .help = "Restore the backup with this name instead of the newest",
-           .parse = parsed_into(args.restore.name, parse_setting_text),
-           .needs = "--restore"},
-          {.name = "--real",
-           .help = "The restored chat replaces the original, and continues its backups",
-           .parse = flag_into(args.restore.is_real),
-           .needs = "--restore",
-           .excludes = "--rehearsal"},
-          {.name = "--rehearsal",
-           .help = "The restored chat is a test; it sends nothing out and leaves the backups alone",
-           .parse = flag_into(args.is_rehearsal),
-           .needs = "--restore"},
-          {.name = "--force",
-           .help = "Restore even if some uploaded files are damaged in the backup; those files are lost",
-           .parse = flag_into(args.restore.skips_damaged_files),
-           .needs = "--restore"}};
+  return {
+      {.name = "--restore",
+       .value_name = "LOCATION",
+       .help = "Create the chat from the newest backup in this folder or s3:// location, or from a file",
+       .parse = parsed_into(args.restore.location, parse_location)},
+      {.name = "--restore-name",
+       .value_name = "NAME",
+       .help = "Restore the backup with this name instead of the newest",
+       .parse = parsed_into(args.restore.name, parse_setting_text),
+       .needs = "--restore"},
+      {.name = "--real",
+       .help = "The restored chat replaces the original, and continues its backups",
+       .parse = flag_into(args.restore.is_real),
+       .needs = "--restore",
+       .excludes = "--rehearsal"},
+      {.name = "--rehearsal",
+       .help =
+           "The restored chat is a test; it sends no pushes or webhook calls, and leaves the backups alone",
+       .parse = flag_into(args.is_rehearsal),
+       .needs = "--restore"},
+      {.name = "--force",
+       .help = "Restore even if some uploaded files are damaged in the backup; those files are lost",
+       .parse = flag_into(args.restore.skips_damaged_files),
+       .needs = "--restore"}};
 }
 
 std::vector<Option> machine_setup_options(setup::Request& request) {

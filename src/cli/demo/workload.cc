@@ -138,9 +138,10 @@ std::expected<void, std::string> Workload::register_or_log_in(User& user, const 
     const auto outcome = user.client->log_in(log_in, call);
     const auto* const logged_in = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
     if (logged_in == nullptr) {
-      return std::unexpected(fmt::format(
-          "the account {} already exists in this folder with a different password; use another --data folder",
-          user.name));
+      return std::unexpected(
+          fmt::format("the account {} already exists in this folder, and logging in to it failed; use "
+                      "another --data folder",
+                      user.name));
     }
     user.id = logged_in->response.account().id();
     user.token = logged_in->response.token();

@@ -123,7 +123,8 @@ std::vector<std::string> format_summary(const Summary& summary, std::size_t colu
   add_paragraph(lines, "Backups:", describe_backups(summary), columns);
   if (summary.is_rehearsal) {
     add_paragraph(lines, "Rehearsal:",
-                  "This restored chat sends nothing out, and neither writes nor deletes backups. If it is to "
+                  "This restored chat sends no pushes or webhook calls, and neither writes nor deletes "
+                  "backups. If it is to "
                   "replace the original, run `parley cluster confirm-restore`.",
                   columns);
   }

@@ -255,7 +255,8 @@ void add_delivery_metrics(MetricSamples& out, const service::DeliveryMetrics& de
   }
   for (const auto& [kind, counts] : kinds) {
     out.gauge("parley_delivery_failing_receivers",
-              "Number of subscriptions or hooks whose last attempt failed. 0 on a follower.",
+              "Number of subscriptions or hooks that have notices waiting after a failed attempt, or calls "
+              "set aside. 0 on a follower.",
               static_cast<double>(counts.failing), "kind", kind);
   }
   for (const auto& [kind, counts] : kinds) {

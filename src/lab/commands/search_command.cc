@@ -83,7 +83,7 @@ args::Command search_command() {
   SearchOptions& search = options->search;
   return {
       .name = "search",
-      .help = "Find the shortest schedule that breaks each promise, and save it as a trace file",
+      .help = "Find a short schedule that breaks each promise, and save it as a trace file",
       .footer = "Example:\n  parley-lab search --protocol bully --promise nothing-lost --output traces",
       .options = {{.name = "--output",
                    .value_name = "DIR",

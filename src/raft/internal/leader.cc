@@ -203,7 +203,7 @@ std::expected<Index, ChangeRefusal> propose_change(CoreState& state, const Confi
   if (!next) return refusal(ChangeError::invalid, next.error());
   if (target.voters != state.configuration().voters && !has_healthy_majority(state, *leader, target.voters)) {
     return refusal(ChangeError::lacks_majority,
-                   "too few of the new voters are in touch and have caught up: nobody could lead them");
+                   "too few of the new voters are responding and caught up to form a majority");
   }
   return append_configuration(state, *leader, std::move(*next));
 }

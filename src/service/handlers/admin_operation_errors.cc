@@ -130,7 +130,7 @@ ErrorTemplate template_for(const node::AdminOperation& operation, AdminRefusal r
               "Node {0} is not a member of this cluster. Check the cluster status for the list of members."};
     case AdminRefusal::change_in_progress:
       return {Code::unavailable, "CHANGE_IN_PROGRESS",
-              "Another membership change is in progress. Try again in a moment."};
+              "Other admin operations are in progress. Try again in a moment."};
     case AdminRefusal::cannot_commit:
       return {Code::unavailable, "NO_MAJORITY",
               "The leader cannot reach a majority of the nodes{2}. Bring the missing nodes back first."};
