@@ -37,8 +37,7 @@ endfunction()
 register_watch_failover_test(watchers_resume_elsewhere process)
 register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 
-parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
-parley_preload(stalled_unlink_preload)
+add_subdirectory(preloads)
 add_dependencies(tls_suite parley_exit_preload parley_stalled_unlink_preload)
 
 # Registers FOLDER/SUITE.py, which may import the fixtures of this folder. Any further arguments are targets that the
