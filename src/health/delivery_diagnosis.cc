@@ -31,8 +31,8 @@ std::string shared_delivery_subject(const DeliveryState& state) {
 // of reporting a warning.
 std::string remark_about_keys(const DeliveryState& state) {
   return state.keys == DeliveryState::Keys::unsealed
-             ? "; the signing keys are not encrypted in the data "
-               "folders, because the cluster accepts connections without TLS"
+             ? "; the signing keys are not encrypted in the data folders, because the cluster accepts "
+               "connections without TLS"
              : "";
 }
 

@@ -127,8 +127,7 @@ void check_file_copies(const RestartSituation& situation, const NodeObservation&
   if (has_ready_peer) {
     obstacles.emplace_back(
         "every other ready node is missing file chunks, so some files may exist only on this node; run "
-        "parley "
-        "cluster verify to copy them");
+        "parley cluster verify to copy them");
   }
 }
 

@@ -168,7 +168,7 @@ void Log::State::add_compaction(const raft::CompactionPoint& point) {
                "the compaction point must not move backwards");
   base::ensure(!point.founding.cluster_id.is_none(), "a compaction point must carry the cluster id");
   base::ensure(!compaction && entries.empty(),
-               "a compaction point must precede the entries of its batch, and the only one of its kind");
+               "a compaction point must precede the entries of its batch, and be the only one of its kind");
   compaction = Compaction{.resets_log = index.term_at(point.index) != point.term, .point = point};
   batch.add(RecordType::compaction, encode(*compaction));
 }

@@ -124,8 +124,7 @@ std::vector<std::string> format_summary(const Summary& summary, std::size_t colu
   if (summary.is_rehearsal) {
     add_paragraph(lines, "Rehearsal:",
                   "This restored chat sends no pushes or webhook calls, and neither writes nor deletes "
-                  "backups. If it is to "
-                  "replace the original, run `parley cluster confirm-restore`.",
+                  "backups. If it is to replace the original, run `parley cluster confirm-restore`.",
                   columns);
   }
   if (!summary.starts_at_boot) {

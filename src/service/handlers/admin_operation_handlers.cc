@@ -34,8 +34,8 @@ base::Error translate_forwarding_error(base::Error error) {
   }
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
-                         "This node knows no leader, probably because it cannot reach a majority of the "
-                         "nodes. Bring the missing nodes back first.");
+                         "This node cannot reach a leader, probably because a majority of the nodes is down "
+                         "or cut off. Bring the missing nodes back first.");
   }
   if (node::is_state_broken(error)) {
     return base::refused(base::Code::unavailable, "NO_LEADER",

@@ -64,15 +64,15 @@ export function summarizeCluster(view: ClusterView | null): ClusterSummary {
     return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
   if (view.writable) {
     const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
-    const up = view.nodes.filter((node) => node.healthy).length;
+    const healthyNodes = view.nodes.filter((node) => node.healthy).length;
     const headline =
-      up === all
+      healthyNodes === all
         ? all === 1
           ? 'The only node is healthy'
           : `All ${String(all)} nodes are healthy`
-        : `Degraded: ${String(up)} of ${String(all)} nodes are healthy`;
+        : `Degraded: ${String(healthyNodes)} of ${String(all)} nodes are healthy`;
     return {
-      tone: up === all ? 'good' : 'warning',
+      tone: healthyNodes === all ? 'good' : 'warning',
       headline,
       detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${describeTolerance(healthy - needed)}${describeLearners(view.nodes)}`,
     };
