@@ -39,11 +39,11 @@ class MembershipManager {
   // `priority` is this node's priority for leadership.
   MembershipManager(RaftLog& log, Send send, std::uint32_t priority, raft::MembershipPolicyLimits limits);
 
-  // Records a Hello. A Hello of a node with an empty log is a request to join. `is_announced` is true if the
-  // log contains the node's address. Until it does, a member's Hello is forwarded to the leader, so that the
-  // leader can reach the member.
+  // Records a Hello. If its sender has an empty log, the Hello is a request to join. `is_announced` is true
+  // if this node's state contains the sender's address. While a member's address is not announced, its Hello
+  // is forwarded to the leader, so that the leader can reach that member.
   void on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now);
-  // Records that the log now contains the address of node `id`.
+  // Records that the state now contains the address of node `id`.
   void on_address_announced(base::NodeId id);
   // Records a node that has this cluster's data but is not a member. The second overload uses the node's last
   // Hello, and does nothing if none is recorded.

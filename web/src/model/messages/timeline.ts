@@ -99,8 +99,9 @@ export class ConversationTimeline implements Timeline {
   private readonly reading: Reading;
   private readonly draftName: string;
   private readonly anchor: ScrollAnchor | undefined;
-  // Whether the messages back to the first unread one are loaded. 'wanted' means that the current or next
-  // load fetches them, and 'skipped' that the timeline opened at a given message without them.
+  // The progress of loading the unread messages, of which at most about 2,000 are fetched. 'wanted' means that
+  // the current or next load fetches them, and 'skipped' that the timeline opened at a given message without
+  // them.
   private unreadRange: 'skipped' | 'wanted' | 'loaded';
 
   constructor(
@@ -413,7 +414,8 @@ export class ConversationTimeline implements Timeline {
           { token },
         );
       } catch (error) {
-        // MESSAGES_NOT_FOUND means that another tab or device has already deleted them.
+        // MESSAGES_NOT_FOUND means that the messages are already gone, for example because another tab
+        // deleted them.
         if (!(error instanceof CallError) || error.reason !== 'MESSAGES_NOT_FOUND') {
           this.reading.restoreMarks(messageIds);
           return toFailure(error);
