@@ -68,7 +68,7 @@ class Integrations final : public service::IntegrationsApi {
 
  private:
   [[nodiscard]] DeliveryContext context(ChatAccess& chat, outbound::ConcurrentSender& sender);
-  // Returns the leader's response to a node's findings(), as a serialized GetHealthResponse.
+  // Returns this node's findings as a serialized GetHealthResponse. findings() requests them from the leader.
   [[nodiscard]] base::Result<std::string> encode_own_findings();
 
   ClusterAccess& cluster_;

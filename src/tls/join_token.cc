@@ -97,8 +97,8 @@ Result<std::string> redeem_token_file(const std::string& folder, std::string_vie
 std::expected<JoinGrant, Failure> parse_join_response(std::string_view response, const JoinToken& token) {
   if (response.empty()) {
     return fetch_failure(
-        "the node rejected this join token; a token is valid once, for one hour, and only at the node that "
-        "issued it; a CA rotation also ends it; the node's log gives the reason");
+        "the node rejected this join token; check it for typing errors; a token is valid once, for one hour, "
+        "and only at the node that issued it; a CA rotation also ends it");
   }
   const std::size_t marker = response.find(kPayloadMarker);
   const std::string pem(response.substr(0, marker));
@@ -133,8 +133,8 @@ std::expected<JoinGrant, Failure> send_join_request(const base::Address& peer, c
   }
   if (!connection->stream().peer_is_signed_by(token.fingerprint)) {
     return fetch_failure(
-        "the node does not belong to the cluster that issued this join token, so the token was not sent; "
-        "after a CA rotation, create a new token");
+        "this join token does not match the node's cluster, so the token was not sent; check the token and "
+        "the address for typing errors; after a CA rotation, create a new token");
   }
   // Send the secret and the claim in one write, which makes one TLS record. The node redeems the token as
   // soon as it has read the secret, so it would miss a claim that arrived later.

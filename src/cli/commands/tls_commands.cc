@@ -103,10 +103,10 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
   const auto recorded = base::write_membership_record(base::membership_record_path(args.folder),
                                                       {{.id = {}, .peer_address = args.peer}});
   if (!recorded) {
-    print_warning(
-        "MEMBERSHIP_NOT_RECORDED",
-        recorded.error() + "; without --join, a new node on this machine would start a separate cluster",
-        context.json());
+    print_warning("MEMBERSHIP_NOT_RECORDED",
+                  "the cluster's address could not be recorded (" + recorded.error() +
+                      "); start the new node with --join, or it will create a separate cluster",
+                  context.json());
   }
   const std::string extra_hint = "; a new node also needs --join " + base::to_string(args.peer);
   return report_ca(context, args.folder, *stored, extra_hint);

@@ -38,8 +38,8 @@ std::optional<Endpoints> endpoints_of(int accepted) {
 }
 
 // Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
-// has been closed, and nullopt after an error. The kernel reports the same error, ENOENT, for a socket that
-// no longer exists and for a missing tcp_diag module.
+// is closed but still listed. Returns nullopt if the query fails. The caller then scans /proc, because ENOENT
+// can mean either that the socket is gone or that the kernel lacks the tcp_diag module.
 std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   struct {
     nlmsghdr header{};

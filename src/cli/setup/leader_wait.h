@@ -14,7 +14,7 @@ namespace parley::cli::setup {
 [[nodiscard]] bool refresh_node_state(const Machine& machine, const std::stop_token& stop, NodeState& state);
 
 // Polls the node until its state satisfies `is_in_contact`, and returns that state. Fails if the node exits,
-// the time limit (which --wait can change for a join) passes, or the operator interrupts the command.
+// the operator interrupts the command, or the time limit passes. For a join, --wait sets that limit.
 [[nodiscard]] base::Result<NodeState> wait_for_leader_contact(
     const Request& request, const Machine& machine, const Plan& plan, const Reporter& reporter,
     const std::function<bool(const NodeState&)>& is_in_contact);

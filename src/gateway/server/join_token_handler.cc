@@ -69,8 +69,8 @@ class JoinTokenHandler final : public ClientConnection,
     close_when_machine_disconnects();
   }
 
-  // Closing cancels the job if it is still queued, so that the token stays valid for a machine that has given
-  // up waiting.
+  // Closes the connection if the joining machine disconnects. That cancels the token check if it is still
+  // queued, so the token stays valid for another attempt.
   void close_when_machine_disconnects() {
     accepted_.socket->when_readable([weak = weak_from_this()] {
       const auto self = weak.lock();

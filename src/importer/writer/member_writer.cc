@@ -41,8 +41,8 @@ Status MemberWriter::write(const Placement::Part& part) {
   }
   // If a room is private or hides its past, add people only while its import is unfinished. Afterwards, the
   // room may hold messages that were written in this chat or that came from a newer export, and these people
-  // may never have had access to them. An import that was abandoned before it added any member counts as
-  // unfinished, unless the room is in use.
+  // may never have had access to them. An import is unfinished while the room is locked. It also counts as
+  // unfinished if it added no members and the room is not in use.
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
   if (!is_unfinished && (!part.target.is_public || part.target.hides_past)) {

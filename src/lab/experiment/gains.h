@@ -23,7 +23,7 @@ struct Availability {
 };
 
 // Totals over the acknowledged writes of runs without faults. Periodic traffic does not count, and neither
-// does a write without Operation::hops.
+// does a write whose response was triggered by a heartbeat or by another operation.
 struct WriteCost {
   std::uint64_t writes = 0;
   std::uint64_t messages = 0;  // All requests and replies that the writes caused.

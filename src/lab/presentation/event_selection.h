@@ -13,8 +13,8 @@ enum class Visibility : std::uint8_t {
   drawn,
   // A repeated message. The diagram shows how many of these each step has, and a sample if there are many.
   summarized,
-  // Periodic traffic, a repeated Note, or a part of the reads that the simulator adds after the last step:
-  // their requests, their messages and their repeated results.
+  // Periodic traffic or a repeated Note. The simulator's final reads are omitted too, except for a result
+  // that differs from the user's previous one.
   omitted
 };
 

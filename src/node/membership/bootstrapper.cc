@@ -135,7 +135,7 @@ std::string Bootstrapper::rejection_message() const {
   }
   const auto& [peer, reason] = *rejections_.begin();
   return peer.is_none()
-             ? "waiting to join; the cluster refused the connection: " + reason
+             ? "waiting to join; the cluster responded: " + reason
              : fmt::format("waiting to join; node {} refused the connection: {}", peer.value(), reason);
 }
 

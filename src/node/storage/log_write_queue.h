@@ -3,8 +3,8 @@
 // members' durable log positions.
 //
 // If a job fails for lack of disk space, memory or file descriptors, it blocks the queue until a retry
-// succeeds. Compaction overtakes blocked jobs, because it frees space. Durable positions never wait in the
-// queue.
+// succeeds. Compaction overtakes blocked jobs, because it frees space. Durable positions bypass the queue:
+// the log writes them with its next batch or seal.
 //
 // Passive. Used only on the disk thread, or directly by a simulated node.
 #pragma once
