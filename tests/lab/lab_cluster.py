@@ -96,10 +96,10 @@ class LabCluster:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.wait_for_log(server, " is ready on ")
 
-    def start(self, *servers: int) -> None:
+    def start(self, *servers: int, flags: tuple[str, ...] = ()) -> None:
         """Starts the servers in order. Each has caught up before the next one starts."""
         for server in servers:
-            self.launch(server)
+            self.launch(server, *flags)
             self.wait_until_settled(server)
 
     def wait_until_settled(self, server: int) -> None:
@@ -153,10 +153,10 @@ class LabTest(ProgramTest):
         """Returns a cluster in which no server is running yet."""
         return self.enterContext(LabCluster(protocol or self.protocol, self.folder))
 
-    def chat_cluster(self, protocol: str = "") -> LabCluster:
+    def chat_cluster(self, protocol: str = "", server_flags: tuple[str, ...] = ()) -> LabCluster:
         """Returns a running cluster with the accounts alice and bob."""
         cluster = self.new_cluster(protocol)
-        cluster.start(1, 2, 3)
+        cluster.start(1, 2, 3, flags=server_flags)
         for user in ("alice", "bob"):
             self.done(cluster.ask("create-account", user, f"{user}-secret"))
         return cluster

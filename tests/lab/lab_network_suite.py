@@ -166,18 +166,21 @@ class BadConnections(LabTest):
         cluster.wait_until_settled(1)
 
     def test_a_frozen_server_does_not_block_the_others(self):
-        for protocol in ("bully", "write-to-all"):
+        # A write-to-all server waits half of its call timeout for the frozen server before it replies. So its clients
+        # need the same timeout, which must be short enough for the test to wait for it.
+        shared_timeout = ("--call-timeout-ms", "3000")
+        for protocol, server_flags, client_flags in (("bully", (), ()), ("write-to-all", shared_timeout, shared_timeout)):
             with self.subTest(protocol):
-                cluster = self.chat_cluster(protocol)
-                # This client has the default timeout, and has open connections when the server freezes.
-                client = self.enterContext(OpenClient([*cluster.client_command(timeout=()), "--json"]))
+                cluster = self.chat_cluster(protocol, server_flags)
+                # This client has open connections when the server freezes.
+                client = self.enterContext(OpenClient([*cluster.client_command(timeout=client_flags), "--json"]))
                 for _ in range(3):
                     wait_until(lambda: client.run("login alice alice-secret")["outcome"] == "done", "a login")
                 cluster.freeze(1)
                 wait_until(lambda: client.run("send bob Hello")["outcome"] == "done", "a send")
                 # A new client can connect to the frozen server, but receives no greeting from it. The client must still
                 # complete a read through another server.
-                with OpenClient([*cluster.client_command(timeout=()), "--json"]) as new_client:
+                with OpenClient([*cluster.client_command(timeout=client_flags), "--json"]) as new_client:
                     wait_until(lambda: new_client.run("accounts")["outcome"] == "done", "a read")
                 wait_until(lambda: "Hello" in cluster.texts("bob", via=(3,)), "server 3 has the message")
                 cluster.thaw(1)
