@@ -20,7 +20,7 @@ constexpr std::size_t kShortenedUrlChars = 60;
 
 // Returns the number of UTF-16 units in the UTF-8 `text`. A character of four bytes takes two units.
 std::size_t utf16_length(std::string_view text) {
-  const auto starts_character = [](unsigned char byte) { return (byte & 0xC0U) != 0x80U; };
+  const auto starts_character = [](char byte) { return !is_continuation_byte(byte); };
   const auto starts_four_bytes = [](unsigned char byte) { return byte >= 0xF0U; };
   return static_cast<std::size_t>(std::ranges::count_if(text, starts_character) +
                                   std::ranges::count_if(text, starts_four_bytes));
