@@ -182,7 +182,7 @@ TEST_F(HookUrl, ALostResultIsRetriedWithoutPostingTwice) {
   EXPECT_EQ(message_count(), 1);
 }
 
-// Every error other than 503 tells the sender that nothing was posted.
+// Every error other than 503 means that nothing was posted.
 TEST_F(HookUrl, ARefusedRetryIsA503IfTheFirstAttemptMayHavePosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();

@@ -26,7 +26,7 @@ struct GatewayLimits {
   std::chrono::milliseconds header_timeout{10'000};
   std::chrono::milliseconds body_timeout{30'000};  // For the whole body. Over HTTP/2 it includes the headers.
   std::chrono::milliseconds idle_timeout{75'000};  // Between two HTTP/1.1 requests.
-  // How long output may stay blocked without any progress, by the socket or by HTTP/2 flow control.
+  // How long a full socket or HTTP/2 flow control may block a connection's output without any progress.
   std::chrono::milliseconds write_timeout{30'000};
   // The time that a client has to read a whole response, or the rest of a stream that has ended. Downloads
   // are exempt.

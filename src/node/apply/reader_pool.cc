@@ -145,8 +145,8 @@ void ReaderPool::run() {
              is_foreign(*reader) ? "This node's state file belongs to another cluster."
                                  : "This node is rebuilding its state and cannot serve this read yet.");
       } else {
-        // The connection sees outdated data or another cluster's. The file may have been replaced after it
-        // was opened, so reopen it.
+        // The SQLite connection sees outdated data, or the data of another cluster. The state file may have
+        // been replaced after it was opened, so reopen it.
         reader.reset();
       }
     }
