@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t kReader = 7;
 constexpr std::uint64_t kReadersMessage = 40;
 
-// Builds one message of each kind, and returns the names of the kinds that notify the reader.
+// Builds one message of each kind, and returns the names of the kinds that notify the account kReader.
 std::string notifying_kinds(const NotificationSettings& settings) {
   v1::Message plain;
   plain.set_sender_id(8);

@@ -58,7 +58,8 @@ class PeerPort {
   std::unique_ptr<grpc::Server> server_;
 };
 
-// A fake node that returns the same status for every call. It records the request ids of the sends.
+// A fake node that answers sends, account lookups and watches with one fixed status. If that status is OK, a
+// watch gets one heartbeat and stays open. The node records the request ids of the sends.
 class FixedStatusNode {
  public:
   explicit FixedStatusNode(grpc::Status status) : status_(std::move(status)) {}

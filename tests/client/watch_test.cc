@@ -203,7 +203,7 @@ TEST(Watch, ResumesAtAnotherNodeFromLastPosition) {
   }});
   FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(13));
-    writer.Write(message(13));  // A duplicate.
+    writer.Write(message(13));  // The watch already has this event, and must drop it.
     writer.Write(message(15));
     return grpc::Status::OK;
   }});
@@ -310,14 +310,14 @@ TEST(Watch, LeavesCutOffNodeForWritableNode) {
   FakeWatchMethod unused_node({});
   FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(11));
-    writer.Write(message(11));  // A duplicate.
+    writer.Write(message(11));  // The watch already has this event, and must drop it.
     writer.Write(message(12));
     return grpc::Status::OK;
   }});
   FakeStatusMethod cut_off_too(false);
   FakeStatusMethod other_cluster(true, "c2");
-  // The test must show that the watch probes and rejects the two unsuitable nodes above. The order of the
-  // probes is random, so this node reports itself writable only once both have been probed.
+  // The test must show that the watch probes and rejects the two unsuitable nodes above. The probes start
+  // at a random node, so the healthy node reports itself writable only once both have been probed.
   FakeStatusMethod healthy(false);
   healthy.on_request([&] {
     if (cut_off_too.request_count() > 0 && other_cluster.request_count() > 0) {

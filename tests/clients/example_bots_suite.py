@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds the bots in examples/ as their READMEs say, and runs them while their node and the bots themselves are killed."""
+"""Builds the bots in examples/ as their READMEs say, and tests them across a killed node and their own restart."""
 import json
 import re
 import shutil

@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 
 API = Path(__file__).resolve().parents[2] / "proto"
-# The files in this folder are compiled as top-level modules, because a Python package `grpc` already exists.
+# gRPC's own .proto files are compiled as top-level modules, because a Python package `grpc` already exists.
 GRPC = Path("/usr/share/grpc-proto/grpc")
 
 with tempfile.TemporaryDirectory() as _folder:

@@ -100,8 +100,8 @@ class Journey:
         self.browser.switch_to.window(chat)
 
     def open_file_with_expired_link(self):
-        """Opens the file with a link that expires at the moment of the click, because the browser's clock then jumps an
-        hour ahead. The web app thus cannot fetch a new link beforehand.
+        """Opens the file while the browser's clock jumps an hour ahead at the moment of the click. The web app then
+        considers the file's link expired, and has had no chance to fetch a new link beforehand.
         """
         self.browser.execute_script("""
             const now = Date.now;

@@ -32,7 +32,8 @@ class DispatcherTest : public ::testing::Test {
   chat::ReceiverId add_hook(chat::AccountId bot = kBot) {
     return model.add_receiver(chat::ReceiverKind::hook, bot);
   }
-  // If `origin` is empty, each phone gets an origin of its own.
+  // Adds `count` push subscriptions for Ann at the push service `origin`. If `origin` is empty, each
+  // subscription gets an origin of its own.
   void add_phones(int count, const std::string& origin) {
     for (int i = 0; i < count; ++i) {
       model.add_receiver(chat::ReceiverKind::push, kAnn, origin);
@@ -74,7 +75,7 @@ class DispatcherTest : public ::testing::Test {
       dispatcher.on_outcome(attempt.id, outcome, 0, now);
     }
   }
-  // Lets time pass until exactly one attempt is due, and ends that attempt.
+  // Like complete(), but first advances the clock by the longest backoff.
   chat::Notice complete_later(Outcome outcome) {
     wait(Limits().max_backoff_ms);
     return complete(outcome);
@@ -240,7 +241,7 @@ TEST_F(DispatcherTest, FewRetriesGoToAHangingOriginAndItsOtherReceiversDoNotWait
   EXPECT_EQ(hooks_retry.at(0).receiver.id, hook);
   end_all(hooks_retry, Outcome::delivered);
 
-  // The origin recovers.
+  // The server at origin "a" responds again, so all queued pushes are delivered.
   while (!retries.empty()) {
     end_all(retries, Outcome::delivered);
     retries = run_round();
