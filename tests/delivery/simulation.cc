@@ -24,7 +24,7 @@ constexpr std::size_t kMaxReceivers = 8;
 constexpr std::size_t kCrowdSize = 150;
 constexpr std::size_t kMaxInFlightWithCrowd = 128;
 constexpr int kActions = 70;
-constexpr std::int64_t kRound_ms = 5;  // The shortest time between two rounds of a leader.
+constexpr std::int64_t kRound_ms = 5;  // The shortest delay with which a round schedules the next one.
 constexpr std::int64_t kHealthyResponse_ms = 5;
 constexpr std::int64_t kWallClockOffset_ms = 1'800'000'000'000;
 
@@ -267,7 +267,8 @@ class DeliverySimulation {
     }
   }
 
-  // Takes the same steps as a round of the delivery task in src/operations.
+  // Imitates DeliveryTask::run_round() in src/operations: passes outcomes to the dispatcher, runs the scans,
+  // starts the attempts that are due, and saves the delivery positions.
   void run_round(SimulatedLeader& leader) {
     Dispatcher& dispatcher = leader.dispatcher;
     for (const auto& pass_outcome : std::exchange(leader.outcomes, {})) {
@@ -485,7 +486,7 @@ class DeliverySimulation {
     }
   }
 
-  // Checks that a leader could resume from this record without skipping anything.
+  // Checks that a leader could resume from this record without skipping a due message that has not expired.
   void check_record(const Positions& positions) {
     trace(positions.shared.value() ^ (positions.lagging.size() << 32U));
     result_.records_with_set_aside += positions.set_aside.empty() ? 0U : 1U;

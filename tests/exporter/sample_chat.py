@@ -15,7 +15,7 @@ FILE_CONTENTS = {"Küche: plan?.PDF": PLAN, "._start": PLAN[:CHUNK_BYTES], "empt
 
 
 class SampleChat:
-    """`ids` holds the id of each person, conversation and message, under a short label."""
+    """`ids` holds the id of each person, conversation, message and file, under a short label."""
 
     def __init__(self, cluster):
         self.cluster = cluster

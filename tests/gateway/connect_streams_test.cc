@@ -39,7 +39,8 @@ class Streams : public GatewayFixture {
   }
 };
 
-// Without these ids, the node would send the heartbeats of all connections in one burst.
+// The node groups heartbeats by connection. If it did not know the connection of each watch, it would send
+// the heartbeats of all watches in one burst.
 TEST_F(Streams, NodeLearnsTheConnectionOfEachWatch) {
   const User alice = api_.create_account("alice");
   auto first = connect();

@@ -72,7 +72,7 @@ TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
   EXPECT_THAT(unannounced.body, HasSubstr("at most 1048576"));
 }
 
-// Chunk extensions and trailers count towards the header limit, not the body limit.
+// The header limit, not the body limit, applies to a chunk header with its extensions, and to the trailers.
 TEST_F(Limits, ChunkHeadersAndTrailersAreAtMost16KiB) {
   const std::string head = "POST " + kAccounts +
                            "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +

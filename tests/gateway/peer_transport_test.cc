@@ -386,13 +386,13 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
 }
 
 // Rule 10: the transport must report the peer as lost if a redial reaches another process run of that peer.
-// Here the redial succeeds immediately, so only the process number in the Hello reveals the restart.
+// Here the redial succeeds immediately, so only `process_run_id` in the Hello reveals the restart.
 TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
   struct Processes {
     std::uint64_t first;
     std::uint64_t second;
   };
-  // Older releases send 0 as the process number, so the last two cases are an upgrade and a downgrade.
+  // Older releases send 0 as `process_run_id`, so the last two cases are an upgrade and a downgrade.
   for (const auto& [first_process, second_process] :
        {Processes{11, 12}, Processes{0, 12}, Processes{11, 0}}) {
     const Peer first(member(2), 0, {}, first_process);
@@ -418,7 +418,7 @@ TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
   }
 }
 
-// Process number 0 stands for an older release, whose Hello has no such number.
+// A `process_run_id` of 0 stands for an older release, whose Hello lacks that field.
 TEST(PeerTransport, ReportsNoLossIfRedialReachesSameProcess) {
   for (const std::uint64_t process : {std::uint64_t{0}, std::uint64_t{11}}) {
     Peer b(member(2), 0, {}, process);
