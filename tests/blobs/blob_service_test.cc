@@ -61,7 +61,7 @@ class BlobServiceTest : public ::testing::Test {
     }
     return node(id).is_ready();
   }
-  // Adds `count` blobs to the state that no node has.
+  // Marks `count` new blobs as stored in the state, although no node has them.
   void add_lost_blobs(int count) {
     for (int i = 0; i < count; ++i) {
       cluster_.state[make_blob("lost " + std::to_string(i)).hash].is_stored = true;

@@ -1,4 +1,4 @@
-// Uploads, deletes and uploads again a few blobs at random, while seeded faults are injected. PARLEY_SEED
+// Uploads, reads and deletes the same few blobs in random order, while injecting random faults. PARLEY_SEED
 // sets the first seed, and PARLEY_RUNS sets the number of runs.
 #include <gtest/gtest.h>
 
@@ -48,9 +48,8 @@ class RandomBlobRun {
     std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
   }
 
-  // Ends all faults, and expects that the nodes by themselves fetch all stored blobs and delete all
-  // unreferenced ones. The only help that they get is a request to verify their blobs if one of them was
-  // damaged.
+  // Ends all faults and starts a catch-up on every node. Expects that the nodes then fetch all stored blobs
+  // and delete all unreferenced ones. A node with a damaged blob also gets a request to verify its blobs.
   void heal_and_check() {
     cluster_.fault_percent = 0;
     std::ranges::for_each(cluster_.nodes, heal);

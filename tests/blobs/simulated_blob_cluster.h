@@ -85,8 +85,9 @@ struct SimulatedCluster {
   std::map<base::BlobHash, BlobRow> state;
   std::uint64_t files = 0;
   std::uint64_t wipes = 0;    // Counts wipes, each of which changes the membership.
-  std::uint64_t replays = 0;  // Counts the starts that found a journal file.
-  // The chance that a message or a read of the state is lost. It is also the chance of a delay of up to 4 s.
+  std::uint64_t replays = 0;  // Counts the starts that found a non-empty journal file.
+  // The chance that a message or a read of the state is lost. With the same chance, a delivery takes up to
+  // 4 s instead of up to 20 ms.
   std::uint64_t fault_percent = 0;
 };
 

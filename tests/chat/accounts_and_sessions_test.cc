@@ -171,8 +171,8 @@ CommandResult renew(ChatHarness& harness, const User& user) {
   return harness.apply(RenewSession{.principal = user.principal()});
 }
 
-// A session that is used every few days does not expire. Renewal also protects a session from eviction: at
-// the session limit, the session that was least recently opened or renewed ends.
+// A session that is renewed regularly does not expire. Renewal also protects a session from eviction: at the
+// session limit, the session that was least recently opened or renewed ends.
 TEST(Accounts, RenewalExtendsASession) {
   ChatHarness harness;
   User ada = harness.create_account("ada");

@@ -75,8 +75,8 @@ void ActivityModel::set_text(ModelMessage& message, const ModelText& text, Messa
   message.named = among_readers(text.named);
   if (!text.online) {
     message.here.reset();
-    // After an edit, @here still means the members who were online when it was first written.
   } else if (!message.here) {
+    // After an edit, @here still means the members who were online when @here was added to the message.
     message.here = among_readers(*text.online);
   }
   const ModelConversation& room = conversations.at(message.conversation);

@@ -2,8 +2,8 @@
 // saved messages and preferences. It shares only value types with the state machine. It keeps every message,
 // and computes each count by looking at all of them.
 //
-// A method that returns bool says whether the command must succeed, and changes nothing if it must not.
-// Used only on the test's thread.
+// If a method models a command and returns bool, the result says whether the command must succeed. Such a
+// method changes nothing if the command must be refused. Used only on the test's thread.
 #pragma once
 
 #include <cstdint>
@@ -103,7 +103,7 @@ class ActivityModel {
   // Whether the account can see the message or any reply in the thread that it starts.
   [[nodiscard]] bool can_see_thread(AccountId account, MessageId id) const;
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread) const;
-  // Returns the replies from other accounts after `position`.
+  // Returns the replies in `thread` after `position`, except those that `account` sent.
   [[nodiscard]] std::vector<MessageId> replies_for(AccountId account, MessageId thread,
                                                    MessageId position) const;
   [[nodiscard]] std::vector<ModelItem> activity(AccountId account) const;  // Newest first.

@@ -35,7 +35,7 @@ std::vector<std::uint64_t> numbers_of(const auto& ids) {
 struct MessageFacts {
   MessageId id;
   bool is_read = false;
-  std::set<AccountId> mentioned;  // A none id stands for @all.
+  std::set<AccountId> mentioned;  // The id zero stands for @all.
   bool mentions_here = false;
   MessageId thread;
   bool is_thread_only = false;

@@ -95,8 +95,8 @@ TEST_F(ChecksumVfsTest, DetectsFlippedBitAfterRestart) {
 
 TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
   apply(10);
-  // Another process checkpoints as much as it can, without updating the checksums.
   machine_.reset();
+  // This connection plays the other process. It checkpoints without updating the checksums.
   SQLite::Database(options_.path, SQLite::OPEN_READWRITE).exec("PRAGMA wal_checkpoint(PASSIVE)");
   open();
   EXPECT_TRUE(can_read_all());
@@ -105,8 +105,7 @@ TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
 }
 
 // An older release writes to the state without updating the page checksums. That must not be mistaken for
-// damage. The two can be told apart, because the older release does not update the position that the state
-// hash refers to either.
+// damage. The state machine recognizes such writes because they also leave the stored state hash out of date.
 TEST_F(ChecksumVfsTest, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   machine_.reset();

@@ -1,4 +1,5 @@
-// Tests cluster records: compare-and-set, repeated commands, limits, and the mark of a restored cluster.
+// Tests cluster records: compare-and-set, repeated commands, limits, and the record that marks a restored
+// cluster as a rehearsal.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

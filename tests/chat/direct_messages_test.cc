@@ -174,8 +174,8 @@ TEST_F(Messages, PageTokensAreBoundToAccountQueryAndCluster) {
   EXPECT_EQ(harness.read().messages(bob.id, {.page = {.page_token = "garbage"}}).error(), bad_page_token());
   EXPECT_EQ(harness.read().messages(bob.id, {.page = {.page_token = std::string(4'000, 'A')}}).error(),
             bad_page_token());
-  // Scenario J15 of tests/scenarios.md: another cluster refuses the page token, even if it has the same seed
-  // and the same log.
+  // Scenario J15 of tests/scenarios.md: another cluster refuses the page token, even if its state was
+  // bootstrapped with the same random bytes and has applied the same commands.
   StateOptions options{.path = harness.path() + ".other"};
   const auto other = StateMachine::open(options);
   ASSERT_TRUE((*other)->apply_bootstrap(Position(1), base::ClusterId{{9}}, std::string(32, 's')).has_value());

@@ -1,5 +1,6 @@
 // Compares the scan with a naive model, which applies the rules of docs/delivery.md to each pair of a message
-// and an account. The model keeps its own records of random commands, and knows nothing about activity items.
+// and an account. The model keeps its own records of messages and members, but reads notification levels and
+// followed threads from the state. It knows nothing about activity items.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -121,7 +122,7 @@ class ScanModel {
            (message.conversation != rooms_[1] || member->second.joined_at.value() < message.id.value());
   }
 
-  // Adds random mentions to the message, and returns all its mentions as a client would send them.
+  // Adds random mentions to the message, and returns all its mentions in the form that a command carries.
   Mentions add_mentions(Sent& message) {
     Mentions mentions;
     for (const testing::User& user : users_) {
@@ -132,7 +133,7 @@ class ScanModel {
         }
       }
     }
-    // Only the first user, who is an admin, may write @all everywhere.
+    // Only the first user writes @all. That user is an admin, so its @all takes effect in every room.
     message.addressing.all = message.addressing.all || (message.sender == users_.data() && pick(3) == 0);
     mentions.all = message.addressing.all;
     return mentions;

@@ -271,7 +271,7 @@ TEST_F(DeliveryQueriesTest, MentionWithinABurstIsPushedAfterTheRoomIsMuted) {
   set_bobs_level(room, NotificationLevel::all);
   const MessageId thread = post(ann);
   const MessageId mention = mention_bob();
-  // These two messages have notices of their own.
+  // The next two messages have other subjects, so they get separate notices.
   post(ann, {.thread = thread, .mentions = Mentions{.names = {"bob"}}});
   write_to_bob();
   for (int i = 0; i < 4; ++i) {
