@@ -6,7 +6,8 @@ build_targets() (
   local preset=$1
   shift
   mkdir -p "build/$preset"
-  # Only one build may use a folder at a time, and .ci/run builds in the background while the tests run.
+  # Only one build may use a folder at a time. `./dev test --all`, for example, builds the asan preset both in the
+  # background and in the foreground.
   exec 9>"build/$preset/lock" && flock 9
   if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt build/$preset/configure.log ]]; then
     echo "configuring build/$preset"

@@ -16,8 +16,8 @@ END
 }
 
 dev_lab() {
-  # Remember the folder from which the user ran ./dev, which has since changed to the repository's root. parley-lab must
-  # run in the user's folder, so that relative paths in its arguments work.
+  # ./dev has changed the working directory to the repository's root. parley-lab must run in the folder from which the
+  # user started ./dev, so that relative paths in its arguments work.
   local callers_folder=$OLDPWD
   [[ ! ${1:-} =~ ^--(schedules|seed|protocol|threads|json|check)(=|$) ]] || set -- compare "$@"
   # Send the build's output to stderr and give the build no input, because stdout and stdin belong to parley-lab. For

@@ -41,8 +41,8 @@ first_free_port() {
 }
 
 # Prints the start of a block of 100 ports in which the client and peer ports of all nine possible nodes are free.
-# Clusters must not share a block. The port of another cluster's dead node is free too, but the surviving nodes of that
-# cluster keep dialling it, and would reach one of our nodes.
+# The whole block must be free, because a single free port may belong to a stopped node of another cluster. The other
+# nodes of that cluster keep dialling the port, and would reach one of our nodes.
 first_free_port_block() {
   local first offset
   for ((first = 7700; first < 60000; first += 100)); do

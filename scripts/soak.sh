@@ -213,7 +213,7 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
-# Sets PARLEY_WEED to the program of SeaweedFS, an S3 server. Debian 12 has no package with an S3 server, so the program
+# Sets PARLEY_WEED to the program of SeaweedFS, an S3 server. Debian 12 has no package of SeaweedFS, so the program
 # is taken from the PATH or installed from conda-forge.
 require_seaweedfs() {
   local weed

@@ -11,7 +11,8 @@
 # If a foreground stage with "install" or "build" in its name fails, the later stages are skipped. After any other
 # failure they still run.
 #
-# `set -e` has no effect inside a stage, so a command with several steps must join them with &&.
+# COMMAND is one function or program with its arguments. `set -e` has no effect inside a stage, so a function with
+# several steps must join them with &&.
 
 # stage_field STAGE NUMBER: prints a field of a stage, without the spaces around it.
 stage_field() { awk -F ' *[|] *' -v number="$2" '{ print $number }' <<<"$1"; }

@@ -48,7 +48,8 @@ all_stages=(
 # tests wait for about a third of their time.
 run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $((CPU_COUNT + 1)) "${@:2}"; }
 
-# Like run_ctest, but skips the GoogleTest cases whose names begin with "Long". test_long_cases runs those.
+# Like run_ctest, but skips the GoogleTest cases whose full names (Suite.Case) begin with "Long". test_long_cases runs
+# those.
 run_ctest_without_long_cases() { GTEST_FILTER='-Long*' run_ctest "$@"; }
 
 # test_labels PRESET LABEL…: runs the tests that have one of the labels.

@@ -1,6 +1,7 @@
 // FakeServer is an ACME server in memory, which takes the place of the outgoing HTTP client. It checks nonces
 // and the order of the steps, and issues real certificates on a clock that the test controls. It does not
-// check signatures, which the suites against pebble do. Not thread-safe.
+// check the signatures of requests; the tests against the real ACME server pebble cover those. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
