@@ -413,8 +413,9 @@ void exercise_records(ChatHarness& harness) {
   EXPECT_TRUE(reader.record("name") && reader.records("n"));
 }
 
-// Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
-// have small limits, so that the statements that enforce the limits run too.
+// Runs the commands and most of the queries with which EveryStatementIsCoveredAndUsesAnIndex executes every
+// SQL statement, and returns the arguments for kQueries. The harness must have small limits, so that the
+// statements that enforce the limits run too.
 QueryArguments exercise_all_commands(ChatHarness& harness) {
   const User ada = harness.create_account("ada");
   User bob = harness.create_account("bob");
@@ -648,10 +649,10 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   }
 }
 
-// Returns the number of SQLite instructions that it takes to read the first page of each list for an account
-// with three rooms. Each room also holds `noise` rows of each of three kinds, which must not add to the cost:
-// read mentions of that account, unread mentions of another account, and unread replies in a thread that the
-// account does not follow.
+// Returns the number of SQLite instructions that it takes to read the first page of activity items, of rooms
+// and of one room's messages, for an account with three rooms. Each room also holds `noise` rows of each of
+// three kinds, which must not add to the cost: read mentions of that account, unread mentions of another
+// account, and unread replies in a thread that the account does not follow.
 Cost measure_attention_costs(std::size_t noise) {
   StatementTracer tracer;
   ChatHarness harness;

@@ -84,7 +84,7 @@ class TeamFixture : public ::testing::Test {
     return result.position;
   }
 
-  // Lists the account's items two at a time, and checks the unread count against them.
+  // Lists the account's activity items two at a time, and checks the unread count against them.
   std::vector<ActivityItem> activity(const User& user, bool unread_only = false) {
     std::vector<ActivityItem> all;
     ActivityPage listed;

@@ -1,4 +1,5 @@
-// Tests that with --json every command prints only JSON, both on success and for every kind of error.
+// Tests that with --json every command prints its errors as JSON. For the commands that can succeed against
+// the scripted server, it also tests that their results are JSON.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -224,8 +225,8 @@ TEST(CliJson, ServerErrorIsOneObject) {
     const LoggedInUser ann(script);
     const bool is_log_in = name == "login";
     const auto result = ann.run(in_json(name, command), is_log_in ? "wrong horse\n" : command.input);
-    // The commands with `has_result` get the refusal that is scripted above. The scripted server has no
-    // handlers for the other commands, so those fail with UNIMPLEMENTED.
+    // `login` fails because its password is wrong. The other commands with `has_result` get the refusal that
+    // is scripted above. The scripted server has no handlers for the rest, so those fail with UNIMPLEMENTED.
     const char* const code = command.has_result ? "NOT_FOUND" : "UNIMPLEMENTED";
     expect_error_in_json(result, 1, is_log_in ? "UNAUTHENTICATED" : code);
   }

@@ -16,7 +16,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kCheckpointThresholdBytes = 1'200'000;
-constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;  // Plus one transaction.
+// The extra 200,000 bytes allow for the transaction that crosses the bound.
+constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;
 
 // A VFS that stalls each background checkpoint, as an overloaded disk would. The stall lasts until the WAL
 // has exceeded its bound, or for at most a second.
@@ -82,7 +83,8 @@ TEST_F(WalSize, ApplyingWaitsForBackgroundCheckpointThatFallsFarBehind) {
   EXPECT_GT((*machine)->checkpointed(), Position(1'000));
 }
 
-// The reader holds an old snapshot during the first checkpoint only.
+// The reader holds a read snapshot across each commit until SQLite's WAL is just past the checkpoint
+// threshold. It therefore blocks the first checkpoint, and then stops reading.
 TEST_F(WalSize, CheckpointThatAReaderHasBlockedIsSoonRepeated) {
   const auto machine = StateMachine::open(options_);
   ASSERT_TRUE(machine);
