@@ -1,5 +1,5 @@
-// Tests the deletion of files in state format 4: which files are deleted, what remains of a deleted file, and
-// which accounts receive events about the deletion.
+// Tests the deletion of files from state format 4 on: which files are deleted, what remains of a deleted
+// file, and which accounts receive events about the deletion.
 #include <gmock/gmock.h>
 
 #include <string>
@@ -101,7 +101,8 @@ TEST_F(FileDeletion, UpgradeDeletesUnsentFilesOfAlreadyDeletedOrDisabledAccounts
               ::testing::ElementsAre(::testing::Field(&FileUsage::name, "cy")));
 }
 
-// The search index removes a file's name only when the event arrives, and each Sweep records one event.
+// Each Sweep records at most one event about a deleted file. These events are urgent, because the search
+// index relies on them to remove the file's name.
 TEST_F(FileDeletion, SweepsAreUrgentUntilEveryDeletionIsAnnounced) {
   harness_.apply(RaiseFormat{});
   for (const char* name : {"a", "b", "c"}) {

@@ -131,7 +131,7 @@ TEST_F(Membership, LimitsTheUnreadRoomsThatOneMemberCanAddAUserTo) {
 
 TEST_F(Membership, OtherMembersCannotUseUpAUsersRoomLimit) {
   for (std::size_t i = 0; i < kMaxRoomsWhenAdded; ++i) {
-    create_team(ann_, {bob_});  // State format 3 does not limit how many rooms others can add Bob to.
+    create_team(ann_, {bob_});  // Before state format 4, these additions have no separate limit.
   }
   harness_.apply(RaiseFormat{});
   EXPECT_EQ(change(cy_, create_room(cy_), MemberChange::add, bob_), Verdict::too_many_additions);
@@ -193,9 +193,9 @@ TEST(MembershipCost, JoiningAndLeavingCostTheSameInALargeRoom) {
   EXPECT_EQ(harness.events.back()->room_members->size(), 301U);
 }
 
-// Applies random commands, with crashes and the upgrade to format 4 among them. In any order, the sweeps must
-// restore two invariants: a room with active members has an active owner, and deleted or disabled accounts
-// reserve no space for files.
+// Applies random commands, with crashes and an upgrade to the newest state format among them. After the
+// upgrade, Sweeps must restore two invariants: a room with active members has an active owner, and accounts
+// that are not active reserve no space for files. An active account is neither deleted nor disabled.
 class RandomMembership : public Membership, public ::testing::WithParamInterface<std::uint64_t> {
  protected:
   std::size_t pick(std::size_t below) { return random_() % below; }

@@ -25,7 +25,7 @@ class RandomWorkload {
 
   // Applies one more log entry. Some entries are refused commands, retries or sweeps.
   void step();
-  // The accounts that have been created and not deleted.
+  // The accounts that the workload has created and has not tried to delete.
   [[nodiscard]] const std::vector<User>& users() const { return users_; }
   [[nodiscard]] std::uint64_t pick(std::uint64_t below) { return random_() % below; }
 
@@ -39,7 +39,7 @@ class RandomWorkload {
   void write_record();
   [[nodiscard]] Mentions random_mentions();
   [[nodiscard]] RoomId random_room() { return rooms_[pick(rooms_.size())]; }
-  // Prefers recent messages, so that several commands concern the same message.
+  // Picks one of the six newest messages in rooms, so that several commands concern the same message.
   [[nodiscard]] const Message& random_room_message();
 
   ChatHarness& harness_;

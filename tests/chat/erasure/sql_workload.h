@@ -1,4 +1,4 @@
-// Runs every SQL statement that erasure and retention use, for the test that checks the query plans.
+// A workload of erasure and retention for the test that checks query plans (tests/chat/sql_cost_test.cc).
 #pragma once
 
 #include "tests/chat/chat_harness.h"

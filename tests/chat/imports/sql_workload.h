@@ -1,4 +1,4 @@
-// Runs every SQL statement that imports use, for the test that checks the statements' query plans.
+// A workload of import commands for the test that checks query plans (tests/chat/sql_cost_test.cc).
 #pragma once
 
 #include "tests/chat/chat_harness.h"

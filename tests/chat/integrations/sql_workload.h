@@ -7,7 +7,7 @@
 
 namespace parley::chat::testing {
 
-// Runs every statement for bots, hooks, push subscriptions and rate limits. Raises the state to format 7.
+// Uses a bot, a rate-limited hook and a push subscription. Raises the state to at least format 7.
 inline void exercise_integrations(ChatHarness& harness, const User& admin) {
   const Origin from;
   const LinkHash secret = hash_link_code("token");

@@ -13,7 +13,8 @@ inline std::string recovery_hash(char letter) {
   return hash;
 }
 
-// Returns the hashes of ten recovery codes, which recovery_hash() identifies by the letters from `first` on.
+// Returns the concatenated hashes of ten recovery codes: recovery_hash() of `first` and of the next nine
+// letters.
 inline std::string recovery_hashes(char first = 'a') {
   std::string hashes;
   for (char letter = first; hashes.size() < kRecoveryCodes * kRecoveryHashBytes; ++letter) {

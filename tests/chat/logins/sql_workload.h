@@ -1,4 +1,5 @@
-// Samples of the login commands, and a workload that runs every SQL statement that logins use.
+// Samples of the commands for second factors and single sign-on, and a workload of such commands for the test
+// that checks query plans (tests/chat/sql_cost_test.cc).
 #pragma once
 
 #include <vector>

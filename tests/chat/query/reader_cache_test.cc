@@ -1,6 +1,6 @@
 // Tests the caches that a Reader keeps between read snapshots (docs/state-machine.md, "The caches of
-// readers"). The reference is the harness's own Reader, which has no journal and reads everything from
-// SQLite.
+// readers"). The reference is the harness's own Reader, which has no change journal and reads everything
+// from SQLite.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -145,7 +145,8 @@ class CacheModel {
   const Message& recent_message() {
     return messages_[messages_.size() - 1 - pick(std::min<std::size_t>(messages_.size(), 12))];
   }
-  // Returns one of the message's two accounts, or any other account that has not been deleted.
+  // Picks the message's sender or recipient at random. If that account is not among the workload's users,
+  // returns a random one of those users instead.
   User user_for(const Message& message) {
     const std::vector<User>& users = workload_.users();
     const auto found = std::ranges::find(users, pick(2) == 0 ? message.sender : message.recipient, &User::id);
