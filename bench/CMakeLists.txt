@@ -1,4 +1,4 @@
-# Benchmarks. Each program prints its measurements. docs/performance.md lists the commands to run them.
+# Benchmarks. Each program prints its measurements. docs/performance.md has the main results and their commands.
 parley_program(parley_load
   SOURCES load/main.cc load/local_cluster.cc load/account_deletion.cc
   DEPENDS parley_load_engine parley_cli parley_args fmt::fmt)

@@ -30,7 +30,7 @@ class Bench {
  public:
   explicit Bench(std::size_t accounts) {
     options_.path = folder_.path() + "/state.db";
-    // A real node also checksums the state's pages.
+    // Checksum the state's pages, as a real node does.
     options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");

@@ -87,7 +87,7 @@ void BM_append(benchmark::State& state) {
 }
 BENCHMARK(BM_append)->Arg(1)->Arg(10)->Arg(100)->Arg(1000)->UseRealTime()->MinTime(2);
 
-// The baseline for BM_append: the same number of bytes, with one write and one fdatasync, into a file that
+// The baseline for BM_append: writes about as many bytes, with one write and one fdatasync, into a file that
 // was filled with zeros beforehand.
 void BM_raw_file(benchmark::State& state) {
   const Folder folder;

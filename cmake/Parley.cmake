@@ -5,7 +5,7 @@
 #   parley_test(raft_quorum_test SOURCES quorum_test.cc DEPENDS parley_raft [LABELS unit] [TIMEOUT 60])
 #
 # DEPENDS may name any target: parley_*, fmt::fmt, SQLiteCpp, PkgConfig::sodium, PkgConfig::readline ...
-# A test has the label unit (the default), sim or process. It also gets the name of its folder as a label, such as raft.
+# A test has the label unit (the default), sim, process or long. Its folder's name, such as raft, is a further label.
 # The additional label slow keeps a unit or sim test out of plain `./dev test`.
 # The target tests_<label> builds all tests with that label.
 

@@ -4,9 +4,9 @@
     growth.py BUILD [--messages N] [--step-seconds S] [--svg FILE]
     growth.py BUILD --minutes M [--readers N]
 
-After every million messages, prints the sends per second, their p99, and the largest log, state and memory of any node.
-Halfway through, a fourth node joins. The output says how long that takes, how much the node receives, and how the sends
-are affected. At the end, each node is restarted. --svg plots the figures against the number of messages.
+After every million messages, prints the sends per second, their p99, and the largest log, state and memory among those
+three nodes. Halfway through, a fourth node joins. The output says how long that takes, how much the node receives, and
+how the sends are affected. At the end, each node is restarted. --svg plots the figures against the number of messages.
 
 With --minutes, only the load runs, for that long, and twelve lines are printed along the way. --readers adds clients
 that read. The last lines give the peak and the trend of a node's memory, and the peak sizes of SQLite's WAL files. The

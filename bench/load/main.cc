@@ -103,8 +103,9 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
   std::fflush(stdout);
 }
 
-// Runs the load until it has recovered from a failure, and returns the longest gap. 1,000 acknowledgements
-// prove the recovery, provided that there are fewer clients than that, each with one send in flight.
+// Runs the load until the cluster has recovered from a failure or kTimeout has passed, and returns the
+// longest gap. Each client has one send in flight, which may have been committed before the failure. With
+// fewer than 1,000 clients, 1,000 acknowledgements therefore prove that new sends succeed.
 std::chrono::nanoseconds measure_gap(load::LoadGenerator& load) {
   const Clock::time_point start = Clock::now();
   load::LoadStats stats(start);
@@ -205,7 +206,7 @@ int measure(const Flags& flags, std::size_t clients, const std::vector<base::Add
   } else {
     code = measure_with(accounts.all(), flags, servers, client, cluster);
   }
-  if (cluster == nullptr) {  // A local cluster is deleted together with its accounts.
+  if (cluster == nullptr) {  // A local cluster needs no clean-up, because its whole folder is deleted.
     for (const load::LeftoverAccount& leftover : accounts.remove({.timeout = kTimeout})) {
       fmt::print(stderr, "could not confirm that the test account {} (password {}) was deleted\n",
                  leftover.name, leftover.password);

@@ -52,7 +52,8 @@ GRPC_CLIENTS = ["lean", "stock"]
 BULK_THROTTLE_S = 10
 COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
            "clients_cpu_us": "clients' CPU, µs", "later_cpu_us": "later CPU, µs"}
-COMPARED_COLUMNS = [key for key in COLUMNS if key != "later_cpu_us"]  # The later CPU time is often zero.
+# The later CPU time gets no ratio, because it is often zero.
+COMPARED_COLUMNS = [key for key in COLUMNS if key != "later_cpu_us"]
 DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1, "later_cpu_us": 1}
 
 # The keys are those of COLUMNS, and keys such as "cpu_us/leader/apply" for the CPU time by role and thread.

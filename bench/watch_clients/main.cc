@@ -6,6 +6,8 @@
 //                             messages since the start and HEARTBEATS heartbeats since this command. Then,
 //                             or after a minute at most, prints the totals as one line of JSON
 //
+// A watch is "served" if it is open and has received a response.
+//
 // The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
 // "first_message_ns" refers to the first message since the previous totals.
 #include <fmt/format.h>

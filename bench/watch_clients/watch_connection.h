@@ -33,7 +33,7 @@ struct WatchProtocol {
   std::optional<tls::Context> tls;
 };
 
-// Starts to connect from the address `source` to 127.0.0.1. The first advance() reports any failure.
+// Starts to connect from the address `source` to 127.0.0.1. If that fails, advance() returns false.
 [[nodiscard]] std::unique_ptr<WatchConnection> connect_for_watches(in_addr source, std::uint16_t port,
                                                                    const WatchProtocol& protocol);
 

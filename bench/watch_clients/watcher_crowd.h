@@ -26,7 +26,8 @@ class WatcherCrowd {
 
   // Adds a watch of an account that receives the messages for `destination`. poll() opens it.
   void add_watcher(const std::string& token, const std::string& destination);
-  // Handles the sockets that become ready within a few milliseconds.
+  // Opens added watches, reconnects after failures, and handles the sockets that become ready within a few
+  // milliseconds.
   void poll();
 
   [[nodiscard]] bool are_all_served() const { return tally_.served == watchers_.size(); }
