@@ -1,4 +1,4 @@
-# Checks of the source tree and the docs. `./dev lint` runs most of those that need no build too.
+# Checks of the source tree and the docs. `./dev lint` also runs most of the checks that need no build.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 function(parley_lint_test name script)
   parley_register_test(${name}

@@ -3,8 +3,8 @@
 
     retired_terms.py [--self-check] ROOT
 
-The check covers the names of all files, and the text of source files and pages. It lists only terms that have no other
-meaning in Parley. --self-check first verifies that each term is caught.
+In the folders that FOLDERS lists, the check covers the names of files, and the text of source files and pages. It lists
+only terms that have no other meaning in Parley. --self-check first verifies that each term is caught.
 """
 import fnmatch
 import re

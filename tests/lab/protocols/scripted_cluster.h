@@ -38,7 +38,7 @@ class ScriptedCluster {
   explicit ScriptedCluster(std::string_view protocol);
   ~ScriptedCluster();
 
-  // Starts the server, and gives it the ids in `known_servers`. Server N has the address "host-N".
+  // Starts the server with `known_servers` as its list of servers. Server N has the address "host-N".
   void start(NodeNumber server, const std::vector<NodeNumber>& known_servers = {1, 2, 3});
   void crash(NodeNumber server);
   // Drops the messages that travel from one node to the other.

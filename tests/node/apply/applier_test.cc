@@ -159,7 +159,8 @@ class ApplierTest : public ::testing::Test {
     items.back().writer = std::move(writer);
     applier_->apply(std::move(items), std::chrono::steady_clock::now());
   }
-  // Advances the time far enough that the Applier commits its open transaction.
+  // These three run the Applier's pending work. commit() passes a time at which the open transaction is due,
+  // reopen() a time at which a failed state is due to be reopened, and idle() the current time.
   void commit() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
   void reopen() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
   void idle() { applier_->run_pending_work(std::chrono::steady_clock::now()); }
@@ -277,8 +278,8 @@ TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
       << "the next process run continues from this position";
 }
 
-// A transaction writes each changed page only once, so long transactions are cheaper. Only a read needs a
-// commit before the time limit, because readers see only committed rows.
+// A transaction writes each changed page only once, so long transactions are cheaper. A read forces a commit
+// before the time limit, because readers see only committed rows.
 TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   limits_.max_transaction_age = 1s;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -394,7 +395,8 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_EQ(position.value(), kEntries + 1);
   applier_->discard_state(position, std::chrono::steady_clock::now());
   EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
-  // The readers would find no mark in the file if writing the mark had failed, so no read may reach them.
+  // The Applier marks the state's file as diverged, but that write can fail. The readers would then still
+  // use the file, so the Applier must reject reads itself.
   const auto answer = std::make_shared<ReadOutcome>();
   applier_->serve_stale_read(make_read(ReadMode::stale, answer), std::chrono::steady_clock::now());
   EXPECT_EQ(*answer, "STATE_UNREADABLE");

@@ -61,7 +61,7 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
-// The gateway accepts a cross-origin request only if its origin is the HTTP address of a node in NodeStatus.
+// The gateway accepts cross-origin requests from the HTTP addresses of the nodes that NodeStatus lists.
 // A restarted node must report all addresses at once, or it would reject a web app that fails over to it.
 TEST(Cluster, RestartedNodeReportsAllAddressesInItsFirstStatus) {
   TestCluster cluster(3);

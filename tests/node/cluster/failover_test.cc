@@ -1,4 +1,4 @@
-// Kills nodes, partitions them, and stalls or fills their disks, mostly under load. No acknowledged write may
+// Kills nodes, partitions them, and stalls or fills their disks, often under load. No acknowledged write may
 // be lost or duplicated, and all nodes must show the same order. Ids such as J1 refer to tests/scenarios.md.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -475,7 +475,7 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   }
 }
 
-// Uses planted bugs to prove that find_violations() detects duplicated, lost and reordered messages.
+// Proves that find_violations() detects duplicated, lost and reordered messages.
 TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
   TestCluster cluster(1);
   const TestUser anna = start_with_user(cluster);
@@ -487,8 +487,7 @@ TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
     ASSERT_TRUE(cluster.write(1, second));
   }
   EXPECT_THAT(find_violations(cluster.inbox(1, ReadMode::linearizable, anna), histories), IsEmpty());
-  // Plant a bug to show that the check above can fail: a retry with a new request id stores the message
-  // twice.
+  // A retry with a new request id stores the message twice, which shows that the check above can fail.
   auto with_new_id = second;
   with_new_id.request = cluster.new_request();
   ASSERT_TRUE(cluster.write(1, with_new_id));
