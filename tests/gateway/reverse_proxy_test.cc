@@ -9,7 +9,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-const std::string kUpstream = "127.0.0.1:8080";  // The Host header that nginx sends by default.
+const std::string kUpstream = "127.0.0.1:8080";  // By default nginx sends the node's address as Host.
 const std::string kCreateEve = R"({"name":"eve","password":"password one"})";
 
 class BehindProxy : public GatewayFixture {

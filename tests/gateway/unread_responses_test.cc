@@ -203,8 +203,8 @@ class ResponseTimeout : public UnreadResponses {
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.response_timeout = 3s;
-    // Long enough never to expire, so that only `response_timeout` is tested. Unlike that timeout, it
-    // restarts whenever the client reads a byte.
+    // `write_timeout` is too long to expire here, so only `response_timeout` can close the connection. Unlike
+    // `response_timeout`, `write_timeout` restarts whenever the connection's output makes progress.
     limits.write_timeout = 10min;
     return limits;
   }

@@ -32,7 +32,7 @@ struct Authenticator {
     return tls::sha256(party_id) + static_cast<char>(flags | extra_flags) + unhex("01020304");
   }
   [[nodiscard]] std::string attestation() const {
-    // {"fmt": "none", "attStmt": {}, "authData": ...}
+    // The CBOR encoding of {"fmt": "none", "attStmt": {}, "authData": ...}
     return unhex("a363666d74646e6f6e656761747453746d74a0686175746844617461") +
            cbor_bytes(data_header(0x40) + std::string(16, '\0') + with_length(credential_id) + public_key +
                       extensions);
@@ -115,7 +115,7 @@ TEST(Passkeys, RejectsUnusableKeysAndIds) {
   off_curve.public_key.back() ^= 1;
   expect_both_fail(off_curve, "public key");
   Authenticator padded;
-  ++padded.public_key.front();  // The map gets one more entry.
+  ++padded.public_key.front();  // The first byte holds the number of entries in the CBOR map.
   padded.public_key += unhex("02") + cbor_bytes(std::string(2048, 'x'));
   EXPECT_TRUE(fails_with(padded.enroll(), "too large"));
   EXPECT_TRUE(Authenticator{.credential_id = std::string(1023, 'x')}.enroll());

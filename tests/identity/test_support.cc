@@ -46,7 +46,7 @@ std::string TestKey::number(const char* name, int size_bytes) const {
 
 std::string TestKey::cose() const {
   if (algorithm_ == "ES256") {
-    // {1: 2, 3: -7, -1: 1, -2: x, -3: y}
+    // The CBOR encoding of {1: 2, 3: -7, -1: 1, -2: x, -3: y}
     return unhex("a501020326200121") + cbor_bytes(number("qx", 32)) + unhex("22") +
            cbor_bytes(number("qy", 32));
   }

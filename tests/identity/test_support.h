@@ -32,10 +32,12 @@ class TestKey {
 };
 
 [[nodiscard]] std::string unhex(std::string_view digits);
-[[nodiscard]] std::string with_length(std::string_view bytes);  // Prepends two big-endian bytes.
+// Returns `bytes` with their length in front, as a 16-bit big-endian number.
+[[nodiscard]] std::string with_length(std::string_view bytes);
 [[nodiscard]] std::string cbor_bytes(std::string_view bytes);
 
-// Calls `check` with randomly damaged copies of `original`. PARLEY_SEED and PARLEY_RUNS choose the seeds.
+// Calls `check` with randomly damaged copies of `original`, one for each seed. The environment variables
+// PARLEY_SEED and PARLEY_RUNS set the first seed and the number of seeds.
 void for_each_mutation(const std::string& original, const std::function<void(const std::string&)>& check);
 
 template <class T>

@@ -11,8 +11,8 @@
 
 namespace parley::importer {
 
-// Returns a message whose text is "m" and its time. `more` holds further JSON members, each with a leading
-// comma.
+// Returns the JSON of a Slack message that U2 sent at the Unix time `second`. Its text is "m" followed by
+// that number. `more` holds further members, each with a leading comma, and may override these defaults.
 inline std::string slack_post(int second, const std::string& more = "") {
   return fmt::format(R"({{"user": "U2", "ts": "{0}", "text": "m{0}"{1}}})", second, more);
 }
@@ -50,7 +50,7 @@ struct ImportScene {
     return written ? "" : written.error();
   }
 
-  // Runs the import up to its first command of the type `Kind`.
+  // Runs the import, and interrupts it before the first proposal that begins with a command of type `Kind`.
   template <class Kind>
   void run_until() {
     destination.before_proposal = [](const chat::Command& command) {

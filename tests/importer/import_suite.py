@@ -77,7 +77,8 @@ class ImportSuite(ProgramTest):
             with self.subTest(name):
                 self.assertEqual(self.report(self.zipped(files)), clean)
                 self.assertEqual(self.report(self.unpacked(files)), clean)
-        # Python sets the UTF-8 flag only for a non-ASCII name, so patching the name afterwards imitates Slack's zip files.
+        # Slack's zip files have UTF-8 names without the UTF-8 flag. Python sets that flag for every non-ASCII name, so
+        # write an ASCII name and patch it afterwards.
         unflagged = self.zipped(renamed(SLACK, lambda name: name.replace("ü", "__")))
         self.assertEqual(self.report(self.edited(unflagged, lambda data: data.replace(b"k__che", "küche".encode()))), clean)
 

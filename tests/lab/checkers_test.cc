@@ -1,4 +1,5 @@
-// Tests each checker twice: with histories that are written out, and with a bug that is planted in Raft.
+// Tests each checker twice: with handwritten histories, and with a deliberate bug in a wrapper around the
+// client or the replica of the lab's Raft protocol.
 #include "lab/checkers/checkers.h"
 
 #include <gmock/gmock.h>
@@ -129,7 +130,7 @@ TEST(LabCheckers, ReplicasMustAgreeOnMessagesAndIds) {
 
 const Protocol& sound_raft() { return *find_protocol("raft"); }
 
-// A client that passes each request to Raft's client through `Bug::submit`.
+// Returns the Raft protocol with a client that passes each request to the real client through `Bug::submit`.
 template <class Bug>
 Protocol raft_with_client_bug() {
   struct BuggyClient final : Client {

@@ -16,7 +16,7 @@ HAS_CAUGHT_UP = "becomes the leader|follows server|keeps its own data|replaces i
 
 
 class Classroom(tutorial_suite.FailoverDemo):
-    """Inherits the three connected machines of the failover demonstration."""
+    """Inherits connect_machines(), which sets up three machines on one network, from the test of the failover demo."""
 
     def setUp(self):
         super().setUp()

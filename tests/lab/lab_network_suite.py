@@ -91,7 +91,7 @@ class Join(LabTest):
         cluster.wait_until_settled(4)
         self.assertEqual(cluster.texts("bob", via=(4,)), ["before"])
 
-        # Server 3 has never been told of server 4 by a flag, and must remember its address across a restart.
+        # The flags of server 3 do not name server 4, so server 3 must keep that address across a restart.
         cluster.wait_for_log(3, "adds server 4")
         cluster.kill(3)
         cluster.start(3)
@@ -166,8 +166,9 @@ class BadConnections(LabTest):
         cluster.wait_until_settled(1)
 
     def test_a_frozen_server_does_not_block_the_others(self):
-        # A write-to-all server waits half of its call timeout for the frozen server before it replies. So its clients
-        # need the same timeout, which must be short enough for the test to wait for it.
+        # A write-to-all server waits half of its call timeout for the frozen server before it replies, so a client
+        # with a much shorter timeout would give up first. Servers and clients therefore share one timeout, which is
+        # short enough for the test to wait for it.
         shared_timeout = ("--call-timeout-ms", "3000")
         for protocol, server_flags, client_flags in (("bully", (), ()), ("write-to-all", shared_timeout, shared_timeout)):
             with self.subTest(protocol):
@@ -190,7 +191,7 @@ class BadConnections(LabTest):
         cluster = self.new_cluster("write-to-all")
         cluster.start(2)
         greeting = json.dumps({"protocol": "write-to-all", "server": 1, "servers": cluster.server_list()}) + "\n"
-        # Server 1 is a stand-in that closes the connection, either after it has read the write or before its greeting.
+        # The test plays server 1, and closes the connection either after it has read the write or before its greeting.
         for receives_write, outcome, accounts in ((True, "unknown", []), (False, "done", ["alice"])):
             with self.subTest(outcome), socket.create_server(("127.0.0.1", cluster.ports[1])) as listener:
                 listener.settimeout(TIMEOUT_S)

@@ -1,7 +1,7 @@
 parley_test(lab_model_checker_test SOURCES model_checker/model_checker_test.cc model_checker/safety_test.cc
   DEPENDS parley_lab_model_checker)
 
-# The remaining tests search up to a million states each, which would take too long under a sanitizer.
+# The remaining tests explore so many states that they would take too long under a sanitizer.
 if(NOT PARLEY_SANITIZER STREQUAL "")
   return()
 endif()

@@ -17,6 +17,7 @@ TEST(ModelChecker, OneElectionIsSafeAndTheReportCountsItsStates) {
   EXPECT_THAT(format_report(report), HasSubstr("All safety properties hold"));
 }
 
+// An outcome is a reachable combination of the three nodes' terms, logs, synced logs and commit indexes.
 // With one voter and two learners, the outcomes can be counted by hand. One outcome is the initial state. In
 // the others, the voter has won the election and committed its no-op entry, and each learner is in one of
 // three states: it is still in the old term, it has the entry, or it also knows that the entry is committed.

@@ -29,8 +29,8 @@ TEST(ExhaustiveSearch, TheCoreIsSafeWithinEveryQuickPreset) {
   }
 }
 
-// Compares the number of distinct outcomes that the search finds with and without the reductions. A reduction
-// can only lose outcomes and never add any, so equal numbers mean that it lost none.
+// Compares the number of distinct outcomes (see Report::outcomes) that the search finds with and without the
+// reductions. A reduction can only lose outcomes and never add any, so equal numbers mean that it lost none.
 TEST(Reductions, AllTogetherLoseNoOutcome) {
   constexpr Reductions kNone{
       .symmetry = false, .term_order = false, .message_pruning = false, .subsumption = false};
