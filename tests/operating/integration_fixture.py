@@ -100,7 +100,7 @@ class IntegrationTest(ProgramTest):
         return room
 
     def messages(self, **selection: object) -> list[Any]:
-        """Returns Ann's messages in one conversation, oldest first, with the word joiners removed from their text."""
+        """Returns the messages that Ann sees in one conversation, oldest first, without the word joiners in their text."""
         found = retry_while_unavailable(lambda: list(self.nodes.pages(
             "MessageService/ListMessages", "messages", self.ann, self.any_node(), pageSize=500, **selection)))
         return [message | {"body": message["body"].replace(WORD_JOINER, "")} for message in found]

@@ -24,7 +24,9 @@ def run(*arguments: object) -> str:
 
 
 def prepare_base_image(package: Path, others: list[str]) -> None:
-    """Creates the base image. It includes the package and its dependencies, because the machines cannot reach a mirror."""
+    """Creates or updates the base image. The machines cannot reach a mirror, so this function downloads everything that
+    they need to install `package` and the Debian packages `others`, but does not install those.
+    """
     sources = sorted(set(run("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) $(COMPONENT)",
                              "Created-By: Packages", "Origin: Debian").splitlines()))
     network = [line for line in run("apt-config", "dump", "Acquire").splitlines() if re.search("Proxy|Check-", line)]

@@ -69,7 +69,7 @@ class Device:
         self.service.request(f"{self.path}/script", [{"status": status, "headers": named} for status in statuses])
 
     def fail_with(self, status: int) -> None:
-        """Makes the pushes fail until recover() is called."""
+        """Makes the next 100 pushes fail with this HTTP status. recover() ends the failures early."""
         self.respond_with(*[status] * 100)
 
     def recover(self) -> None:

@@ -78,7 +78,7 @@ class Rules(BobsDevices):
         self.open_watch(self.bob)
 
         def send_and_read_quickly() -> int:
-            """Returns the message's id, or 0 if the machine was too busy to read it before the push was due."""
+            """Returns the message's id, or 0 if the machine was so busy that the read wait of 5 seconds may have ended."""
             started = time.monotonic()
             message = self.send_to_bob("read at the desk")
             self.write("MessageService/MarkRead", self.bob, messageIds=[message])
@@ -180,7 +180,9 @@ class Restores(BobsDevices, HookTest):
     """Restores a chat that has a push subscription, a bot's token, an incoming hook and an outgoing hook."""
 
     def back_up_with_failed_deliveries(self) -> int:
-        """Writes the backup `file` and stops the cluster. Returns the id of a message whose push and call have failed so far."""
+        """Writes a backup, stops the cluster, and restores the backup into new/n1. Returns the id of a message whose push
+        and call had not been delivered at the time of the backup.
+        """
         self.receiver = self.enterContext(Receiver(self.receiver_pem))
         self.push_key = self.call("PushService/GetPushKey", self.bob)["serverKey"]
         self.bot_token = self.cli("admin", "bot", "create", "deploy", "--room", "ops")

@@ -58,7 +58,7 @@ class AcmeSoak(AcmeTest):
             print(f"renewal, leader killed {moment} the request '{request}': one certificate", flush=True)
 
     def test_issuance_and_renewal_with_a_dead_node_in_dns(self):
-        """For every second ACME order, DNS lists the dead node first, so that order fails its validation.
+        """During every second ACME order, DNS lists the dead node first, which makes the order's validation fail.
 
         Each certificate therefore needs a second order.
         """

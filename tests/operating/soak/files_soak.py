@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares three nodes that hold many files with three nodes that hold as many messages and no files.
+"""Compares three nodes that hold FILES small files and some large ones with three nodes that hold FILES messages only.
 
     files_soak.py [FILES [GB]]
 """
@@ -81,7 +81,9 @@ class FilesSoak(CliTest):
         return duration_s(lambda: self.run_as("ann", "send", "ann", "--file", "large"))
 
     def verify(self) -> None:
-        """Waits until every node has verified its blobs, and checks that none is missing."""
+        """Waits until every node has checked its blobs, and expects that none is missing. While `self.position` is 0, the
+        nodes only check that the blobs exist, and do not read them.
+        """
         while not all(node["finished"] for node in self.verification_status()):
             pass
         self.assertEqual({node["lacking"] for node in self.verification_status()}, {"0"})

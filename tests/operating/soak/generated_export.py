@@ -13,8 +13,8 @@ MESSAGES_PER_DAY_FILE = 50  # A real Slack export consists of many small files, 
 
 
 def generated_messages(room, count):
-    """Returns the time in seconds, the author and the 200 bytes of text of the room's share of `count` messages, in
-    random order of time.
+    """Returns one room's messages in an export of `count` messages, not sorted by time. Each message is a tuple of the
+    time in seconds, the author and 200 bytes of text.
     """
     rng = random.Random(room)
     return [(second, rng.choice(USERS), rng.randbytes(86).hex(" ", 3))

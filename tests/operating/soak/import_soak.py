@@ -3,8 +3,8 @@
 
     import_soak.py N [Speed | Kills]
 
-Speed compares the import's rate with that of batched sends, and its memory with that for N / 10 messages. Kills kills
-the importer and the leader ten times each, and then checks every message.
+The test Speed compares the import's rate with that of batched sends, and its memory with that for N / 10 messages. The
+test Kills sends SIGKILL to the importer and the leader ten times each, and then checks every message.
 """
 import contextlib
 import http.client
