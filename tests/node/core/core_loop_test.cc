@@ -306,7 +306,7 @@ TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   EXPECT_THAT(ports_.applied, SizeIs(5));
 }
 
-// The addresses in a restarted node's state are outdated until the node has caught up with the log.
+// The addresses in a restarted node's state may be outdated until the node has caught up with the log.
 TEST_F(CoreLoopTest, RereadsAddressesMoreOftenJustAfterStartup) {
   std::vector<chat::NodeAddresses> all;
   for (const ListedNode& node : list()) {
@@ -354,8 +354,9 @@ TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
   EXPECT_THAT(ports_.forwarded_joins, Contains(Pair(3U, 2U)));
 }
 
-// Tests the comparison of state hashes (rule 13). All hashes refer to entry 40. Node 3 runs an older release
-// that does not support the comparison.
+// Tests the comparison of state hashes (rule 13). All hashes refer to entry 40. Node 3's Hello reports an
+// older release that does not support the comparison, so this node sends no hash to node 3. Some tests still
+// deliver a hash from node 3, to form a majority.
 class CoreLoopStateComparisonTest : public CoreLoopTest {
  protected:
   CoreLoopStateComparisonTest() {
@@ -588,9 +589,9 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
   expect_writes_applied(kWrites + 1);
 }
 
-// Scenario J16 in tests/scenarios.md: everything that has an expiry must eventually expire. Cluster time that
-// no entry records is lost when the leader changes. An idle cluster has no other entries, so the leader must
-// propose a Tick every hour.
+// Everything that has an expiry must eventually expire, such as the stored results in scenario J16 of
+// tests/scenarios.md. Cluster time that no entry records is lost when the leader changes. An idle cluster has
+// no other entries, so the leader must propose a Tick every hour.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   now_ += std::chrono::hours(3);
@@ -641,8 +642,8 @@ class OneEntryInFlightCoreLoopTest : public SingleNodeCoreLoopTest {
   OneEntryInFlightCoreLoopTest() : SingleNodeCoreLoopTest({.max_uncommitted_bytes = 1}) {}
 };
 
-// Scenario J16 in tests/scenarios.md: a Tick that the log rejects records no cluster time, so the leader must
-// propose it again soon, and not at the next hourly Tick.
+// A Tick that the log rejects records no cluster time, so the leader must propose it again soon, and not an
+// hour later. The expiry of stored results (scenario J16 in tests/scenarios.md) depends on that time.
 TEST_F(OneEntryInFlightCoreLoopTest, ProposesRejectedTickAgain) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;

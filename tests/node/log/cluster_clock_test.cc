@@ -1,5 +1,5 @@
 // Tests the timestamps that a leader adds to commands (tests/scenarios.md, J16). Cluster time does not depend
-// on any wall clock, and a single wrong wall clock does not affect a timestamp's wall time.
+// on any wall clock, and the other voters' clocks keep a single wrong wall clock out of the timestamps.
 #include "node/log/cluster_clock.h"
 
 #include <gtest/gtest.h>

@@ -23,7 +23,7 @@ class Membership : public ::testing::Test {
   Membership()
       : cluster_(3, [](ReplicaOptions& options) {
           // Short timeouts make membership changes fast. The nodes retain so little log that a node which
-          // misses a hundred messages needs a snapshot.
+          // falls behind soon needs a snapshot.
           options.limits.membership_policy = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
           options.log.segment_size_bytes = kSegmentBytes;
           options.limits.log = {

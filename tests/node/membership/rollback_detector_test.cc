@@ -1,5 +1,8 @@
 // Tests how RollbackDetector interprets the positions that peers send (rule 14). The scenarios with whole
 // clusters are in tests/sim/rollback_test.cc.
+//
+// In a list of positions, a member's first element is its durable position, and its second element is its
+// committed position.
 #include "node/membership/rollback_detector.h"
 
 #include <gtest/gtest.h>
@@ -54,7 +57,8 @@ class RollbackDetectorTest : public ::testing::Test {
   RollbackDetector detector_ = start_detector();
 };
 
-// An older release lists each member once. The leader of term 3 may have overwritten entries 6 to 9.
+// An older release sends only durable positions. Entries 6 to 9 of term 2 may be missing just because the
+// leader of term 3 has overwritten them, so their absence does not prove a rollback.
 TEST_F(RollbackDetectorTest, DurablePositionFromAnEarlierTermProvesNothing) {
   detector_.on_message(PeerGossip{{position(1, 2, 9)}});
   detector_.on_message(PeerGossip{{position(1, 2, 9)}});

@@ -291,11 +291,10 @@ TEST_F(CallRouterTest, WaitsForLinkToLeader) {
   EXPECT_THAT(sent_, SizeIs(1));
 }
 
-// A call reaches the router because this node could not answer it from its own state. If this node is the
-// leader, there are two cases:
+// The router receives a call that this node could not answer. If this node is the leader, there are two
+// cases:
 // - It cannot apply entries. It is then about to hand over, so the call waits for the next leader.
-// - It can apply entries, and only reading the state failed. There is no other leader to forward the call to,
-//   so the call fails.
+// - It can apply entries. It then stays the leader and has no node to forward the call to, so the call fails.
 TEST_F(CallRouterTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
   router_.set_may_serve(false);
   lead(5);

@@ -1,4 +1,4 @@
-// Counts the disk operations with which SnapshotFiles writes a received snapshot.
+// Tests how often SnapshotFiles syncs a snapshot that it is receiving.
 #include "node/storage/snapshot_files.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,8 @@
 namespace parley::node::testing {
 namespace {
 
-// Larger steps would delay the log's syncs on the same disk, and smaller steps would slow the transfer.
+// Syncing more data at a time would delay the log's syncs on the same disk, and syncing less would slow the
+// transfer.
 TEST(SnapshotFilesTest, SyncsIncomingSnapshotOnceForEveryTwoMebibytes) {
   constexpr std::uint64_t kPiecesPerSync = 16;
   sim::FaultyFileSystem disk(1);

@@ -21,7 +21,7 @@ constexpr std::uint64_t kSegmentBytes = 64UL * 1024;
 
 class Snapshots : public ::testing::Test {
  protected:
-  // The nodes retain so little log that a node which misses a hundred messages needs a snapshot.
+  // The nodes retain so little log that a node which falls behind soon needs a snapshot.
   Snapshots()
       : cluster_(3, [](ReplicaOptions& options) {
           options.log.segment_size_bytes = kSegmentBytes;
