@@ -46,14 +46,14 @@ class ActivityModel:
         self.by_room: dict[str, list[Message]] = defaultdict(list)
         self.replies: dict[int, list[Message]] = defaultdict(list)
         self.room_read_positions: dict[tuple[int, str], int] = defaultdict(int)
-        # By user and thread: the read position of a follower, or None after the user has unfollowed.
+        # By user and thread: the user's read position in a followed thread, or None after the user has unfollowed.
         self.thread_read_positions: dict[int, dict[int, int | None]] = defaultdict(dict)
         # By user and thread: whether the thread's activity item is unread. A thread without an item has no entry.
         self.thread_items: dict[int, dict[int, bool]] = defaultdict(dict)
         # By user: the messages whose items are marked as read.
         self.read_items: dict[int, set[int]] = defaultdict(set)
 
-    # ---- Writes. Each takes the log position and the caller first.
+    # ---- Writes and their helpers. Each write takes the log position and the calling user first.
 
     def send(self, position: int, user: int, room: str, mentioned: frozenset[int], mentions_all: bool, quoted: int, thread: int, also_to_room: bool) -> None:
         message = Message(position, room, user, mentioned, mentions_all, self.messages[quoted].sender if quoted else None,

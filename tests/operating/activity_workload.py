@@ -30,8 +30,8 @@ class ActivityWorkload(RoomWorkload):
         return position
 
     def random_text(self, user: User, room: str) -> tuple[str, frozenset[int]]:
-        """Returns a text, and the members that it mentions. The text also has a name inside a code span, and may name a
-        non-member. Neither counts as a mention."""
+        """Returns a text, and the ids of the other members that it mentions. The text also has a name inside a code
+        span, and may name `user` or a non-member. None of these counts as a mention."""
         named = self.random.sample(self.members[room], self.random.randrange(3)) + [self.random.choice(self.users)]
         text = "/".join(f"@{each.name}" for each in named) + f", see `@{self.random.choice(self.members[room]).name}`"
         return text, frozenset(each.id for each in named if each is not user and room in each.read_positions)

@@ -1,4 +1,4 @@
-"""Builds the most expensive requests within the limits for every public method, from the API's descriptors."""
+"""Builds expensive requests within the size limits for every public method, from the API's descriptors."""
 import gzip
 import json
 import struct
@@ -95,7 +95,10 @@ def oversized_messages(method: MethodDescriptor, codec: str, size_bytes: int = M
 
 
 def largest_valid_message(method: MethodDescriptor, codec: str, values: dict[str, Any]) -> bytes:
-    """Returns a message that asks for as much work as the method allows. `values` holds field values by field name."""
+    """Returns a request message whose fields are set from `values`, by field name, and whose enum fields are set to 1.
+
+    The caller chooses values that ask for as much work as the method allows.
+    """
     module = v1 if method.input_type.file is v1.DESCRIPTOR else health
     fields = {field.name: 1 if field.enum_type else values[field.name] for field in method.input_type.fields
               if field.enum_type or field.name in values}

@@ -276,7 +276,7 @@ class Files(CliTest):
         blob_file = self.enterContext(blob.open())
 
         def take_lease() -> bool:
-            """Takes a lease on the blob, which makes any other process block when it opens the file."""
+            """Takes a Linux file lease on the blob, which makes any other process block when it opens the file."""
             with contextlib.suppress(BlockingIOError):
                 return fcntl.fcntl(blob_file, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
             return False

@@ -111,8 +111,8 @@ def inbox(cluster: Cluster, token: str, node: int = 1) -> list[str]:
 
 @contextlib.contextmanager
 def sending_in_background(send_one: Callable[[str], Any]) -> Iterator[list[str]]:
-    """Calls `send_one` with a new message body every 20 ms during the block. Yields the growing list of acknowledged
-    bodies.
+    """Calls `send_one` again and again during the block, each time with a new message body and after a pause of 20 ms.
+    Yields the growing list of acknowledged bodies.
     """
     acknowledged: list[str] = []
     stop = threading.Event()

@@ -48,8 +48,8 @@ TEST(ReplayPlan, SharesScanUnlessIndividualReplaysAreCheaper) {
   EXPECT_EQ(first_in_shared_scan(reached, floor, 0), 0U);
 }
 
-// Runs the hub's reads one at a time on a separate thread, like a node's reader. No read runs until the test
-// calls start(), so the test can first register all its watches, however slow the machine is.
+// Runs the hub's reads one at a time on a separate thread, like a node's reader thread. No read runs until
+// the test calls start(), so the test can first register all its watches, however slow the machine is.
 class StateReader final : public WatchHub::Ports {
  public:
   explicit StateReader(chat::testing::ChatHarness& harness)
@@ -227,7 +227,8 @@ class WatchReplay : public ::testing::Test {
     }
     return values;
   }
-  // Returns the message bodies, quotes and file names of all events in `ring`, one per line.
+  // Returns the texts of all events in `ring`, one per line: each message's body, its quote, the last reply
+  // in its thread, and its file names.
   static std::string texts_in(const EventRing& ring) {
     std::string texts;
     for (const chat::SharedEvent& event : ring.events_after(ring.floor())) {

@@ -84,9 +84,9 @@ TEST_F(WatchTest, SinkIsNotCalledAfterSubscriptionIsDestroyed) {
   EXPECT_EQ(cancelled->heartbeats(), heartbeats);
 }
 
-// A follower with a stalled disk still forwards writes, and the other nodes commit them, so its clients see
-// no errors. The only sign that they should move to another node is that the watch's heartbeats report ever
-// older data (`age_ms`).
+// A follower with a stalled disk still forwards writes, and the other nodes commit them, so its clients'
+// writes succeed. But its watches deliver no new events. Their heartbeats must report ever older data
+// (`age_ms`), so that the clients know to move to another node.
 TEST_F(WatchTest, FollowerWithStalledDiskReportsGrowingAge) {
   start_cluster(3, [](ReplicaOptions& options) {
     options.limits.watch.heartbeat_interval = std::chrono::milliseconds(50);

@@ -32,7 +32,8 @@ class Erasure(CliTest):
         """Sends a message with a file, and edits it. Returns a unique text from each version and from the file."""
         first, edited, name, content = texts = [f"{mark}{part}qx" for part in ("first", "edited", "name", "content")]
         (self.folder / f"c{name}").write_text(content)
-        # Each word gets another first letter, because the search index omits the prefix that neighboring words share.
+        # The search index omits the prefix that neighboring words share. The different first letters (a, b and c) keep
+        # each text whole in the index, so that a search of the file's bytes finds it.
         sent = self.json_rows(user, "send", "--file", f"c{name}", place, f"a{first}")[-1]
         self.run_as(user, "edit", sent["message"]["id"], f"b{edited}")
         for node in self.nodes.ids:

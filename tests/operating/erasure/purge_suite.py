@@ -85,7 +85,7 @@ class Purging(ProgramTest):
             findings = map(json.loads, done.stdout.splitlines() if done.returncode == 0 else [])
             return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each["subject"] == "copies"]
 
-        # The doctor leaves out the findings of a node that responds too slowly.
+        # Retry, because the doctor leaves out the findings of a node that responds too slowly.
         expected = [("node 2", "state-2.db.of-lost-log-0, state.db.given-up"), ("node 3", "set-aside-20261226-073000")]
         wait_until(lambda: reported_copies() == expected, f"the doctor succeeds and reports {expected}")
 

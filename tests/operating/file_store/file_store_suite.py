@@ -190,7 +190,7 @@ class FileStoreSuite(FileStoreTest):
         self.move_to_store()
         file = self.create_file(3)
         with ThreadPoolExecutor(capacity + 1) as pool:
-            with self.s3.lock:  # The store responds to nothing.
+            with self.s3.lock:  # While the test holds this lock, the store responds to no request.
                 writes = [pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA") for _ in range(capacity + 1)]
                 self.assertIn("This node is too busy", str(next(as_completed(writes, TIMEOUT_S)).exception()))
             # The queue can fill before each of the workers has taken an upload from it.

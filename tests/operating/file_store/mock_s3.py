@@ -22,7 +22,7 @@ class MockS3(http.server.ThreadingHTTPServer):
         super().server_close()
 
     def handle_error(self, *_: object) -> None:
-        """Ignores the connections of nodes that a test has killed."""
+        """Ignores all errors in handling a request, because a connection breaks whenever a test kills its node."""
 
     def chunks(self) -> dict[str, bytes]:
         with self.lock:
