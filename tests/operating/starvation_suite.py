@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests that no client can starve consensus or other clients. `./dev soak starvation` is the long version.
 
-These tests compare CPU times and numbers of calls, which do not depend on how busy the machine is.
+Most of these tests compare CPU times or numbers of calls, which depend little on how busy the machine is.
 """
 import contextlib
 import signal

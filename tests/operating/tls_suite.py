@@ -196,7 +196,7 @@ class Tls(ProgramTest):
             try:
                 wait_until(token_file.with_suffix(".stalled").exists, "the node is deleting the token's file")
                 send(cluster, token, ["sent while the disk stalls"])
-                # This machine gives up while its request waits behind the first one.
+                # Another joining machine times out, because its request waits behind the stalled one.
                 self.parley("--timeout", 1, "cluster", "join-tls", "third", peer, abandoned_token, code=3)
                 send(cluster, token, ["sent after the machine has disconnected"])
                 self.assertFalse(joining.done())

@@ -119,7 +119,7 @@ class Tutorial(PageTest):
 
     def start_cluster(self, step: Step) -> None:
         if self.first_terminal.exists():
-            self.shell.run("kill -INT $!; wait $!; [[ $? == 130 ]]")  # Ctrl-C.
+            self.shell.run("kill -INT $!; wait $!; [[ $? == 130 ]]")  # Stop the cluster, as Ctrl-C does.
         self.first_terminal.write_text("")
         # A shell without a terminal makes its background jobs ignore SIGINT, which `env` undoes.
         self.shell.run(f"env --default-signal=INT {step.command} >'{self.first_terminal}' 2>&1 &")

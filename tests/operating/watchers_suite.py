@@ -32,8 +32,8 @@ class Watchers(ProgramTest):
         cluster.start()
         request = post("MessageService/Watch", register(cluster), {}).replace(b"\r\n", b"\r\nConnect-Timeout-Ms: 1000\r\n", 1)
         connections = [self.enterContext(socket.create_connection(("127.0.0.1", cluster.http[1]), TIMEOUT_S)) for _ in range(1_200)]
-        # Only the last 50 watches have a deadline. One timer tick checks 500 connections, so the node finds these
-        # deadlines only if each tick continues where the previous one stopped.
+        # Only the last 50 watches have a deadline. One tick of the listener's timer checks 500 connections, so the
+        # node finds these deadlines only if each tick continues where the previous one stopped.
         for connection in connections:
             connection.sendall(request if connection in connections[-50:] else request.replace(b"Connect-Timeout-Ms", b"X-Unused"))
         for connection in connections[-50:]:

@@ -86,7 +86,7 @@ TEST(NodeIdReservation, DoesNotWrapAround) {
   EXPECT_EQ(reserved.error().reason, "NO_NODE_ID_LEFT");
 }
 
-// A task whose run_once() throws in its second call. Every other call returns a delay so long that the task
+// A task whose run_once() throws in its second call. All other calls return a delay so long that the task
 // runs again only when it is woken.
 class ThrowingTask final : public Task {
  public:

@@ -78,7 +78,8 @@ TEST_F(DeliveryTaskTest, PositionsAreSavedDespiteDamagedRecordsAndFailedWritesAn
   script.send("one");
   run();
   ASSERT_EQ(network.sent.size(), 1U);
-  fake.put(std::string(kDeliveryPositionsRecord), "");  // A former leader's late write.
+  // Simulate a former leader's late write, which changes the record's version.
+  fake.put(std::string(kDeliveryPositionsRecord), "");
   fake.fail_next_writes(WriteFault::unknown_lost);
   network.respond({.status = 204});
   run(std::chrono::seconds(5));

@@ -79,7 +79,7 @@ class FakeCluster {
   // These methods bypass the nodes and their faults.
   [[nodiscard]] Record record(std::string_view name) const;
   void put(const std::string& name, std::string value);
-  // Returns all writes by nodes that took effect, oldest first. This is what the log would contain.
+  // Returns all writes by nodes that took effect, oldest first. Tests inspect them in place of the log.
   [[nodiscard]] std::vector<Record> writes() const;
 
  private:

@@ -106,7 +106,8 @@ class AcmeCluster {
     ASSERT_TRUE(write_rotation(cluster.node(1), rotation));
   }
 
-  // Returns true if every live node presents the newest certificate that the server has issued.
+  // Returns true if every live node that uses ACME presents the newest certificate that the server has
+  // issued.
   [[nodiscard]] bool presents_newest() const {
     return !server.issued.empty() && std::ranges::all_of(nodes_, [this](const Node& each) {
       return !each.is_alive || !each.task ||

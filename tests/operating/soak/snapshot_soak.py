@@ -34,7 +34,7 @@ MEMBERS = (1, 2, 3)
 PHASES = ("copy", "transfer", "verify", "install")
 LOADS = {"steady": ["--rate", "1000"], "busy": []}  # The options of `parley bench send`.
 ROUND_TRIPS_S = {"20ms": 0.02, "80ms": 0.08}
-USUAL_S = 2  # The usual speed of sends is measured for this long before each transfer, and again after it.
+USUAL_S = 2  # Under load, the usual speed of sends is measured for this long before and after each transfer.
 PARTS = ["quiet", *ROUND_TRIPS_S, *LOADS]
 
 
@@ -87,7 +87,7 @@ def start_members(cluster: Cluster, prepared: Path) -> None:
 
 
 def replace_leader(cluster: Cluster) -> int:
-    """Restarts the leader, and returns the next one. The old leader might still have a snapshot that it could reuse."""
+    """Restarts the leader, so that it cannot reuse the snapshot of an earlier transfer. Returns the next leader."""
     old = wait_until(cluster.leader, "a leader is known")
     cluster.stop_node(old)
     cluster.start_node(old)

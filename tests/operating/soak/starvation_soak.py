@@ -102,8 +102,8 @@ class Starvation(ProgramTest):
             self.failures.append(line)
 
     def new_caller(self, name: str) -> tuple[str, dict[str, Any]]:
-        """Creates an admin. Returns its token, and a map from the names of request fields to their largest valid
-        values.
+        """Creates an admin. Returns its token, and a map from the names of request fields to the values from which
+        the largest valid requests are built.
 
         Each method needs a new caller, because methods such as LogOut invalidate the token.
         """

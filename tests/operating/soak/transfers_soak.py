@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures uploads and downloads on three nodes, compares each with a baseline, and prints the medians of all rounds.
+"""Measures uploads and downloads on three nodes, compares them with baselines, and prints the medians of all rounds.
 
     transfers_soak.py [--json FILE] [MB [SMALL_FILES [ROUNDS]]]
 
@@ -46,7 +46,7 @@ CLI_FILE_MB = 50
 CLI_ROUND_TRIP_MS = 80
 SMALL_FILE_CLIENTS = (16, 64)
 WRITE_THREADS_PER_NODE = 8  # WriteQueue::kMaxDirectWrites
-SEND_PAUSE_S = 0.02  # Between the messages whose latency is measured during the uploads.
+SEND_PAUSE_S = 0.02  # The pause between the messages whose latency is measured during the uploads.
 CONCURRENT_COPIES = "hashing and syncing three copies at once"
 SEQUENTIAL_COPIES = "hashing and syncing three copies one after the other"
 SMALL_COPIES = "hashing and syncing three copies of each small file"

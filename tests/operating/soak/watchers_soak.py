@@ -116,7 +116,7 @@ def measure_fan_out(clients: WatchClients, node: int, room: str, leader: int) ->
 def measure_kill(clients: WatchClients, node: int, leader: int) -> Figures:
     """Kills the node, and measures how its watches resume at the other nodes.
 
-    Sends to every room while the watches reconnect, so that each watch has missed events to replay.
+    Sends to every room while the watches reconnect, so that the other nodes must replay missed events.
     """
     nodes_cpu = CpuMeter(*(process.pid for other, process in clients.cluster.running.items() if other != node))
     clients_cpu = CpuMeter(clients.process.pid)

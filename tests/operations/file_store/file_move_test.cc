@@ -20,13 +20,15 @@ namespace {
 
 using node::FilePhase;
 
-// The parts of a node that use the simulated cluster.
+// Acts as a node of the simulated cluster: it uploads and deletes files, and runs the scrubber and the
+// leader's FileMover.
 class FileWorkload {
  public:
   explicit FileWorkload(std::uint64_t seed = 1) : cluster(seed) { spdlog::set_level(spdlog::level::off); }
   FileWorkload(std::uint64_t seed, const FileWorkload& original) : cluster(seed, original.cluster) {}
 
-  // Uploads a file as in rule 20. Without `knows_store`, it acts as a node that has no file store.
+  // Uploads a file as in rule 20 of docs/protocol.md. If `knows_store` is false, the upload goes through a
+  // node that has no file store.
   base::Position upload(std::size_t content, bool knows_store = true) {
     const blobs::Blob blob = blobs::make_blob("chunk " + std::to_string(content));
     const base::Position id = cluster.append();
@@ -246,7 +248,8 @@ TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {
   while (cluster.record().phase != FilePhase::freeing) {
     std::ignore = FileMover(cluster, cluster.opener(), 1).run_once({});
   }
-  // Each step has a higher position, so a chunk that was copied twice would have two objects.
+  // An object's name contains a log position, and each step of the move uses a higher position. A chunk that
+  // was copied twice would therefore have two objects.
   EXPECT_EQ(chunks_in_store().size(), ids_.size());
 }
 
@@ -344,7 +347,7 @@ TEST_F(FileMove, RecoveredClusterThatCannotFindItsFilesFinishesNoMove) {
   settle();
   cluster.become_new_cluster();
   cluster.is_rehearsal = false;
-  cluster.objects.clear();  // The operator has named another bucket.
+  cluster.objects.clear();  // The operator has configured another S3 bucket.
   EXPECT_THAT(settle(), testing::HasSubstr("no node has a good copy of file"));
   EXPECT_EQ(cluster.record().phase, FilePhase::copying_out);
   cluster.place = FilePlace::nodes;
@@ -502,7 +505,8 @@ TEST(ForkedCluster, ClaimThatAppearsJustBeforeTheDeletionStopsIt) {
   History original;
   History copy(2, original);
   copy.delete_file(copy.first_file);
-  copy.run_for(ForkGuard::kResponseTime.count());  // The next step would delete the object.
+  // Run the copy until just before the step in which its leader would delete the file's object.
+  copy.run_for(ForkGuard::kResponseTime.count());
   original.run_for(ForkGuard::kClaimInterval.count());
   copy.run_for(History::kShortly);
   EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));

@@ -1,7 +1,7 @@
-// SimulatedFiles is a model of a cluster and its file store, for the real algorithms to run in. The state,
-// the record and the store are maps, and the nodes' disks are one set of blobs. Every call pauses before and
-// after its effect. While faults are on, a call may fail before or after its effect, and a request to the
-// store that has failed may take effect much later.
+// SimulatedFiles is a model of a cluster and its file store, for the real algorithms to run in. The state and
+// the store are maps, and the nodes' disks are one set of blobs. Most calls pause before and after their
+// effect. While faults are on, such a call may fail before or after its effect, and a request to the store
+// that has failed may take effect much later.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -62,7 +62,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   // Appends an entry to the log, and returns its position.
   base::Position append() { return position_ = position_.next(); }
 
-  // Lets the other actors run, and then checks that every stored chunk is where downloads look for it.
+  // Lets the Interleaver's other functions run. Then sets `has_lost_file` if the chunk of a stored file is in
+  // none of the places where downloads look for it.
   void pause() {
     schedule.pause();
     if (!late_requests_.empty() && schedule.one_in(60)) {
@@ -213,7 +214,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       }
       return found;
     };
-    // List an empty bucket without a pause. Most of the 256 are empty, and their pauses would fill the run.
+    // List an empty folder without a pause. Most of the 256 folders of chunks are empty, and their pauses
+    // would fill the run.
     if (prefix.ends_with('/') && matching().empty()) {
       return {};
     }
@@ -235,7 +237,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   bool is_store_full = false;
   bool is_rehearsal = false;
   bool is_making_backup = false;
-  FilePlace place = FilePlace::store;  // The setting of node 1.
+  FilePlace place = FilePlace::store;  // Where node 1's settings say that files belong.
   MemberReports other_members;
   std::map<base::Position, File> files;
   std::map<base::BlobHash, base::Payload> disk;
