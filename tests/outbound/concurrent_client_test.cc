@@ -124,7 +124,7 @@ TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {
     hanging.push_back(start(client, request_to(never_accepts), stop.get_token()));
   }
   // These requests hang at the server that will answer the successful request. Their number exceeds the limit
-  // on requests that may be connecting at the same time.
+  // on requests that may be connecting to one server at the same time.
   for (int i = 0; i < 30; ++i) {
     hanging.push_back(start(client, request_to(server), stop.get_token()));
     accept_tls();

@@ -27,8 +27,8 @@ using ::testing::IsEmpty;
 
 // The timeout of the CLI's calls. It is generous, because the machine may be busy.
 constexpr const char* kTimeout_s = "60";
-// More log entries than the benchmark needs to create its accounts. After this many entries, it is sending
-// messages.
+// The benchmark needs fewer log entries than this to create its accounts. Once the log has grown by this
+// many entries, the benchmark is therefore sending messages.
 constexpr std::uint64_t kSetupEntries = 100;
 
 // Parses one JSON object that `parley bench` printed.

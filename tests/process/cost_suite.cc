@@ -185,8 +185,8 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
     EXPECT_LT(per_send.socket_calls, is_leader ? 28 : 15);
     EXPECT_LT(per_send.file_calls, 3);
     EXPECT_LT(per_send.folder_syncs + per_send.metadata_calls, 0.7);
-    // The leader sends the client three frames (headers, message and trailers), and each follower two (the
-    // entry and its commit).
+    // The leader sends the client three frames (headers, message and trailers). It sends each follower two
+    // frames (the entry and its commit).
     EXPECT_LT(per_send.frames, is_leader ? 9 : 3);
     EXPECT_GT(per_send.frames, 0);
   }

@@ -29,7 +29,7 @@ Function* next_symbol(const char* name) {
 CostCounters* map_counters() {
   static CostCounters unshared{};  // Used if the program was started without a file for the counters.
   const char* const path = std::getenv(parley::testing::kCostCountersVariable);
-  // This library overrides open(), and that override needs the counters that are being mapped here.
+  // Use openat(), because this library's override of open() needs the counters that are being mapped here.
   const int file = path == nullptr ? -1 : ::openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC);
   void* const memory =
       file < 0 ? MAP_FAILED

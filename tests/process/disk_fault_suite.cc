@@ -169,9 +169,9 @@ std::uint32_t stale_age_ms(client::Client& node_client) {
   return stale.value_or(v1::ListMessagesResponse()).as_of().age_ms();
 }
 
-// Checks that a node which cannot write its state still answers stale reads, with their age, and forwards all
-// other calls to the leader. Returns false if the node managed to write its state meanwhile, in which case
-// the checks prove nothing.
+// Checks that a node which cannot write its state still answers stale reads, with their age, and forwards
+// writes, logins and linearizable reads to the leader. Returns false if the node managed to write its state
+// meanwhile, in which case the checks prove nothing.
 bool serves_while_full(const Cluster& cluster, int full, const SendWorkload& workload) {
   const auto node_client = cluster.client({full});
   node_client->set_token(workload.recipient_token());
