@@ -1,5 +1,5 @@
-# Checks that src/raft works as a standalone library. The script builds a copy that has no other layer than
-# src/base, and runs the golden scripts and the example.
+# Checks that src/raft works as a standalone library. The script builds a copy whose only layers are src/raft
+# and src/base, and runs the golden scripts and the example.
 # Usage: cmake -DROOT=... -DFOLDER=... -DCOMPILER=... -P library_test.cmake
 #
 # Copying preserves modification times, so only changed files are rebuilt.

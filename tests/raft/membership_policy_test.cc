@@ -15,7 +15,7 @@ namespace parley::raft::testing {
 namespace {
 
 // How many ticks a restarted node gets to become a voter again. This is long enough to catch up and commit a
-// membership change, but shorter than a new member must wait for its promotion.
+// membership change, but too short to also keep up for `settled_ticks`, as a new member must.
 constexpr int kTicksToReturn = 5;
 
 PolicyResult refused(PolicyError error, std::vector<NodeId> nodes = {}) {

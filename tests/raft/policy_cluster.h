@@ -17,7 +17,7 @@ namespace parley::raft::testing {
 
 class PolicyCluster {
  public:
-  // Short limits for tests. For comparison, an election takes 5 to 10 ticks.
+  // Short limits for tests. For comparison, the election timeout is 5 to 10 ticks.
   static constexpr MembershipPolicyLimits kLimits{
       .lives_ticks = 10, .settled_ticks = 5, .gone_ticks = 20, .patience_ticks = 30, .forgiven_ticks = 2'000};
 
@@ -40,7 +40,7 @@ class PolicyCluster {
   // Starts a node with an empty log. It asks the leader to admit it on every tick until it receives entries.
   void start_empty(const std::string& name);
 
-  // Ticks until there is an established leader, and returns its name.
+  // Ticks until a leader has committed an entry in its term and holds its lease. Returns the leader's name.
   [[nodiscard]] std::string leader();
   [[nodiscard]] const Core& core(const std::string& name) const { return *cluster_.nodes().at(name).core; }
   [[nodiscard]] MembershipPolicy& policy_of(const std::string& name) { return policies_.at(name); }
@@ -49,7 +49,8 @@ class PolicyCluster {
   // Returns true if a new entry is committed within 500 ticks.
   [[nodiscard]] bool can_commit();
 
-  // Returns true if a majority of the voters would still be running without this node.
+  // Returns true if a majority of the voters would still be running without this node. Returns false while a
+  // membership change is in progress.
   [[nodiscard]] bool has_majority_without(const std::string& name);
 
   // Runs an admin operation on the leader's policy, carries out the resulting decision if any, and returns

@@ -1,8 +1,9 @@
 // Implements the commands of the golden scripts. The comment above a handler gives the command's syntax.
 //
-// Every command accepts quiet=1, which suppresses its output except for failed invariant checks. Commands
-// that take a list of nodes default to all running nodes where that makes sense. In the output, "3/2" means
-// index 3 and term 2, "t2" is a message's term, and "#3" is the number of a storage batch.
+// Every command accepts quiet=1, which suppresses its output except for failed invariant checks. If no node
+// is named, `tick`, `output`, `persist`, `stabilize` and the commands that print state act on all running
+// nodes. In the output, "3/2" means index 3 and term 2, "t2" is a message's term, and "#3" is the number of a
+// storage batch.
 #include "scripted_cluster.h"
 
 #include <fmt/format.h>

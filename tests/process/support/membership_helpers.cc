@@ -14,8 +14,8 @@ namespace {
 // How long to keep retrying an admin operation, which normally succeeds within a few seconds.
 constexpr std::chrono::minutes kAdminRetryTimeout{1};
 
-constexpr int kUnknownOutcomeExitCode =
-    4;  // The CLI's exit code when an operation may or may not have taken effect.
+// The CLI's exit code when an operation may or may not have taken effect.
+constexpr int kUnknownOutcomeExitCode = 4;
 
 std::set<int> voters(Cluster& cluster, int node, bool healthy_only) {
   std::set<int> voters;
