@@ -111,7 +111,7 @@ std::int64_t kernel_now_ns(clockid_t clock) {
 }
 
 // One slice of a wait for a deadline on the node's shifted clock. `until` is the end of the slice on the
-// kernel's clock, and `is_last` is set if the real deadline is reached then.
+// kernel's clock, and `is_last` is set if the whole wait ends with this slice.
 struct WaitSlice {
   timespec until;
   bool is_last;

@@ -114,7 +114,7 @@ bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& 
 }
 
 // This test changes settings of the whole chat. It is therefore not among the cases in
-// tests/process/api_cases, which other suites run concurrently in one chat. The ScriptedCalls helper sends
+// tests/process/api_cases, which persistence_suite.cc interleaves in one chat. The ScriptedCalls helper sends
 // each write twice, as a client does after a lost reply, so the check of the audit log also shows that a
 // retry has no second effect.
 TEST_P(MainSuite, ChatNameAndDefaultRooms) {

@@ -125,8 +125,8 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
     message_id_ = sent->id();
   }
 
-  // Returns the node's rows once it has applied all earlier acknowledged writes and has no deletion left to
-  // sweep.
+  // Returns the node's rows once it has applied all earlier acknowledged writes and has no deleted account
+  // left to sweep.
   [[nodiscard]] std::vector<std::string> rows_at(int node) {
     auto& state = *states_[static_cast<std::size_t>(node - 1)];
     EXPECT_TRUE(wait_until([&] {

@@ -191,8 +191,8 @@ bool all_writes_took_effect(client::Client& client, const Accounts& users) {
 }
 
 // Sessions that are opened after the first attempts: for the account that logged out, for the account that
-// changed its password, and for a new account that has taken the deleted account's name. If a retry were
-// executed a second time, it would end one of these sessions.
+// changed its password, and for a new account that has taken the deleted account's name. The retries of
+// LogOut, ChangePassword and DeleteAccount must not end these sessions.
 struct NewSessions {
   std::string logs_out;
   std::string changes_password;

@@ -1,4 +1,4 @@
-// Tests those safety scenarios (section J of tests/scenarios.md) that need real processes. Each test's name
+// Tests some of the safety scenarios (section J of tests/scenarios.md) with real processes. Each test's name
 // starts with its scenario id.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
@@ -43,7 +43,7 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   cluster.stop(a, SIGKILL);
   cluster.thaw(b);
   cluster.start(c);
-  // C logs that it is waiting to be admitted, and B has no majority without C's vote.
+  // C is refused, because its id belongs to its old incarnation. Without C's vote, B has no majority.
   ASSERT_TRUE(wait_until([&] { return cluster.log(c).contains(fmt::format("already has a node {}", c)); }))
       << cluster.log(c);
   const auto other_client = cluster.client({b, c});
@@ -65,7 +65,7 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   }
 }
 
-// J1: while one node is missing, the cluster does not bootstrap, and the log names the missing node.
+// J1: while one node is missing, the cluster does not bootstrap, and node 1 logs which node is missing.
 TEST(SafetySuite, J01_BootstrapWaitsForMissingNodeAndNamesIt) {
   Cluster cluster({.nodes = 3, .start_now = false});
   cluster.start(1);

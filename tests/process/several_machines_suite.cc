@@ -73,7 +73,7 @@ TEST_F(SeveralMachinesSuite, AllNodesServeClientsIncludingNodeBehindGateway) {
         << "node " << node;
   }
   EXPECT_EQ(inbox_of(cluster_, {kMachines}, ann).size(), 5U);
-  // Each node announces its addresses in the log, so any node can report the addresses of all nodes.
+  // Each node announces its addresses in the replicated log, so any node can report those of all nodes.
   std::map<int, std::string> reported;
   std::map<int, std::string> advertised;
   for (const int node : cluster_.ids()) {
@@ -119,9 +119,8 @@ class BackgroundWriter {
     thread_.request_stop();
     thread_.join();
   }
-  [[nodiscard]] const UnacknowledgedWrites& unacknowledged() const {
-    return unacknowledged_;
-  }  // Call only after finish().
+  // Call only after finish().
+  [[nodiscard]] const UnacknowledgedWrites& unacknowledged() const { return unacknowledged_; }
 
  private:
   void run(const std::stop_token& stop) {

@@ -145,7 +145,8 @@ TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
   }
 }
 
-// SIGHUP is sent first and has the lower number, so a node that reacted to it would name it in its log.
+// The test sends SIGHUP and then SIGTERM. Even if both are pending, the node receives SIGHUP first, because
+// it has the lower signal number. So if the node logs that SIGTERM stopped it, it has ignored SIGHUP.
 TEST(StartUp, NodeWithoutTerminalOrUnderNohupIgnoresHangup) {
   Cluster single_node(1);
   single_node.stop(1, SIGTERM);

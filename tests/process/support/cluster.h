@@ -95,12 +95,12 @@ class Cluster {
   [[nodiscard]] client::ClientOptions client_options(const std::vector<int>& nodes = {}) const;
   [[nodiscard]] std::unique_ptr<client::Client> client(const std::vector<int>& nodes = {}) const;
 
-  // Returns the node's GetStatus response, or nullopt if the node does not respond. The first call registers
-  // the account "observer", which becomes the admin if the chat has no account yet. The wait functions below
-  // call status() too.
+  // Returns the node's GetStatus response, or nullopt if the call fails. The first call registers the account
+  // "observer", which becomes the admin if the chat has no account yet. The wait functions below call
+  // status(), so they register that account too.
   [[nodiscard]] std::optional<v1::GetStatusResponse> status(int node);
   // Waits until all running nodes report the same leader and accept writes, and returns the leader's id.
-  // Aborts the test program after two minutes.
+  // Aborts the test program if that takes more than two minutes.
   int wait_for_leader();
   // Like wait_for_leader(), but considers only `nodes`. The other nodes may be partitioned away.
   int wait_for_leader_among(const std::vector<int>& nodes);
