@@ -1,5 +1,5 @@
-// Tests the methods for activity, threads, preferences, groups and default rooms: that each field reaches the
-// state and comes back, that bad input is refused, and what works during an upgrade. tests/chat covers the
+// Tests the methods for activity, threads, preferences, groups and default rooms: that the fields reach the
+// state and come back, that bad input is refused, and what works during an upgrade. tests/chat covers the
 // state machine's rules.
 #include <fmt/ranges.h>
 
@@ -259,7 +259,7 @@ TEST_F(ActivityApi, RefusesBadInputAndNamesTheField) {
   EXPECT_EQ(api_.node.writes(), writes);
 }
 
-// Returns a valid request for each write that needs state format 5.
+// Returns writes that need state format 5, as pairs of a method name and a valid request.
 std::vector<std::pair<std::string, std::string>> fifth_format_writes(std::uint64_t room,
                                                                      std::uint64_t message, const User& first,
                                                                      const User& second) {

@@ -64,7 +64,8 @@ class ForwardingFollower : public LocalNode {
     leader_.api_handler()->on_call(std::move(call.call), call.deadline, std::move(done));
   }
   std::vector<node::CallToLeader> calls;
-  std::size_t lost_responses = 0;  // The first `lost_responses` calls get no response.
+  // The first `lost_responses` calls fail with an unknown outcome, and are not passed to `leader`.
+  std::size_t lost_responses = 0;
 
  private:
   LocalNode& leader_;

@@ -1,5 +1,5 @@
-// Tests rule 16 of docs/protocol.md. A node whose state is unusable forwards the calls that need the state to
-// the leader's service. It still handles all other calls itself, and never forwards a call that a peer has
+// Tests rule 16 of docs/protocol.md. A node whose state is unusable forwards most calls that need the state
+// to the leader's service. It still handles the other calls itself, and never forwards a call that a peer has
 // already forwarded.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // FakeIntegrations stands in for the operations layer in tests of the service and the gateway. It replies at
-// once, sends nothing, and records what it was given. Thread-safe.
+// once and sends nothing. It records the posts to incoming hooks, and counts the uses of keys. Thread-safe.
 #pragma once
 
 #include <mutex>

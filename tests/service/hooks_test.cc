@@ -1,4 +1,5 @@
-// Tests the methods that manage hooks, and PostToHook. tests/gateway/incoming_hooks_test.cc tests the URLs.
+// Tests the methods that manage hooks, and PostToHook. tests/gateway/incoming_hooks_test.cc tests HTTP
+// requests to the URLs of incoming hooks.
 #include <string>
 #include <utility>
 #include <vector>

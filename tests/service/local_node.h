@@ -48,7 +48,7 @@ class LocalNode : public node::ChatNode {
   void lose_next_reply();
   // All writes fail with `error`, until this is called again with nullopt.
   void refuse_writes(std::optional<base::Error> error);
-  // Queues linearizable reads and writes instead of running them. Passing false runs the queued requests.
+  // Queues writes and linearizable reads instead of running them. Passing false runs the queued requests.
   void hold_requests(bool hold);
   // Freezes the state that stale reads see, so that they miss all later writes, until this is called with
   // false.
@@ -67,7 +67,8 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::uint64_t calls_to_leader() const { return calls_to_leader_; }
   [[nodiscard]] std::shared_ptr<node::ApiHandler> api_handler() const;
   [[nodiscard]] std::size_t watchers() const;
-  [[nodiscard]] std::size_t watching_connections() const;  // The distinct connection ids of the watchers.
+  // Returns the number of distinct connection ids among the watchers.
+  [[nodiscard]] std::size_t watching_connections() const;
   [[nodiscard]] std::size_t held_count() const;  // The number of requests queued by hold_requests().
   void advance_clock_ms(std::int64_t ms) { clock_ms_ += ms; }
 

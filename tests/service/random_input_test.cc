@@ -1,5 +1,6 @@
-// Fuzzes every API method with valid requests in which one field or one byte is mutated. The service must not
-// crash, and a refused request must change nothing except stored results and the records of failed logins.
+// Fuzzes every API method. Each request gets valid values in its common fields, and then one field or one
+// byte is mutated. The service must not crash, and a refused request must change nothing except stored
+// results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
@@ -25,7 +26,7 @@ using google::protobuf::Message;
 constexpr std::uint32_t kSeed = 20'261'120;
 constexpr int kRoundsPerMethod = 60;
 
-// Columns that change with every log entry, even if its command is refused.
+// Columns that a log entry can change even if its command is refused.
 constexpr std::array<std::string_view, 6> kAlwaysChangingColumns = {
     "state.applied",          // The applied position.
     "state.cluster_time_ms",  // The entry's timestamp.
@@ -134,9 +135,9 @@ FieldTexts create_integrations(Api& api, const User& admin, const std::string& n
   return texts;
 }
 
-// Returns the fields that a valid request for this method needs besides those that fill_valid() sets, such as
-// the id of an existing bot. First checks that a request with such fields succeeds. That request may delete
-// its room, bot or hook, so the check creates its own.
+// For a method of bots, hooks or push, returns the fields that a valid request needs besides those that
+// fill_valid() sets, such as the id of an existing bot. First checks that a request with such fields
+// succeeds. That request may delete its bot or hook, so the check uses a separate set of them.
 FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
                                 const Message& prototype) {
   if (!is_integration_method(method)) {

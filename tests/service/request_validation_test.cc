@@ -1,5 +1,5 @@
-// Tests how the service validates requests: each refusal must name the field and its limit. Also tests the
-// bounds on a call's deadline.
+// Tests how the service validates requests: the refusal of an invalid field must name the field and its
+// limit. Also tests the bounds on a call's deadline.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -161,8 +161,9 @@ TEST(Failover, LeaderWithFullDiskStaysUntilLastFollowerHasCaughtUp) {
   }
 }
 
-// No follower can take over. The leader must step down after two rounds of handover attempts, each lasting
-// two election timeouts, so that clients get an error instead of waiting forever.
+// No follower can take over. In one round of handover attempts, the leader tries each of its two followers
+// for one election timeout. It must step down after at most two rounds, so that clients get an error instead
+// of waiting forever.
 TEST(Failover, LeaderWithFullDiskStepsDownIfNoFollowerMakesProgress) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto time_as_leader = time_until_step_down_without_successor(seed);

@@ -61,8 +61,8 @@ RollbackRoles restore_follower(SimulatedCluster& cluster) {
 }
 
 // Runs `scenario` in those of 20 seeded clusters in which the restored node learns the new term. In the other
-// clusters, the new leader had saved that node's position before the power failure, so the rollback is
-// detected at once.
+// clusters, the new leader had saved how long that node's log was before the power failure, so the rollback
+// is detected at once.
 //
 // `scenario` must crash the new leader. Neither of the two remaining nodes then has the newest committed
 // entries, so they must not elect a leader.
@@ -111,7 +111,8 @@ TEST(RollbackDetection, WorksAfterALaterLeaderHasRecordedTheShorterLog) {
     nodes.restored.stall_disk(4 * kSeveralHeartbeats);
     cluster.run_for(kSeveralHeartbeats);
 
-    // The old leader receives the new leader's positions, but cannot store the new leader's entries.
+    // The old leader receives the positions that the new leader has recorded for the members, but cannot
+    // store the new leader's entries.
     nodes.old_leader.stall_disk(3 * kSeveralHeartbeats);
     cluster.network.heal_all();
     cut_both_ways(cluster, nodes.old_leader, nodes.restored);
