@@ -193,8 +193,8 @@ TEST_P(DamagedFiles, DamageOnMinorityLosesNothing) {
     workload_->wait_for_more(100);
     const int leader = cluster_.wait_for_leader();
     const std::vector<int> victims = {leader, cluster_.any_follower(leader)};
-    // Restart the nodes first. A clean shutdown moves the content of SQLite's WAL into the database file, so
-    // that damage to that file hits current data.
+    // Restart the nodes before damaging their states. A clean shutdown moves the content of SQLite's WAL into
+    // the database file, so that damage to that file hits current data.
     if (GetParam().target == DamageTarget::state) {
       cluster_.stop(victims, SIGTERM);
       std::ranges::for_each(victims, [this](int node) { cluster_.start(node); });

@@ -14,7 +14,7 @@ from nodes import Refused, free_port, wait_until  # noqa: E402
 
 __all__ = ["TIMEOUT_S", "Cluster", "Refused", "free_port", "memory_mib", "wait_until"]
 
-# The default limit for every wait. It is generous because the machine may be busy.
+# The default timeout for waits. It is generous because the machine may be busy.
 TIMEOUT_S = nodes.PATIENCE_S
 
 

@@ -1,6 +1,7 @@
 // Tests the log with a crash at every disk operation, with failing syncs and with full disks. An acknowledged
 // batch must survive. An unacknowledged batch must survive completely or not at all. Whatever one recovery
-// returns, later recoveries must also return. Prefixes such as E and J2 refer to tests/scenarios.md.
+// returns, later recoveries must also return. Prefixes of test names, such as E and J2, refer to
+// tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // Tests recovery of a log whose files were altered: flipped bits, torn tails, missing files and forged
-// records. Recovery must drop a torn tail and report any other damage. Prefixes such as F and J17 refer to
-// tests/scenarios.md.
+// records. Recovery must drop a torn tail and report any other damage. Prefixes of test names, such as F and
+// J17, refer to tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include <functional>

@@ -267,7 +267,7 @@ class DescriptorLimitedFileSystem final : public FileSystem {
 TEST(Log, F_no_descriptor_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  DescriptorLimitedFileSystem files(disk, 2);  // Only the first two segments are created without a failure.
+  DescriptorLimitedFileSystem files(disk, 2);  // The first attempt to create the third segment fails.
   auto [log, recovered] =
       must_open(files, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   for (std::uint64_t index = 1; index <= 50; ++index) {
