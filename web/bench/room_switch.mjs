@@ -95,7 +95,7 @@ async function longestScrollTask_ms(browser, { page }) {
 async function measure(browser, origins) {
   const apps = [];
   for (const origin of origins) apps.push({ ...(await logIn(browser, origin)), switches: [] });
-  for (const app of apps) await switchTo(app, kBigRoom); // Loads and compiles the code.
+  for (const app of apps) await switchTo(app, kBigRoom); // Warms up the app before it is measured.
   for (let round = 0; round < kRounds; ++round)
     for (const room of [...kVisitedRooms, kBigRoom])
       for (const app of apps) app.switches.push(await switchTo(app, room));

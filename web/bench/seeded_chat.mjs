@@ -87,7 +87,7 @@ async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
   }
 }
 
-// Returns the tokens of the first people, beginning with the reader, and the ids of the rooms by name.
+// Returns the tokens of the authors, beginning with the reader's, and the ids of the rooms by name.
 export async function seedChat(origin) {
   const accountIds = [];
   const tokens = [];

@@ -1,6 +1,5 @@
-// Runs one parleyd process. Every TypeScript test that needs real nodes starts them through this class. It uses
-// the release build, or the program that PARLEYD names. A node exits with the test process, even if that process
-// is killed.
+// Runs one parleyd process. The program is the release build, or the one that PARLEYD names. The node exits
+// with the test process, even if that process is killed.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';

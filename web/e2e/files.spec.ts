@@ -25,7 +25,7 @@ const kPhone = {
 } as const;
 const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
 
-// Two frames of 200 by 150 pixels.
+// An animation with two frames of 200 by 150 pixels.
 const kAnimatedWebp =
   'UklGRpAAAABXRUJQVlA4WAoAAAACAAAAxwAAlQAAQU5JTQYAAAD/////AABBTk1GLgAAAAAAAAAAAMcAAJUAACwBAAJWUDhMFQAAAC/HQCUABxCFjv4HABTp/3+K6H9KKgBBTk1GLgAAAAAAAAAAAMcAAJUAACwBAABWUDhMFQAAAC/HQCUABxBR6P4HABTp/3+K6H9KKgA=';
 
@@ -112,7 +112,7 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   await button(page, 'View screen.png').click();
   await expect(page.getByAltText('screen.png')).toHaveJSProperty('naturalWidth', 900);
   await page.keyboard.press('ArrowRight');
-  // Removing the location has kept the EXIF tag that rotates the photo, so its 900-pixel side is upright.
+  // Removing the location has kept the EXIF tag that rotates the photo, so the photo is 900 pixels high.
   await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900);
   await expectAccessible(anns);
   await page.keyboard.press('Escape');

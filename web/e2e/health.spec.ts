@@ -1,4 +1,4 @@
-// The admin's "Health" tab, while a node fails and returns.
+// Tests the admin's "Health" tab while a node is stopped and started again.
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 

@@ -14,7 +14,7 @@ interface Climb {
   readonly seen: number; // The number of distinct messages that were rendered while scrolling up.
   readonly mostShown: number;
   readonly loads: number;
-  // The largest movement of the scroll position in any frame while older messages were prepended.
+  // The largest distance by which the first visible message moved while older messages were prepended.
   readonly furthest_px: number;
 }
 
