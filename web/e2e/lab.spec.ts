@@ -41,7 +41,7 @@ async function downloadOf(page: Page, name: string): Promise<Buffer> {
   return readFile(await download.path());
 }
 
-// Returns the diagram texts that overlap another text or leave the diagram, as the browser has drawn them.
+// Returns the diagram texts that the browser has drawn over another text, or past the left or right edge.
 function misplacedTexts(page: Page): Promise<string[]> {
   return page.locator('svg.diagram').evaluateAll((diagrams) =>
     diagrams.flatMap((diagram) => {

@@ -160,7 +160,7 @@ test('screenshots', async ({ cluster, open }) => {
   await picture(phone.page, 'web-app-phone');
   await phone.page.context().close();
 
-  // A failover under load.
+  // Kill the leader while messages are being sent, and take a picture of the cluster view.
   await page.emulateMedia({ colorScheme: 'light', reducedMotion: 'reduce' });
   await page.setViewportSize({ width: 1400, height: 900 });
   await chat.connectionIndicator.click();

@@ -78,7 +78,7 @@ test('faulty ID tokens are refused, and a rotated signing key is picked up', asy
     await logInWithSso(chat.page);
     await expectRefused(chat, reason);
   }
-  // The control: a token that is signed again without any change is accepted.
+  // A token that is signed again without any change is accepted, so each refusal above was due to its fault.
   provider.tokenChange = {};
   await logInWithSso(chat.page);
   await expectLoggedIn(chat, provider.identity.preferred_username);

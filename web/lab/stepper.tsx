@@ -17,8 +17,9 @@ function usesArrowKeys(target: EventTarget | null): boolean {
   return target instanceof Element && target.matches('select, input:not([type=checkbox])');
 }
 
-// Scrolls the stage to the top of the screen when one of its buttons is clicked. On a phone the introduction
-// above it fills most of the screen, so the user would not see what a step changes.
+// Scrolls the stage (this bar and the runs that it controls) to the top of the screen when Back or Next is
+// clicked. On a phone the introduction above the stage fills most of the screen, so the user would not see
+// what a step changes.
 function scrollPastIntroduction(event: MouseEvent): void {
   const stage = event.target instanceof Element ? event.target.closest('button')?.closest('.stage') : null;
   if (stage && stage.getBoundingClientRect().top > innerHeight / 4) stage.scrollIntoView();

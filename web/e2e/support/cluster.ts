@@ -31,8 +31,8 @@ interface Node {
 }
 
 export class Cluster {
-  // Whether a node has been dead or frozen since this flag was last reset. Browsers log network errors in
-  // that case.
+  // While this flag is set, network errors in a browser's console do not fail the test. Killing, stopping or
+  // freezing a node sets it, and the `consoles` fixture resets it before each test.
   wasFaulty = false;
   // The node to which the load balancer sends new connections.
   balancerTarget = 1;
@@ -160,7 +160,7 @@ export class Cluster {
     this.node(id).process.thaw();
   }
 
-  // Thaws and restarts all nodes, and waits until the cluster accepts writes.
+  // Thaws the frozen nodes, starts the dead ones, and waits until the cluster accepts writes.
   async heal(): Promise<void> {
     for (const id of this.ids) this.thaw(id);
     await Promise.all(this.ids.map((id) => this.startNode(id)));

@@ -54,8 +54,8 @@ export async function expectLoggedIn(chat: ChatPage, name: string): Promise<void
   );
 }
 
-// Returns an authenticator app's code. Each code works once, and a node also accepts the code of the next 30 seconds,
-// so a test passes 30 for its second code instead of waiting.
+// Returns the code that an authenticator app would show in `ahead_s` seconds. Each code works once, but a node also
+// accepts the code of the next 30-second period. So a test passes 30 for its second code instead of waiting.
 export function totpCode(secret: string, ahead_s = 0): string {
   const now = `@${Math.floor(Date.now() / 1000) + ahead_s}`;
   return execFileSync('oathtool', ['--totp', '--base32', '--now', now, secret], { encoding: 'utf8' }).trim();

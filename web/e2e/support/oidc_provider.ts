@@ -83,7 +83,7 @@ export class OidcProvider {
     return `https://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
   }
 
-  // Registers the chat. The provider cannot serve requests before this call.
+  // Registers Parley as the provider's client. The provider cannot serve requests before this call.
   async registerClient(redirectUris: string[]): Promise<void> {
     this.redirectUris = redirectUris;
     await this.rotateKey();

@@ -17,7 +17,9 @@ export class SkippingClock {
   constructor() {
     if (!existsSync(kLibrary))
       throw new Error(`${kLibrary} does not exist; build the target parley_fault_preload`);
-    this.control.writeBigInt64LE(1n, kSkippedOffset); // A nonzero value makes waiting threads watch for a skip.
+    // Start with a skip of 1 ms. While the value is zero, the library leaves waits on the monotonic clock alone, so a
+    // later skip would not end them.
+    this.control.writeBigInt64LE(1n, kSkippedOffset);
     writeFileSync(this.file, this.control);
   }
 

@@ -1,4 +1,4 @@
-// The fixtures of every browser test: a cluster of real nodes, accounts, browser contexts, and a final check
+// The fixtures of most browser tests: a cluster of real nodes, accounts, browser contexts, and a final check
 // for console errors.
 import { test as base, expect, type Browser, type BrowserContextOptions } from '@playwright/test';
 
@@ -12,7 +12,7 @@ export type { ChatPage } from './chat_page';
 
 export interface OpenOptions extends BrowserContextOptions {
   readonly node?: number; // The node that serves the web app. The default is 1.
-  readonly host?: string; // The host to use for that node: 127.0.0.1 or localhost.
+  readonly host?: string; // A host name for that node, such as localhost. The default is its IP address.
   readonly as?: Api; // The account to log in. If absent, the tab stays at the login screen.
   readonly in?: Browser;
 }
