@@ -33,7 +33,7 @@ export class FakeBrowser {
   private readonly onlineChanges = new Set<() => void>();
   readonly indexedDB = new IDBFactory();
   private online = true;
-  hasChannels = true; // If false, the tabs cannot communicate.
+  hasChannels = true; // Tabs that open while this is false cannot post messages to other tabs.
   hasDatabase = true;
   foregroundTab: Tab | undefined;
   notifications: MessageNotification[] = []; // The notifications that are currently shown.

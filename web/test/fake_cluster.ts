@@ -1,7 +1,7 @@
 // An in-process cluster for tests of the API layer and the model. Its nodes share one log. Each node can be
 // killed, frozen or cut off from the majority, or made to lose responses. It follows the API's rules as far
-// as the web app can observe them: results are stored by request id, every write has a position, and events
-// arrive in position order.
+// as the tests need them: a repeated send with the same request id has no second effect, every event has a
+// position, and events arrive in position order.
 import {
   create,
   type DescMessage,
@@ -82,7 +82,8 @@ export class FakeCluster {
   readonly people: Person[] = [];
   readonly messages: Message[] = [];
   readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
-  readonly sends: string[] = []; // The request id of every send that reached a node.
+  // The request id of every send that passed a node's checks for a majority and a valid session.
+  readonly sends: string[] = [];
   readonly logOuts: string[] = []; // The names of the accounts that logged out.
   private logIns = 0; // Gives each login a different token.
   readonly team = new FakeTeam({
@@ -99,7 +100,7 @@ export class FakeCluster {
   horizon = 0n; // A watch cannot resume from before this position.
   clockAhead_ms = 0;
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
-  // Awaited before each call is handled.
+  // Awaited before a call is handled. Of the FileService's methods, only CreateFile and WriteFile await it.
   onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
   // If this returns an error, a DeleteMessages call fails with that error. `name` is the caller's account name.
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;

@@ -9,7 +9,7 @@ export class FakeFiles {
   readonly held = new Map<bigint, { readonly file: File; readonly chunks: Uint8Array[] }>();
   writes = 0;
   isFull = false;
-  isBehind = false; // If true, the node has no majority and knows no files.
+  isBehind = false; // If true, GetFile responds like a node that has no majority and knows no files.
   loseCreations = 0; // This many of the next CreateFile calls are executed, but their responses are lost.
   // The file id by request id. Zero if the call was refused.
   private readonly results = new Map<string, bigint>();

@@ -1,4 +1,4 @@
-// Tests of the admin's calls for bots and hooks, and of the checks that the forms make first.
+// Tests of the admin's calls for bots and hooks, and of how their forms validate input.
 import { Code, createRouterTransport, type ServiceImpl } from '@connectrpc/connect';
 import { expect, test } from 'vitest';
 

@@ -56,8 +56,8 @@ const heal = (): void => {
       Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
-// Ends the tab's watch, and sends `body` while the tab is disconnected. The nodes cannot replay that message's event,
-// so the resumed watch gets a resync.
+// Kills both nodes, and sends `body` while the tab is disconnected. The nodes cannot replay that message's
+// event, so the watch gets a resync when the test brings a node back.
 const cutTheStream = async (body: string): Promise<void> => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.state = 'down';

@@ -1,4 +1,4 @@
-// A fake cluster with one room, and a tab in which alice is logged in.
+// A fake cluster with one room, and a tab in which signIn() logs alice in.
 import { onTestFinished } from 'vitest';
 
 import type { OpenOptions, Timeline } from '../src/model/contract/messages';

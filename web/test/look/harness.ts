@@ -1,5 +1,5 @@
-// Opens the scenes of scenes.tsx in a browser. They are built like the web app, and served with its content
-// security policy.
+// Opens the scenes of scenes.tsx in a browser. They are built with Vite, and served with a content security
+// policy similar to the web app's.
 import { createServer, type Server } from 'node:http';
 import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -30,7 +30,8 @@ const kFlags = [
 
 export interface Harness {
   open(scene: string, options?: BrowserContextOptions): Promise<Page>;
-  consoleErrors(): readonly string[]; // Returns the console messages and page errors since the last call.
+  // Returns the console's errors and warnings, and the uncaught exceptions, since the last call.
+  consoleErrors(): readonly string[];
   stop(): Promise<void>;
 }
 

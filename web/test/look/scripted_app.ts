@@ -489,7 +489,7 @@ export class ScriptedApp implements App {
       devices: () => Promise.resolve({ ok: true, value: { items: [device] } }),
       sendTest: refuse,
     };
-    // The scripted user is no admin, so no view calls `admin`.
+    // The scripted user is not an admin, so no view calls `admin`.
     const admin = {} as IntegrationAdmin;
     return Promise.resolve({ ok: true, value: { push, admin, slashCommands: refuse } });
   }

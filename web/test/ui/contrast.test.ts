@@ -1,5 +1,5 @@
-// Checks the contrast of every pair of text and background color in both themes. Text needs 4.5:1, and the
-// borders of inputs and icons need 3:1.
+// Checks the contrast of the pairs of foreground and background colors below, in both themes. Text needs
+// 4.5:1. Icons and the borders of inputs need 3:1.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 

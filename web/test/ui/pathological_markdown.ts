@@ -1,4 +1,4 @@
-// Messages of the largest allowed size that are slow to parse or to lay out in one way or another.
+// Messages that are slow to parse or to lay out. Most of them have about the largest allowed size.
 
 const kSize_bytes = 16_384;
 
@@ -82,7 +82,7 @@ export const kPathologicalTexts: Readonly<Record<string, string>> = {
   'growing backticks': Array.from({ length: 175 }, (_, length) => `${'`'.repeat(length)} @a`).join(' '),
   'sparse table': filled('|\n', `${'|a'.repeat(1_000)}\n${'|-'.repeat(1_000)}\n`),
   'many sparse tables': filled(`${'|a'.repeat(48)}\n${'|-'.repeat(48)}\n${'|\n'.repeat(48)}\n`),
-  // The following texts are just below the limits above which a message is shown unformatted.
+  // The following texts are at or just below the limits above which a message is shown unformatted.
   'largest table': `${'|abc'.repeat(20)}\n${'|-'.repeat(20)}\n${`${'|12345'.repeat(20)}\n`.repeat(74)}`,
   'longest list': '- a few words in an item\n'.repeat(595),
   'most links': 'www.a.test '.repeat(295),
