@@ -52,6 +52,8 @@ TEST(FolderStore, StoresListsAndRemovesPrivateFiles) {
   FolderStore store(folder.path() + "/new/backups");
   expect_behaves_like_a_store(store);
   EXPECT_EQ(std::filesystem::status(store.location()).permissions(), std::filesystem::perms::owner_all);
+  EXPECT_EQ(std::filesystem::status(folder.path() + "/new/backups/data/ab/2").permissions(),
+            std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
 }
 
 TEST(FolderStore, NamesThePathThatItCannotWrite) {

@@ -63,14 +63,19 @@ class Child {
       environment.push_back(variable.data());
     }
     for (char** variable = environ; *variable != nullptr; ++variable) {
-      environment.push_back(*variable);
+      // Omit the inherited values, because a shell that wraps the program would prefer the last duplicate.
+      const std::string_view inherited = *variable;
+      if (!inherited.starts_with("XDG_CONFIG_HOME=") && !inherited.starts_with("TZ=")) {
+        environment.push_back(*variable);
+      }
     }
     environment.push_back(nullptr);
     pid_ = ::fork();
     base::ensure(pid_ >= 0, "a child process can be started");
     if (pid_ == 0) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-      ::setsid();  // Detaches from the terminal, so that the program cannot prompt.
+      ::signal(SIGPIPE, SIG_DFL);  // The test ignores SIGPIPE, and the program would inherit that.
+      ::setsid();                  // Detaches from the terminal, so that the program cannot prompt.
       ::dup2(in_.ends[0], STDIN_FILENO);
       ::dup2(out_.ends[1], STDOUT_FILENO);
       ::dup2(err_.ends[1], STDERR_FILENO);

@@ -24,7 +24,8 @@ using ::testing::SizeIs;
 
 constexpr const char* kGoodPassword = "correct horse\n";
 
-// Counts the calls to every method that the test cases below could reach.
+// Counts the calls to every method that the test cases below could reach, except LogIn, which LoggedInUser
+// counts.
 class CountingServer {
  public:
   [[nodiscard]] Script script() {
@@ -42,6 +43,7 @@ class CountingServer {
     script.list_messages = count;
     script.mark_read = count;
     script.delete_messages = count;
+    script.watch = count;
     return script;
   }
   [[nodiscard]] int calls() const { return calls_; }
@@ -60,6 +62,7 @@ struct BadInput {
 void expect_all_refused(const std::vector<BadInput>& cases) {
   CountingServer server;
   const LoggedInUser ann(server.script());
+  const int earlier_log_ins = ann.log_in_calls();
   for (const BadInput& bad : cases) {
     SCOPED_TRACE(::testing::PrintToString(bad.arguments));
     const auto result = ann.run(bad.arguments, bad.input);
@@ -70,6 +73,7 @@ void expect_all_refused(const std::vector<BadInput>& cases) {
     EXPECT_THAT(lines_of(result.err), SizeIs(bad.exit_code == 2 ? 2 : 1)) << result.err;
   }
   EXPECT_EQ(server.calls(), 0) << "nothing was sent";
+  EXPECT_EQ(ann.log_in_calls(), earlier_log_ins) << "no login was sent";
   EXPECT_EQ(ann.run({"read", "1"}).exit_code, 0) << "the session is still there";
   EXPECT_EQ(server.calls(), 1) << "valid input is sent";
 }

@@ -1,10 +1,14 @@
 // Tests signals that arrive while a call is pending: a write reports its outcome as unknown, and a read just
 // terminates. It also tests a stdout that is blocked or cannot be written.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
+#include <filesystem>
 #include <regex>
 #include <string>
 
@@ -94,24 +98,34 @@ TEST_F(CliInterruption, IgnoredSignalStaysIgnored) {
   EXPECT_THAT(result.err, Not(HasSubstr("interrupted")));
 }
 
+// Returns true if the FIFO exists and is so full that a write to it blocks.
+bool is_fifo_full(const std::filesystem::path& path) {
+  pollfd fifo{.fd = ::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLOUT, .revents = 0};
+  if (fifo.fd < 0) {
+    return false;
+  }
+  const bool is_full = ::poll(&fifo, 1, 0) == 0;
+  ::close(fifo.fd);
+  return is_full;
+}
+
 // The FIFO is never read, like the input of a stopped pager. A read has no outcome to report, so one signal
 // must terminate the process even while it is blocked on its output.
 TEST_F(CliInterruption, SignalTerminatesProcessBlockedOnOutput) {
-  std::atomic<int> pages = 0;
   Script script;
-  script.list_messages = [&](grpc::ServerContext&, const v1::ListMessagesRequest&,
-                             v1::ListMessagesResponse& response) {
+  script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&,
+                            v1::ListMessagesResponse& response) {
     for (int i = 0; i < 20; ++i) {
       response.add_messages()->set_body(std::string(16'000, 'x'));
     }
     response.set_next_page_token("more");
-    ++pages;
     return grpc::Status::OK;
   };
   LoggedInUser ben(script);
   ben.cli().set_wrapper(
       {"/bin/sh", "-c", R"(mkfifo "$XDG_CONFIG_HOME/f"; exec 3<>"$XDG_CONFIG_HOME/f"; exec "$@" >&3)", "sh"});
-  const auto result = ben.cli().run_signalled({"inbox"}, SIGTERM, [&pages] { return pages.load() > 0; });
+  const std::filesystem::path fifo = ben.cli().config_home() / "f";
+  const auto result = ben.cli().run_signalled({"inbox"}, SIGTERM, [&fifo] { return is_fifo_full(fifo); });
   EXPECT_EQ(result.signal, SIGTERM) << result.exit_code << result.err;
 }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,7 +35,7 @@ inline constexpr const char* kScriptedToken = "token-of-ann";
 class LoggedInUser {
  public:
   explicit LoggedInUser(Script script)
-      : server_(with_log_in(std::move(script))), cli_(to_string(server_.address())) {
+      : server_(count_log_ins(with_log_in(std::move(script)))), cli_(to_string(server_.address())) {
     const auto result = cli_.run({"login", "ann", "--password-stdin"}, "correct horse\n");
     EXPECT_EQ(result.exit_code, 0) << result.err;
   }
@@ -46,8 +47,21 @@ class LoggedInUser {
   [[nodiscard]] std::filesystem::path profile() const {
     return cli_.config_home() / "parley" / "default.toml";
   }
+  // Returns how many LogIn calls the server has received, including the constructor's.
+  [[nodiscard]] int log_in_calls() const { return log_in_calls_; }
 
  private:
+  [[nodiscard]] Script count_log_ins(Script script) {
+    script.log_in = [this, handler = script.log_in](grpc::ServerContext& context,
+                                                    const v1::LogInRequest& request,
+                                                    v1::LogInResponse& response) {
+      ++log_in_calls_;
+      return handler(context, request, response);
+    };
+    return script;
+  }
+
+  mutable std::atomic<int> log_in_calls_ = 0;  // The server's threads change it even in a const object.
   ScriptedServer server_;
   CliRunner cli_;
 };

@@ -325,9 +325,13 @@ TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
 
   v1::SendMessageRequest again = hello_request();
   again.set_request_id(base::to_string(base::make_request_id(kTwoDaysBack_ms, {})));
-  const auto outcome = client.send_message(again, {.previously_unknown = true});
-  ASSERT_TRUE(std::holds_alternative<Unknown>(outcome));
-  EXPECT_EQ(std::get<Unknown>(outcome).request_id, again.request_id());
+  // The client never replaces an id that the caller supplied.
+  for (const bool previously_unknown : {false, true}) {
+    SCOPED_TRACE(previously_unknown);
+    const auto outcome = client.send_message(again, {.previously_unknown = previously_unknown});
+    ASSERT_TRUE(std::holds_alternative<Unknown>(outcome));
+    EXPECT_EQ(std::get<Unknown>(outcome).request_id, again.request_id());
+  }
 }
 
 TEST(Client, FailsOverFromSilentServer) {
@@ -376,9 +380,15 @@ TEST(Client, DeadServerDoesNotDelayCalls) {
 TEST(Client, StopTokenCancelsCall) {
   Client client(options_for({dead_address()}));
   std::stop_source stop;
-  const std::jthread stopper([&stop] { stop.request_stop(); });
-  const auto outcome = client.send_message(hello_request(), {.stop = stop.get_token()});
-  EXPECT_TRUE(std::holds_alternative<Refused>(outcome));
+  int failed_attempts = 0;
+  CallOptions call;
+  call.stop = stop.get_token();
+  call.on_retry = [&](const RetryInfo&) {
+    ++failed_attempts;
+    stop.request_stop();
+  };
+  EXPECT_TRUE(std::holds_alternative<Refused>(client.send_message(hello_request(), call)));
+  EXPECT_EQ(failed_attempts, 1) << "the call must not be retried after the stop request";
 }
 
 TEST(Client, RetriesReadUntilItSucceeds) {

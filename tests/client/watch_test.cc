@@ -276,6 +276,10 @@ TEST(Watch, LeavesSilentNode) {
   EXPECT_THAT(recorder.wait_for("event 2"), ElementsAre("connected 1", "trouble", "connected 1", "event 2"));
 }
 
+// Returns options with which the watch does not leave a node just because its stream is silent. The scripted
+// node sends no heartbeats after its script has ended.
+WatchOptions long_silence_limit() { return {.silence_limit = seconds(60)}; }
+
 TEST(Watch, SwitchesNodeOnRequest) {
   FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
@@ -290,15 +294,11 @@ TEST(Watch, SwitchesNodeOnRequest) {
   const ScriptedServer second(destination.script());
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
-  Watch watch(client, {}, recorder);
+  Watch watch(client, long_silence_limit(), recorder);
   recorder.wait_for("connected 1");
   watch.switch_server();
   recorder.wait_for("event 2");
 }
-
-// Returns options with which the watch does not leave a node just because its stream is silent. The scripted
-// node sends no heartbeats while the watch probes the other nodes.
-WatchOptions long_silence_limit() { return {.silence_limit = seconds(60)}; }
 
 TEST(Watch, LeavesCutOffNodeForWritableNode) {
   FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {

@@ -194,7 +194,10 @@ TEST_F(Oidc, CachesAFewProvidersForTenMinutes) {
   const auto& fetches = requests[kConfigurationPath];
   ASSERT_TRUE(redeem() && redeem());
   EXPECT_EQ(fetches.size(), 1U);
-  now_ms += 600'000;
+  now_ms += 599'999;
+  ASSERT_TRUE(redeem());
+  EXPECT_EQ(fetches.size(), 1U);
+  now_ms += 1;
   ASSERT_TRUE(redeem() && check());
   EXPECT_EQ(fetches.size(), 3U);
   for (const std::string path : {"/a", "/b", "/c", "/d", ""}) {

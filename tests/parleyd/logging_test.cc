@@ -45,7 +45,7 @@ TEST(Logging, ReportsDroppedLines) {
   for (int number = 0; number < kMaxQueuedLines + 3; ++number) {
     logger->info("line {}.", number);
   }
-  const std::string text = pipe.read_until("being read\n");
+  const std::string text = pipe.read_until("blocked or failing\n");
   const std::string last = fmt::format("line {}.\n", kMaxQueuedLines - 1);
   const std::size_t at = text.find(last);
   ASSERT_NE(at, std::string::npos) << text.substr(text.size() - std::min<std::size_t>(text.size(), 300));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <fcntl.h>
+#include <gtest/gtest.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -56,14 +57,18 @@ class Pipe {
     ::fcntl(write_fd(), F_SETFL, blocking ? flags & ~O_NONBLOCK : flags | O_NONBLOCK);
   }
 
-  // Reads until the text ends with `suffix`, all writing ends are closed, or no byte arrives for two minutes.
-  // Returns the text.
+  // Reads until the text ends with `suffix` or all writing ends are closed, and returns the text. Fails the
+  // test if no byte arrives for two minutes.
   std::string read_until(std::string_view suffix) {
     constexpr int kTimeout_ms = 120'000;
     std::string text;
     std::array<char, 4096> part{};
     pollfd reading{.fd = ends_[0], .events = POLLIN, .revents = 0};
-    while ((suffix.empty() || !text.ends_with(suffix)) && ::poll(&reading, 1, kTimeout_ms) == 1) {
+    while (suffix.empty() || !text.ends_with(suffix)) {
+      if (::poll(&reading, 1, kTimeout_ms) != 1) {
+        ADD_FAILURE() << "no more bytes arrived while waiting for \"" << suffix << '"';
+        break;
+      }
       const ssize_t size = ::read(ends_[0], part.data(), part.size());
       if (size <= 0) {
         break;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <future>
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "tests/parleyd/pipe.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::parleyd {
 namespace {
@@ -89,12 +91,23 @@ TEST(StderrLogWriter, NeverBlocksAndReportsDroppedLinesInOrder) {
 TEST(StderrLogWriter, LimitsQueuedBytes) {
   Pipe pipe;
   pipe.fill();
-  const auto writer = writer_to(pipe.write_fd(), 100, 5 * numbered(0).size());
+  const std::size_t max_bytes = (5 * numbered(0).size()) + 1;
+  const auto has_reported = std::make_shared<std::atomic<bool>>(false);
+  const auto format_report = [has_reported](std::uint64_t dropped) {
+    return has_reported->exchange(true) ? fmt::format("{} lost\n", dropped) : std::string("first report\n");
+  };
+  StderrLogWriter writer(StderrLogWriterOptions{.file = pipe.write_fd(),
+                                                .max_lines = 100,
+                                                .max_bytes = max_bytes,
+                                                .format_dropped_line = format_report});
+  // The report of an oversized line blocks the writer thread, so all later lines belong to one batch.
+  writer.push(std::string(max_bytes + 1, 'x'));
+  ASSERT_TRUE(testing::wait_until([&] { return has_reported->load(); }));
   for (int number = 0; number < 8; ++number) {
-    writer->push(numbered(number));
+    writer.push(numbered(number));
   }
-  writer->push("\n");  // This line would fit, but it is dropped because the lines before it were.
-  EXPECT_EQ(read_until_drops_reported(pipe, 4), first_lines(5));
+  writer.push("\n");  // This line would fit, but it is dropped because the lines before it were.
+  EXPECT_EQ(pipe.read_until(" lost\n"), "first report\n" + first_lines(5) + "4 lost\n");
 }
 
 TEST(StderrLogWriter, DropsOnlyTheLineThatExceedsTheQueue) {
