@@ -156,8 +156,10 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
   node(3).wipe();
   node(3).start();
   int samples = 0;
+  const Time deadline = cluster_.now() + 60s;
   for (std::ptrdiff_t present = 0; present < std::ssize(blobs) && !HasFailure();
        samples += present > 0 ? 1 : 0) {
+    ASSERT_TRUE(cluster_.now() < deadline) << "the node has fetched only " << present << " blobs";
     cluster_.run_for(1ms);
     present = std::ranges::count_if(blobs, [this](const Blob& blob) { return node(3).has(blob); });
     node(3).with_service([&](BlobService& service) {
@@ -171,7 +173,9 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
 }
 
 TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
-  node(2).write_delay = 3s;  // So long that the sender checks whether its requests were lost.
+  // The write takes so long that the sender probes every second whether its requests were lost. It ends
+  // between two probes, because the simulated links could let a probe's response overtake the write's result.
+  node(2).write_delay = 3'500ms;
   node(3).crash();
   int stored = 0;
   for (char fill = 0; fill < 20; ++fill) {
@@ -179,12 +183,13 @@ TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
                     [&](const auto& result) { stored += result ? 1 : 0; });
   }
   EXPECT_EQ(node(2).incoming_blob_bytes, 2 * base::kChunkBytes) << "the limit on the connection";
-  cluster_.run_for(2'900ms);
+  cluster_.run_for(3'400ms);
   EXPECT_EQ(node(2).incoming_blob_bytes, 16 * base::kChunkBytes);
   EXPECT_EQ(stored, 0);
   node(2).write_delay = 1ms;
   cluster_.run_for(1s);
   EXPECT_EQ(stored, 20);
+  EXPECT_EQ(node(2).incoming_blob_bytes, 20 * base::kChunkBytes) << "each chunk must be sent only once";
 }
 
 TEST_F(BlobServiceTest, SlowLocalWriteNeitherDelaysAReadNorOutlivesADeletion) {

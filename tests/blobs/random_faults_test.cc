@@ -48,11 +48,12 @@ class RandomBlobRun {
     std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
   }
 
-  // Ends all faults and starts a catch-up on every node. Expects that the nodes then fetch all stored blobs
-  // and delete all unreferenced ones. A node with a damaged blob also gets a request to verify its blobs.
+  // Ends all faults, and expects that the nodes then fetch all stored blobs and delete all unreferenced ones.
+  // No catch-up is started here, so each scrubber must retry on its own. Only a node with a damaged blob gets
+  // a request to verify its blobs.
   void heal_and_check() {
     cluster_.fault_percent = 0;
-    std::ranges::for_each(cluster_.nodes, heal);
+    std::ranges::for_each(cluster_.nodes, end_faults);
     cluster_.run_for(40s);
     for (SimulatedNode& node : cluster_.nodes) {
       if (damaged_.contains(&node)) {
@@ -118,10 +119,13 @@ class RandomBlobRun {
         [&](BlobService& service) { has_all_blobs = service.scrubber().missing_count() == 0; });
     return node->is_ready() && has_all_blobs;
   }
-  static void heal(SimulatedNode& node) {
+  static void end_faults(SimulatedNode& node) {
     node.is_cut_off = false;
     node.disk->clear_faults();
     node.start();
+  }
+  static void heal(SimulatedNode& node) {
+    end_faults(node);
     node.begin_catch_up();
   }
   [[nodiscard]] std::ptrdiff_t failed_nodes() const { return std::ssize(refilling_) + std::ssize(damaged_); }

@@ -69,8 +69,9 @@ TEST(Durability, J3_RecoversFromCommitWithIoErrorAfterReopening) {
   fail_commit_and_recover(SQLITE_IOERR_WRITE, true);
 }
 
-// Each run fails at a different write. The final state must always equal that of a run without failures.
-TEST(Durability, J3_ReachesTheSameStateWhicheverWriteFails) {
+// Each run fails at a different write, and the runs cover every third of the first 60 writes. The final state
+// must always equal that of a run without failures.
+TEST(Durability, J3_ReachesTheSameStateAfterASampleOfWriteFailures) {
   ChatHarness twin;
   RandomWorkload workload(twin, 42);
   for (int i = 0; i < 120; ++i) {

@@ -70,8 +70,9 @@ class PolicyCluster {
   void request_join(const std::string& name);
 
   // One log is compacted every this many ticks. The ticks of all running nodes are counted together, so the
-  // nodes compact at different times.
-  static constexpr int kCompactionTicks = 40;
+  // nodes compact at different times. The number is prime, so that every node gets a turn in a cluster of any
+  // size.
+  static constexpr int kCompactionTicks = 41;
 
   ScriptedCluster cluster_;
   int ticks_ = 0;

@@ -502,6 +502,7 @@ std::string ScriptedCluster::persist(const Command& command) {
   for (const std::string& name : names(command)) {
     ScriptNode& writing = node(name);
     for (std::uint64_t left = command.number("count", writing.writes.size()); left > 0; --left) {
+      if (writing.writes.empty()) throw std::invalid_argument("too few pending batches: " + name);
       const std::uint64_t number = writing.writes.front().number;
       store(writing);
       writing.core->persisted(number);

@@ -147,6 +147,7 @@ TEST(Simulation, MinimizesFailureToFewestFaults) {
         .failure.has_value();
   };
   while (!fails()) {
+    ASSERT_LT(failing.seed, 200U) << "no seed reveals the planted bug";
     ++failing.seed;
   }
   failing.max_faults = min_faults_to_fail(failing);

@@ -398,6 +398,7 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
           allowed.acknowledged = allowed.with_pending_step;
         }
       }
+      ASSERT_TRUE(k + 1 < kOperations || !disk.has_injected()) << "kOperations does not cover the workload";
       disk.clear_faults();
       disk.crash();
       expect_recovers(disk, allowed, seed + 11, "no free space at operation " + std::to_string(k));

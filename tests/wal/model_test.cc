@@ -52,9 +52,9 @@ class RandomLogRun {
     }
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
-    // The log opened although a fault was injected. That fault may have been a power failure, after which the
-    // disk is unusable, so simulate a crash.
-    if (disk_.has_injected()) {
+    // The log may have opened although the injected fault fired. That fault may have been a power failure,
+    // after which the disk is unusable, so restart. has_injected() alone may refer to an earlier fault.
+    if (injects && disk_.has_injected()) {
       crash_or_kill();
       return;
     }
@@ -71,7 +71,7 @@ class RandomLogRun {
   void crash_or_kill() {
     opened_.reset();
     disk_.clear_faults();
-    if (one_in(2) || disk_.has_injected()) {
+    if (one_in(2) || disk_.is_dead()) {
       disk_.crash();
     } else {
       disk_.kill();

@@ -71,8 +71,10 @@ TEST_F(SingleSignOn, AResetLinkRemovesTheOldPasswordExceptForTheEmergencyAdmin) 
 
 TEST_F(SingleSignOn, LinkingByAnAdminCancelsTheClaimLink) {
   EXPECT_EQ(harness.apply(ImportAccount{.key = "U1", .name = "imported"}).verdict, Verdict::done);
-  steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"imported"}});
-  steps.run(SetSsoIdentity{.target = AccountRef{"imported"}, .subject = "1"});
+  ASSERT_EQ(steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"imported"}}).verdict,
+            Verdict::done);
+  ASSERT_EQ(steps.run(SetSsoIdentity{.target = AccountRef{"imported"}, .subject = "1"}).verdict,
+            Verdict::done);
   EXPECT_EQ(steps.log_in_with_sso({.subject = "2", .link = LinkHash{{1}}}), Verdict::no_such_link);
 }
 
@@ -136,10 +138,12 @@ TEST_F(SingleSignOn, SessionsAndTheirDeviceLoginsEndAfterTheProvidersHours) {
 TEST_F(SingleSignOn, ALinkEndsWithAPasswordResetOrAnUnlinkingWhileTheProviderIsOff) {
   steps.run(SetSsoIdentity{.target = AccountRef{"ann"}, .subject = "1"});
   steps.run(SetSsoIdentity{.target = AccountRef{"bob"}, .subject = "2"});
-  steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"ann"}});
-  steps.run(ResetPassword{.link = {{1}}, .new_password_hash = "hash"});
-  steps.run(SetSsoProvider{});
-  steps.run(SetSsoIdentity{.target = AccountRef{"bob"}});
+  ASSERT_EQ(harness.read().login_methods(ann.id)->sso_subject, "1");
+  ASSERT_EQ(harness.read().login_methods(bob.id)->sso_subject, "2");
+  ASSERT_EQ(steps.run(MakeLink{.hash = {{1}}, .reset_account = AccountRef{"ann"}}).verdict, Verdict::done);
+  ASSERT_EQ(steps.run(ResetPassword{.link = {{1}}, .new_password_hash = "hash"}).verdict, Verdict::done);
+  ASSERT_EQ(steps.run(SetSsoProvider{}).verdict, Verdict::done);
+  ASSERT_EQ(steps.run(SetSsoIdentity{.target = AccountRef{"bob"}}).verdict, Verdict::done);
   steps.set_provider();
   EXPECT_EQ(harness.read().login_methods(ann.id)->sso_subject, "");
   EXPECT_EQ(harness.read().login_methods(bob.id)->sso_subject, "");

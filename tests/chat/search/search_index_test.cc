@@ -723,6 +723,7 @@ TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
     ids.insert(ids.begin(), sent.message.id);
   }
   EXPECT_EQ(find("1layoffs"), ids);
+  ASSERT_TRUE(index_file_bytes().contains("layoffs"));
   ASSERT_EQ(harness_.apply_as<DeleteFile>(ann_, file).verdict, Verdict::done);
   EXPECT_THAT(find("1layoffs"), IsEmpty());
   EXPECT_EQ(find("see this"), ids);
