@@ -11,7 +11,9 @@ build_targets() (
   exec 9>"build/$preset/lock" && flock 9
   if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt build/$preset/configure.log ]]; then
     echo "configuring build/$preset"
-    cmake --preset "$preset" >"build/$preset/configure.log" 2>&1 || { cat "build/$preset/configure.log"; return 1; }
+    # The time of configure.log is that of the last successful configuration, so a failed one is repeated.
+    cmake --preset "$preset" >"build/$preset/configure.new" 2>&1 || { cat "build/$preset/configure.new"; return 1; }
+    mv "build/$preset/configure.new" "build/$preset/configure.log"
   fi
   NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
 )
