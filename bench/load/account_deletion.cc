@@ -20,6 +20,7 @@ using Clock = std::chrono::steady_clock;
 // long, the deletion is complete.
 constexpr std::chrono::seconds kIdleTime{3};
 constexpr std::chrono::seconds kDrainTimeout{20};
+constexpr std::chrono::seconds kStallTimeout{60};
 
 void measure_sends(const char* label, load::LoadGenerator& load, std::chrono::seconds length) {
   load::LoadStats stats(Clock::now());
@@ -32,26 +33,41 @@ void measure_sends(const char* label, load::LoadGenerator& load, std::chrono::se
   std::fflush(stdout);
 }
 
-// Sends at least `messages` messages to the account `name`.
-void fill_inbox(load::LoadGenerator& load, const std::string& name, std::size_t messages) {
+// Sends at least `messages` messages to the account `name`. Returns false if no send is acknowledged for
+// kStallTimeout.
+bool fill_inbox(load::LoadGenerator& load, const std::string& name, std::size_t messages) {
   const Clock::time_point start = Clock::now();
   load::LoadStats stats(start);
   load.send_all_to(name);
-  while (stats.sends.acknowledged < messages) {
+  Clock::time_point last_progress = start;
+  while (stats.sends.acknowledged < messages && Clock::now() - last_progress < kStallTimeout) {
+    const auto before = stats.sends.acknowledged;
     load.run_until(Clock::now() + std::chrono::seconds(1), stats);
+    if (stats.sends.acknowledged > before) {
+      last_progress = Clock::now();
+    }
   }
   load.send_all_to({});
+  if (stats.sends.acknowledged < messages) {
+    fmt::print(stderr, "no send was acknowledged for {} s\n", kStallTimeout.count());
+    return false;
+  }
   fmt::print("{} messages to one account: {:.0f} s\n", stats.sends.acknowledged,
              std::chrono::duration<double>(Clock::now() - start).count());
   std::fflush(stdout);
+  return true;
 }
 
 // Stops the load, and prints how long the rest of the deletion takes and how many commands it needs. The
-// count includes the sends that were still in flight.
-void measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) {
+// count includes the sends that were still in flight. Returns false if the starting position is unknown.
+bool measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) {
   const auto applied = [&client] { return load::query_leader(client).value_or(load::LeaderInfo()).applied; };
   const Clock::time_point start = Clock::now();
   const std::uint64_t first = applied();
+  if (first == 0) {
+    fmt::print(stderr, "could not measure the remaining clean-up, because the status request failed\n");
+    return false;
+  }
   load::LoadStats ignored(start);
   load.drain_until(start + kDrainTimeout, ignored);
   std::uint64_t last = first;
@@ -66,6 +82,7 @@ void measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) 
   }
   fmt::print("{:32} {} commands in {:.1f} s\n", "remaining clean-up, without load", last - first,
              std::chrono::duration<double>(last_progress - start).count());
+  return true;
 }
 
 }  // namespace
@@ -74,10 +91,11 @@ bool measure_deletion(const DeletionOptions& options, client::Client& client, lo
   const std::string token = client.token();
   load::TemporaryAccounts victim(client, "load-doomed");
   const auto error = victim.create(1, {});
+  bool is_filled = false;
   if (error) {
     fmt::print(stderr, "CreateAccount: {}\n", base::escape_line(error->message));
-  } else {
-    fill_inbox(load, victim.all().front().name, options.messages);
+  } else if (fill_inbox(load, victim.all().front().name, options.messages)) {
+    is_filled = true;
     measure_sends("sends before the deletion", load, options.phase_length);
   }
   const auto leftovers = victim.remove({.timeout = std::chrono::seconds(30)});
@@ -86,12 +104,11 @@ bool measure_deletion(const DeletionOptions& options, client::Client& client, lo
     fmt::print(stderr, "could not confirm that the test account {} (password {}) was deleted\n",
                leftovers.front().name, leftovers.front().password);
   }
-  if (error || !leftovers.empty()) {
+  if (!is_filled || !leftovers.empty()) {
     return false;
   }
   measure_sends("sends during the clean-up", load, options.phase_length);
-  measure_remaining_sweep(client, load);
-  return true;
+  return measure_remaining_sweep(client, load);
 }
 
 }  // namespace parley::bench

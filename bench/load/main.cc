@@ -73,7 +73,7 @@ load::LoadStats run_for(load::LoadGenerator& load, std::chrono::milliseconds len
 
 void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& test_bed) {
   const LocalCluster* const cluster = test_bed.cluster;
-  const auto before = load::query_leader(test_bed.client).value_or(load::LeaderInfo());
+  const auto before = load::query_leader(test_bed.client);
   const auto nodes_cpu = cluster != nullptr ? cluster->cpu_time() : std::chrono::milliseconds(0);
   const auto own_cpu = own_cpu_time();
   const Clock::time_point start = Clock::now();
@@ -97,8 +97,9 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
     fmt::print("  CPU per send: nodes {:4.0f} us, load {:3.0f} us",
                per_send_us(cluster->cpu_time() - nodes_cpu), per_send_us(own_cpu_time() - own_cpu));
   }
-  const auto after = load::query_leader(test_bed.client).value_or(before);
-  fmt::print("  elections {}  retries {}{}{}\n", after.term - before.term, stats.retries,
+  const auto after = load::query_leader(test_bed.client);
+  const std::string elections = before && after ? std::to_string(after->term - before->term) : "unknown";
+  fmt::print("  elections {}  retries {}{}{}\n", elections, stats.retries,
              stats.last_error.empty() ? "" : ", last error: ", base::escape_line(stats.last_error));
   std::fflush(stdout);
 }

@@ -102,14 +102,21 @@ class Journey:
     def open_file_with_expired_link(self):
         """Opens the file while the browser's clock jumps an hour ahead at the moment of the click. The web app then
         considers the file's link expired, and has had no chance to fetch a new link beforehand.
+
+        The node would still accept the old link. The test therefore also checks that the web app opened an empty tab
+        by script, which it does only in order to load a newly fetched link there.
         """
         self.browser.execute_script("""
+            const open = window.open.bind(window);
+            window.tabsOpenedByScript = 0;
+            window.open = (...parameters) => { ++window.tabsOpenedByScript; return open(...parameters); };
             const now = Date.now;
             addEventListener('click', () => {
               Date.now = () => now() + 3_600_000;
               setTimeout(() => { Date.now = now; });
             }, { capture: true, once: true });""")
         self.open_file()
+        assert self.browser.execute_script("return window.tabsOpenedByScript") == 1, "the web app used the expired link"
 
     def fail_over(self):
         wait_until(lambda: self.browser.execute_script("return JSON.parse(localStorage['parley.nodes'] ?? '[]').length") == 3,

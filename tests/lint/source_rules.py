@@ -129,6 +129,7 @@ def self_check() -> Iterator[str]:
         "src/a/h.cc": "// TO" + "DO: later\n",
         "tests/a/i.cc": "void f() { std::this_thread::sleep_for(100ms); }\n",
         "src/a/j.cc": "int x; \n",
+        "src/a/k.cc": 'auto folder = "/ho' + 'me/ann/data";\n',
     }
     for name, text in clean.items():
         for problem in check(name, text):

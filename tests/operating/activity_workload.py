@@ -8,11 +8,23 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import Any
 
-from activity_model import ActivityModel, Item
+from activity_model import ActivityModel, Item, Message
 from fixtures import Cluster
 from room_workload import RoomWorkload, User
 
 ACTION_WEIGHTS = {"send": 8, "edit": 2, "retract": 1, "read_room": 3, "read_item": 3, "mark_unread": 1, "follow": 2, "read_thread": 2}
+MAX_PARTICIPANTS = 5
+
+ThreadSummary = tuple[int, int, list[int]]  # The number of replies, the id of the newest reply, and the participants.
+
+
+def listed_summary(thread: dict[str, Any]) -> ThreadSummary:
+    return thread.get("replyCount", 0), int(thread.get("lastReplyId", 0)), [int(each) for each in thread.get("participantIds", [])]
+
+
+def expected_summary(replies: list[Message]) -> ThreadSummary:
+    senders = list(dict.fromkeys(int(each.sender) for each in replies))
+    return len(replies), replies[-1].id if replies else 0, senders[:MAX_PARTICIPANTS]
 
 
 class ActivityWorkload(RoomWorkload):
@@ -102,8 +114,8 @@ class ActivityWorkload(RoomWorkload):
         for user, hide in itertools.product(self.users, (False, True)):
             self.check_room_counts(model, user, hide)
         for room, members in self.members.items():
-            listed = [(int(each["id"]), each["details"].get("thread", {}).get("replyCount", 0)) for each in self.cluster.pages(
+            listed = [(int(each["id"]), listed_summary(each["details"].get("thread", {}))) for each in self.cluster.pages(
                 "MessageService/ListMessages", "messages", members[0].token, members[0].node, conversationId=room, pageSize=500)]
-            assert listed == [(each.id, len(model.replies[each.id])) for each in model.by_room[room]], f"room {room} has other messages or threads"
+            assert listed == [(each.id, expected_summary(model.replies[each.id])) for each in model.by_room[room]], f"room {room} has other messages or threads"
         return (f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, {items:,} activity items, "
                 f"{self.kills} leaders killed: every count and item equals the model's")

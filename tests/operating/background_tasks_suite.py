@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Tests what all background tasks have in common: they are idle unless configured, wait in a rehearsal, and stop with
-their node.
+"""Tests what all background tasks have in common: they are idle unless configured, and stop with their node. Also
+tests that every node of a recovered cluster reports a rehearsal until the operator confirms the restore.
+
+That a task waits during a rehearsal is tested with that task, for example in push_suite.py and file_store_suite.py.
 """
 import contextlib
 import os

@@ -172,18 +172,28 @@ void PrintTo(const DamageCase& damage, std::ostream* out) { *out << name_of(dama
 
 class DamagedFiles : public FaultsSoakFixture, public ::testing::WithParamInterface<DamageCase> {
  protected:
+  // An attempt can miss, because it samples random pages and a log segment may consist mostly of zeros.
   void damage(int node) {
+    EXPECT_TRUE(wait_until([&] { return try_to_damage(node); }))
+        << "no file of node " << node << " was damaged";
+  }
+
+ private:
+  [[nodiscard]] bool try_to_damage(int node) {
     const auto folder = cluster_.data_folder(node);
+    bool is_damaged = false;
     for (const auto& file :
          GetParam().target == DamageTarget::log ? log_files(folder) : state_files(folder)) {
       if (GetParam().damage == Damage::truncation) {
         truncate_randomly(file, random_);
+        is_damaged = true;
       } else {
         for (int flip = 0; flip < kFlips; ++flip) {
-          flip_bit(file, random_);
+          is_damaged = flip_bit(file, random_) || is_damaged;
         }
       }
     }
+    return is_damaged;
   }
 };
 
@@ -290,7 +300,8 @@ TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
 }
 
 // Two nodes are isolated while the other three acknowledge writes. One of those three loses power and
-// restarts, and must then form a majority with the two nodes that missed the writes.
+// restarts. The isolated nodes are reconnected and may catch up from any node. Then the two remaining nodes
+// are isolated, so that the restarted node must form a majority with the two that had missed the writes.
 class PowerFailsAtOne : public PowerFails {
  protected:
   template <class Isolate, class Reconnect>

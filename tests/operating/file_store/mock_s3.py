@@ -1,6 +1,8 @@
 """An S3 server on loopback that keeps one bucket in memory. It does not check signatures."""
 import http.server
+import sys
 import threading
+from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from fixtures import free_port
@@ -21,8 +23,10 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.shutdown()
         super().server_close()
 
-    def handle_error(self, *_: object) -> None:
-        """Ignores all errors in handling a request, because a connection breaks whenever a test kills its node."""
+    def handle_error(self, request: Any, client_address: Any) -> None:
+        """Prints the error, unless it is a broken connection, which occurs whenever a test kills its node."""
+        if not isinstance(sys.exception(), ConnectionError):
+            super().handle_error(request, client_address)
 
     def chunks(self) -> dict[str, bytes]:
         with self.lock:

@@ -7,6 +7,7 @@ Fails if an export lacks a message, or if the larger export needs more than 1.2 
 """
 import json
 import random
+import re
 import subprocess
 import sys
 import time
@@ -26,7 +27,7 @@ class LargeExport(ProgramTest):
         user_s, system_s, peak_kib = map(float, done.stderr.split())
         return json.loads(done.stdout), user_s + system_s, peak_kib / 1_024
 
-    def test_time_and_memory_grow_no_faster_than_the_chat(self) -> None:
+    def test_export_is_complete_and_its_memory_does_not_grow_with_the_chat(self) -> None:
         cluster = self.cluster(1)
         cluster.start()
         token = register(cluster)
@@ -48,6 +49,9 @@ class LargeExport(ProgramTest):
                 summary, cpu_s, peak_mib = self.run_measured("cluster", "export", f"export-{size}", "--data", "n1")
                 elapsed_s = time.monotonic() - started
             self.assertGreaterEqual(summary["messages"], sent)
+            # The total includes the background sender's messages, so count the hexadecimal bodies separately.
+            with (self.folder / summary["folder"] / "messages.jsonl").open("rb") as lines:
+                self.assertEqual(sum(bool(re.search(rb'"[0-9a-f]{200}"', line)) for line in lines), sent)
             self.assertEqual(self.run_measured("import", "--dry-run", summary["folder"])[0]["counts"]["messages"], summary["messages"])
             size_mb = (self.folder / summary["folder"] / "messages.jsonl").stat().st_size / 1e6
             print(f"{sent:,} messages: {elapsed_s:.1f} s, {1e6 * cpu_s / sent:.1f} µs of CPU each, {peak_mib:.0f} MiB of memory, "

@@ -122,7 +122,7 @@ class FilesSoak(CliTest):
             print(f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, {max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
                   f"sends {describe_latency([pair[name] for pair in times_s])}", flush=True)
 
-    def test_files_do_not_slow_down_messages(self) -> None:
+    def test_measure_sends_starts_and_recovery_with_many_files(self) -> None:
         self.position = 0
         self.nodes.start()
         self.run_as("ann", "register", "ann")

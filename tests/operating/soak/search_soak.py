@@ -99,12 +99,23 @@ def measure_long_messages(build: Path) -> tuple[Figures, Hits]:
         return times | {"size of the index of long messages, MiB": index_mib(node)}, hits
 
 
-def measure_purge(chat: ProseChat, message: str) -> Figures:
+def word_to_purge(build_number: int) -> str:
+    return f"{build_number}wasretracted{build_number}"
+
+
+def measure_purge(chat: ProseChat, message: str, word: str) -> Figures:
+    """Retracts the only message that contains `word`, and measures until that word has left the index's files."""
+    def is_in_index() -> bool:
+        # The index omits the prefix that a word shares with the previous word, so only the ending is searched for.
+        return any(word[2:].encode() in file.read_bytes() for file in chat.node.data_folder(1).glob("search.db*"))
+
     def purge() -> None:
         write(chat.node, "MessageService/RetractMessage", chat.owner.token, messageId=message)
         # The first search makes the index notice the retraction, and the second one waits for the purge.
         for _ in range(2):
             chat.search("the", pageSize=1)
+        wait_until(lambda: not is_in_index(), "the retracted word is purged")
+    assert is_in_index(), f"the index lacks {word} before the purge"
     return {"purge of one shard, ms": chat.cpu_ms(purge)}
 
 
@@ -119,7 +130,8 @@ def main() -> int:
     # The first build writes the data, because an older build may be unable to read that of a newer one.
     with tempfile.TemporaryDirectory() as folder, Cluster(baseline or BUILD, folder, 1) as node:
         chat = ProseChat(node)
-        to_retract = [write(node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body="0first")["position"] for _ in builds]
+        to_retract = [write(node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body=word_to_purge(number))["position"]
+                      for number in range(len(builds))]
         searches = {f"{query} in {len(user.read_positions)} rooms": (query, user)
                     for query in queries(chat.prose.words) for user in (chat.member, chat.owner)}
         # One room stays quiet, so that a search in it finds less than a page of hits and must consider every shard.
@@ -132,7 +144,7 @@ def main() -> int:
             node.build = build
             rebuild = measure_rebuild(chat, f"{number}meanwhile")
             times, hits[name] = measure_searches(chat, searches)
-            figures[name] = rebuild | measure_purge(chat, to_retract[number]) | times
+            figures[name] = rebuild | measure_purge(chat, to_retract[number], word_to_purge(number)) | times
     for name, build in builds.items():
         long_figures, long_hits = measure_long_messages(build)
         figures[name] |= long_figures

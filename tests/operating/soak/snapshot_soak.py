@@ -160,12 +160,13 @@ def time_baseline(source: Path, target: Path) -> float:
 
     started = time.monotonic()
     with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor(1) as pool, target.open("wb", 0) as file:
-        pool.submit(send_file, server.getsockname())
+        sender = pool.submit(send_file, server.getsockname())
         digest, buffer = hashlib.sha256(), memoryview(bytearray(1 << 20))
         with server.accept()[0] as connection:
             while size := connection.recv_into(buffer, len(buffer), socket.MSG_WAITALL):
                 digest.update(buffer[:size])
                 file.write(buffer[:size])
+        sender.result()
         os.fsync(file.fileno())
         return file.tell() / 1e6 / (time.monotonic() - started)
 
