@@ -148,6 +148,9 @@ TEST(CaRotationTest, SurvivesACrashAtEveryWrite) {
       return has_crashed ? fault : WriteFault::none;
     });
     EXPECT_EQ(cluster.tasks[1]->start().has_value(), fault == WriteFault::unknown_applied);
+    ASSERT_TRUE(std::exchange(has_crashed, false));
+    cluster.restart(1);
+    cluster.expect_members_trust_each_other();
     ASSERT_TRUE(cluster.tasks[1]->start());
     for (int round = 0; round < 60 && cluster.record().phase != RotationPhase::finished; ++round) {
       const auto id = static_cast<std::uint32_t>(round / 3 % 3 + 1);

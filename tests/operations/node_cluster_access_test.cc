@@ -177,7 +177,7 @@ TEST_F(RealClusterAccess, StopEndsAReadThatWaitsForALeader) {
       std::async(std::launch::async, [this] { return at(1).read("a", node::ReadMode::linearizable); });
   EXPECT_TRUE(at(1).read("a", node::ReadMode::stale).has_value());
   at(1).stop();
-  EXPECT_FALSE(waiting.get().has_value());
+  EXPECT_EQ(failure_reason(waiting.get()), "SHUTTING_DOWN");
 }
 
 // Accepts every message, and counts the messages in both directions.

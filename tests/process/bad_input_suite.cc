@@ -266,7 +266,10 @@ TEST_F(BadInputSuite, RejectsInvalidBodiesIdSetsAndPageParameters) {
   expect_invalid(client_->mark_read({}), "");
   v1::ListMessagesRequest list;
   list.set_page_size(501);
-  EXPECT_EQ(client_->list_messages(list).error().code, base::Code::invalid_argument);
+  const auto too_large = client_->list_messages(list);
+  ASSERT_FALSE(too_large.has_value());
+  EXPECT_EQ(too_large.error().code, base::Code::invalid_argument);
+  EXPECT_THAT(too_large.error().message, HasSubstr("1 to 500"));
   list.set_page_size(-1);
   EXPECT_EQ(client_->list_messages(list).error().code, base::Code::invalid_argument);
   list.set_page_size(0);

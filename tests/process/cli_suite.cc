@@ -96,7 +96,7 @@ TEST_F(CliSuite, ClusterCommandsNeedNoLoginWithAccessToDataFolder) {
     const std::string folder = cluster_.data_folder(node).string();
     expect_done(anonymous.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
     // Node 99 does not exist, so the removal is refused.
-    expect_refused(anonymous.run({"cluster", "remove", "99", "--data", folder}), "");
+    expect_refused(anonymous.run({"cluster", "remove", "99", "--data", folder}), "Node 99 is not a member");
   }
 }
 

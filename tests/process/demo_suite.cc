@@ -116,7 +116,8 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   }
   EXPECT_THAT(running_nodes(), IsEmpty());
 
-  // Run again on the same folder. The accounts already exist, and only the new messages are counted.
+  // Run again on the same folder. The accounts already exist, and only the new messages are counted. Each run
+  // numbers its messages from 0, so a message of the first run would otherwise be reported as a duplicate.
   const auto again =
       cli_.run({"--json", "demo", "--auto", "--script", "l", "--pause", "0.3", "--data", folder()});
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;

@@ -148,9 +148,8 @@ TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
     return result.exit_code;
   };
   ASSERT_TRUE(wait_until([&] { return verify() == 1; }, std::chrono::minutes(1))) << result.out << result.err;
-  const auto line = fmt::format("\n   {}", changed);
-  EXPECT_THAT(result.out.substr(result.out.find(line)),
-              HasSubstr("DIFFERENT: the node will copy the majority's state"));
+  const auto line = fmt::format("\n   {}[^\n]*DIFFERENT: the node will copy the majority's state", changed);
+  EXPECT_THAT(result.out, ::testing::ContainsRegex(line));
   const auto all_states_match = [&] {
     return verify() == 0 && !result.out.contains("no response") && !result.out.contains("not known yet");
   };
@@ -168,7 +167,8 @@ TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   workload.wait_for_more(50);
   workload.finish();
   const std::string old_id = cluster.status(1).value_or(v1::GetStatusResponse()).cluster_id();
-  cluster.wait_until_applied({3}, 50);
+  ASSERT_FALSE(workload.acknowledged().empty());
+  cluster.wait_until_applied({3}, workload.acknowledged().back().id);
   cluster.stop({1, 2, 3}, SIGKILL);
   cluster.wipe(1);
   cluster.wipe(2);

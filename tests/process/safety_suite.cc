@@ -270,6 +270,15 @@ std::uint64_t wait_until_swept(const Cluster& cluster, int node, std::uint64_t d
   return swept_at;
 }
 
+// Returns how many direct conversations the account with the session `token` can see.
+int count_conversations_of(const Cluster& cluster, const std::string& token) {
+  const auto client = cluster.client();
+  client->set_token(token);
+  const auto page = client->list_conversations({});
+  EXPECT_TRUE(page.has_value()) << page.error().message;
+  return page ? page->conversations_size() : -1;
+}
+
 // Fills an account's inbox and deletes the account. Returns how many messages other users sent between the
 // deletion and the end of the sweep.
 std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
@@ -292,6 +301,7 @@ std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan,
       });
     }
   }
+  EXPECT_EQ(count_conversations_of(cluster, dan), 1);
   SendWorkload workload(cluster, fmt::format("ann{}", round), fmt::format("bob{}", round));
   workload.wait_for_more(5);
   any_node->set_token(eve);
@@ -306,6 +316,7 @@ std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan,
   const auto deleted_at = done->response.position();
   any_node->set_token(dan);
   EXPECT_EQ(inbox_of(*any_node).size(), 0U);
+  EXPECT_EQ(count_conversations_of(cluster, dan), 0) << "the sender still sees the deleted messages";
   const std::uint64_t swept_at = wait_until_swept(cluster, leader, deleted_at);
   workload.wait_for_more(5);
   workload.finish();

@@ -58,6 +58,7 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
     const auto outcome = ann_->send_message(first_);
     ASSERT_TRUE(std::holds_alternative<Sent>(outcome));
     first_position_ = std::get<Sent>(outcome).response.position();
+    acknowledged_.push_back({.id = std::get<Sent>(outcome).response.message().id(), .body = first_.body()});
   }
 
   // Checks, through each node in turn, that a client with a correct clock is unaffected. The sends continue
@@ -76,6 +77,7 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
         ASSERT_TRUE(std::holds_alternative<Sent>(outcome));
         const auto& message = std::get<Sent>(outcome).response.message();
         ASSERT_TRUE(is_near(to_time(message.sent_at()), system_clock::now())) << message.ShortDebugString();
+        acknowledged_.push_back({.id = message.id(), .body = request.body()});
       } while (std::chrono::steady_clock::now() < until);
       expect_result_is_kept(*node_client);
       expect_session_lasts_a_month(*node_client);
@@ -114,13 +116,8 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
   }
 
   void expect_every_message_once() {
-    const auto all = inbox_of(cluster_, {1}, ann_->token());
-    EXPECT_EQ(all.front().body, "first");
-    for (const MessageRecord& message : all) {
-      EXPECT_NE(message.body, "of next year");
-    }
     for (const int node : cluster_.ids()) {
-      EXPECT_EQ(inbox_of(cluster_, {node}, ann_->token()), all) << "node " << node;
+      EXPECT_EQ(inbox_of(cluster_, {node}, ann_->token()), acknowledged_) << "node " << node;
     }
   }
 
@@ -129,6 +126,7 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
   std::unique_ptr<client::Client> ann_;
   v1::SendMessageRequest first_;
   std::uint64_t first_position_ = 0;
+  std::vector<MessageRecord> acknowledged_;  // The messages that the fixture's methods have sent, in order.
 };
 
 TEST_P(WrongClockSuite, J16_ToleratesNodeThatStartsWithWrongClock) {

@@ -8,6 +8,7 @@
 #include <future>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "tests/node/support/failing_vfs.h"
@@ -499,20 +500,21 @@ TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
 
 // Reads at all nodes under load for `time`. If `with_kills` is set, it also kills and restarts the leader
 // repeatedly. Returns the number of reads that saw fewer messages than had been acknowledged before the read
-// began.
+// began. Fails the test if no read succeeds.
 std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chrono::milliseconds time,
                                    bool with_kills) {
   const TestUser anna = cluster.make_user(cluster.wait_for_leader(), "anna");
   WriteLoad load(replicas(cluster), anna, 2);
   wait_for_more_writes(load, 20);
   std::atomic<std::uint64_t> outdated{0};
+  std::atomic<bool> has_read_succeeded{false};
   std::atomic<bool> is_over{false};
   std::mutex nodes_mutex;  // Held while a read is submitted to a node or a node is replaced.
   std::vector<Replica*> nodes = replicas(cluster);
   const auto read_loop = [&] {
     for (std::size_t round = 0; !is_over; ++round) {
       const std::uint64_t before = load.acknowledged();
-      auto promise = std::make_shared<std::promise<std::uint64_t>>();
+      auto promise = std::make_shared<std::promise<std::optional<std::uint64_t>>>();
       auto future = promise->get_future();
       {
         const std::scoped_lock lock(nodes_mutex);
@@ -522,13 +524,13 @@ std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chr
         }
         node->read(
             mode, std::chrono::steady_clock::now() + std::chrono::seconds(5),
-            [promise, before, account = anna.account](base::Result<chat::Reader*> reader, const AsOf&) {
-              // If the read failed, report the expected count, so that the read does not count as outdated.
-              promise->set_value(reader ? count_messages(**reader, account) : before);
+            [promise, account = anna.account](base::Result<chat::Reader*> reader, const AsOf&) {
+              promise->set_value(reader ? std::optional(count_messages(**reader, account)) : std::nullopt);
             });
       }
-      if (future.get() < before) {
-        ++outdated;
+      if (const auto seen = future.get()) {
+        has_read_succeeded = true;
+        outdated += *seen < before ? 1U : 0U;
       }
     }
   };
@@ -562,6 +564,7 @@ std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chr
       }
       load.set_node(leader - 1, &cluster.node(leader));
     }
+    EXPECT_TRUE(wait_until([&] { return has_read_succeeded.load(); })) << "every read failed";
     is_over = true;
   }
   load.stop();

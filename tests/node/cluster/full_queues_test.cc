@@ -314,13 +314,15 @@ TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
         ++fetched;
       },
       [](const std::string& message) { ADD_FAILURE() << message; });
-  raft::FetchRequest request{.peer = {}, .first = raft::Index(1), .max_size_bytes = 1'000};
+  const raft::FetchRequest original{
+      .peer = {base::NodeId(2), base::Incarnation(2)}, .first = raft::Index(1), .max_size_bytes = 1'000};
+  raft::FetchRequest request = original;
   while (accepted < kManyFetches && fetcher.fetch(request)) {
     ++accepted;
   }
   release.set_value();
   ASSERT_LT(accepted, kManyFetches) << "the queue has no bound";
-  EXPECT_EQ(request.first, raft::Index(1)) << "a rejected request is left unchanged";
+  EXPECT_TRUE(request == original) << "a rejected request is left unchanged";
   ASSERT_TRUE(wait_until([&] { return fetched == accepted; })) << fetched;
   EXPECT_TRUE(fetcher.fetch(request));
   EXPECT_TRUE(wait_until([&] { return fetched == accepted + 1; })) << fetched;

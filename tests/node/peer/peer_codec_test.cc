@@ -190,7 +190,10 @@ TEST(PeerCodec, EncodedSizeStaysCloseToEstimate) {
 }
 
 TEST(PeerCodec, AFrameThatIsTooLargeIsRefused) {
-  EXPECT_FALSE(decode_frame(std::string(kMaxFrame_bytes + 1, '\0')).has_value());
+  // These bytes cannot be parsed either, so only the error's text shows that the size was checked.
+  const auto received = decode_frame(std::string(kMaxFrame_bytes + 1, '\0'));
+  ASSERT_FALSE(received.has_value());
+  EXPECT_EQ(received.error(), "frame is too large");
 }
 
 // The largest forwarded call and the largest response must fit into a frame. Anything larger is rejected.

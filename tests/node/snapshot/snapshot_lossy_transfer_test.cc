@@ -27,6 +27,7 @@ class UnreliableSender final : public SnapshotPorts {
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
     EXPECT_EQ(to, kSender.id);
     requests_.push_back(std::get<SnapshotRequest>(message));
+    EXPECT_GE(requests_.back().offset_bytes, file.size()) << "the transfer resumes where it stopped";
     return true;
   }
   [[nodiscard]] bool compact(const raft::CompactionPoint&) override { return false; }
@@ -111,7 +112,7 @@ TEST(SnapshotReceiver, ReceivesCompleteFileOverUnreliableLink) {
     EXPECT_EQ(sender.finalize_job->file, "state-2.db");
     EXPECT_EQ(sender.finalize_job->point.index, raft::Index(100));
     EXPECT_TRUE(sender.file == state) << "seed " << seed;
-    EXPECT_LT(sender.requested_bytes, 5 * state.size()) << "the transfer resumes where it stopped";
+    EXPECT_LT(sender.requested_bytes, 5 * state.size()) << "too many pieces were requested again";
   }
 }
 

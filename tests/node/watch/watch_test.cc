@@ -124,7 +124,7 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   cluster_->start(3);
   auto resumed = std::make_shared<WatchCollector>();
   const auto again = cluster_->node(3).watch(make_watch_start(bob_, position), resumed);
-  EXPECT_TRUE(wait_until([&] { return resumed->count() == 30; })) << resumed->count();
+  ASSERT_TRUE(wait_until([&] { return resumed->count() == 30; })) << resumed->count();
   EXPECT_EQ(resumed->bodies().front(), "0");
   EXPECT_EQ(resumed->bodies().back(), "29");
   EXPECT_EQ(resumed->resyncs(), 0);
@@ -231,7 +231,7 @@ TEST_F(WatchTest, LogoutEndsOnlyThatSessionsWatch) {
   ASSERT_TRUE(wait_until([&] { return anna->heartbeats() > 0 && bob->heartbeats() > 0; }));
   ASSERT_TRUE(cluster_->write(
       1, chat::LogOut{.request = cluster_->new_request(), .principal = {bob_.account, bob_.session}}));
-  EXPECT_TRUE(wait_until([&] { return bob->end_error().has_value(); }));
+  ASSERT_TRUE(wait_until([&] { return bob->end_error().has_value(); }));
   EXPECT_EQ(bob->end_error()->code, base::Code::unauthenticated);
   send(1, "to the one who left");
   EXPECT_TRUE(wait_until([&] { return anna->count() == 1; }));

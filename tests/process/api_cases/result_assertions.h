@@ -8,10 +8,22 @@
 
 #include "base/error.h"
 
+namespace parley::testing {
+
+// Succeeds if `result` holds a value. Otherwise the failure describes the error.
+template <class T>
+[[nodiscard]] ::testing::AssertionResult result_holds_value(const base::Result<T>& result) {
+  if (result.has_value()) {
+    return ::testing::AssertionSuccess();
+  }
+  return ::testing::AssertionFailure()
+         << base::to_string(result.error().code) << ": " << result.error().message;
+}
+
+}  // namespace parley::testing
+
 // Unless `result` holds a value, reports its error and returns from the current function.
-#define PARLEY_ASSERT_OK(result)                                                      \
-  ASSERT_TRUE((result).has_value()) << base::to_string((result).error().code) << ": " \
-                                    << (result).error().message
+#define PARLEY_ASSERT_OK(result) ASSERT_TRUE(::parley::testing::result_holds_value(result))
 
 // Expects that the call failed with `expected_code`, the outcome "refused", and a non-empty reason.
 #define PARLEY_EXPECT_REFUSED(result, expected_code)                                                       \

@@ -27,9 +27,18 @@ Process::~Process() {
   }
 }
 
-void Process::send_signal(int signal) const { ::kill(pid_, signal); }
+// Once the child has been reaped, its id may belong to another process, which must not receive a signal.
+void Process::send_signal(int signal) const {
+  if (!has_exited_) {
+    ::kill(pid_, signal);
+  }
+}
 
-void Process::freeze() const { launcher::freeze_process(pid_); }
+void Process::freeze() const {
+  if (!has_exited_) {
+    launcher::freeze_process(pid_);
+  }
+}
 
 bool Process::is_running() {
   if (const auto status = has_exited_ ? std::nullopt : launcher::reap_if_exited(pid_)) {
