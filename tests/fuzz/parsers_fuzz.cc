@@ -1,6 +1,6 @@
 // libFuzzer targets for the parsers of untrusted input. The environment variable PARLEY_PARSER selects one.
-// No parser may crash, hang or leak. Where there is an encoder too, encoding a parsed value and parsing it
-// again must give the same value.
+// No parser may crash, hang or leak. Some targets, such as those for peer frames and commands, also check
+// that encoding a parsed value and parsing it again gives the same value.
 #include <google/protobuf/stubs/logging.h>
 
 #include <sys/socket.h>

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/gateway_fixture.h"
+#include "tests/gateway/raw_http2.h"
 
 namespace parley::test {
 namespace {
@@ -270,6 +271,54 @@ TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
   }
   api_.node.hold_requests(false);
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
+}
+
+// The gateway does not read from an HTTP/1.1 connection during a call, so it notices a disconnect before the
+// response only over HTTP/2. ChangePassword reads before it writes, so the write begins after the disconnect.
+TEST_F(Connect, Http2DisconnectDoesNotCancelWrite) {
+  const User alice = api_.create_account("alice");
+  const auto before = api_.node.writes();
+  api_.node.hold_requests(true);
+  {
+    const RawHttp2 client(port());
+    client.request(
+        1, kAccounts + "ChangePassword",
+        {{"content-type", kJson}, {"authorization", alice.authorization()}, {"connect-timeout-ms", "60000"}},
+        R"({"password":"password one","newPassword":"password two"})");
+    ASSERT_TRUE(wait_until([&] { return api_.node.held_count() > 0; }));
+  }
+  // Wait until the only open connection is the one that fetches the metrics.
+  auto scraper = connect();
+  EXPECT_TRUE(wait_until(
+      [&] { return scraper.round_trip("GET", "/metrics").body.contains("parley_http_connections 1\n"); }));
+  api_.node.hold_requests(false);
+  EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
+}
+
+TEST_F(Connect, DuringStartupGrpcCallsWait) {
+  const auto starting = gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
+  ASSERT_TRUE(starting);
+  const RawHttp2 client((*starting)->port());
+  v1::LogInRequest log_in;
+  log_in.set_name("alice");
+  log_in.set_password(api_.create_account("alice").password);
+  client.request(1, kAccounts + "LogIn", {{"content-type", "application/grpc"}, {"te", "trailers"}},
+                 as_envelope(log_in.SerializeAsString()));
+  const auto next_data = [&] {
+    auto frame = client.receive();
+    while (frame && frame->type != RawHttp2::Type::data) {
+      frame = client.receive();
+    }
+    return frame.value_or(RawHttp2::Frame{});
+  };
+  // The health check follows the call on the same connection, so its response shows that the call has
+  // arrived.
+  client.request(3, "/healthz", {});
+  ASSERT_EQ(next_data().stream, 3U);
+  (*starting)->serve(*api_.service, api_.node, metrics_);
+  const auto response = next_data();
+  EXPECT_EQ(response.stream, 1U);
+  EXPECT_THAT(response.payload, HasSubstr("alice"));
 }
 
 TEST_F(Connect, HalfClosedClientStillGetsResponse) {

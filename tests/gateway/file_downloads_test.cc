@@ -2,6 +2,7 @@
 // clients. tests/operating/files_suite.py covers the normal cases.
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <chrono>
 #include <optional>
 #include <tuple>
@@ -216,6 +217,7 @@ TEST_F(FileServing, DownloadEndsAfterTheCallerHasLostAccess) {
   std::size_t read_bytes = 0;
   for (ssize_t size_bytes = 1; size_bytes > 0 && read_bytes < 20 * kMib;) {
     size_bytes = recv(connection.descriptor(), piece.data(), piece.size(), 0);
+    ASSERT_FALSE(size_bytes < 0 && errno == EAGAIN) << "the download stalled instead of ending";
     read_bytes += size_bytes > 0 ? static_cast<std::size_t>(size_bytes) : 0;
   }
   EXPECT_LT(read_bytes, 20 * kMib);

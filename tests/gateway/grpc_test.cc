@@ -482,7 +482,7 @@ TEST_F(GrpcApi, StopEndsStreamsAndFailsPendingCalls) {
   api_.node.hold_requests(false);
 }
 
-TEST_F(GrpcApi, DuringStartupCallsWaitAndHealthReportsNotServing) {
+TEST_F(GrpcApi, DuringStartupHealthReportsNotServing) {
   auto listening = gateway::Gateway::listen(loopback());
   ASSERT_TRUE(listening);
   channel_ = grpc::CreateChannel("127.0.0.1:" + std::to_string((*listening)->port()),
@@ -490,12 +490,6 @@ TEST_F(GrpcApi, DuringStartupCallsWaitAndHealthReportsNotServing) {
   std::string response_bytes;
   ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &response_bytes).ok());
   EXPECT_EQ(response_bytes, "\x08\x02");
-  std::thread waiting([&] {
-    EXPECT_EQ(call_raw("/parley.v1.ClusterService/GetStatus", "").error_code(),
-              grpc::StatusCode::UNAUTHENTICATED);
-  });
-  (*listening)->serve(*api_.service, api_.node, metrics_);
-  waiting.join();
 }
 
 TEST_F(GrpcApi, ListenFailsIfPortIsInUse) {

@@ -90,12 +90,15 @@ TEST(Http1Parser, WaitsForTheEndOfAnEmptyChunkedBody) {
 }
 
 TEST_F(Limits, AcceptsChunkedRequest) {
+  const User alice = api_.create_account("alice");
   auto connection = connect();
   ASSERT_TRUE(connection.send(
-      "POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
-      "\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n{\"name\":\r\n8\r\n\"nobody\"\r\n1\r\n}\r\n0\r\n\r\n"));
+      "POST " + kAccounts + "GetAccount HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
+      "\r\nAuthorization: " + alice.authorization() +
+      "\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n{\"name\":\r\n7\r\n\"alice\"\r\n1\r\n}\r\n0\r\n\r\n"));
   const auto reply = connection.read_reply().value_or(HttpReply{});
-  EXPECT_THAT(reply.status, AnyOf(Eq(400), Eq(401))) << reply.body;
+  EXPECT_EQ(reply.status, 200) << reply.body;
+  EXPECT_THAT(reply.body, HasSubstr("alice"));
 }
 
 TEST_F(Limits, AnswersExpectHeaderWith100Continue) {

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <cstring>
 
@@ -177,8 +178,9 @@ std::optional<std::string> HttpConnection::read_body_part() {
   if (is_chunked_) {
     return read_chunk();
   }
-  if (buffer_.empty()) {
-    (void)receive_more();
+  errno = 0;
+  if (buffer_.empty() && !receive_more() && errno == EAGAIN) {
+    return std::nullopt;  // The read timed out, so the body has not ended.
   }
   return std::exchange(buffer_, {});
 }

@@ -4,10 +4,15 @@
 
 #include <chrono>
 
+#include <map>
 #include <set>
+#include <string>
 #include <string_view>
 
+#include "service/logins/device_code.h"
 #include "tests/service/api.h"
+#include "tests/service/room_fixture.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::test {
 namespace {
@@ -178,26 +183,77 @@ TEST(Accounts, ListsByGlobInPages) {
   EXPECT_EQ(other_query.error().field, "page_token");
 }
 
+// Returns a serialized request of `method` that passes validation, which handlers do before they check the
+// token. The empty request is valid for every method that is not listed here.
+std::string well_formed_request_of(const std::string& method) {
+  std::map<std::string, std::string> texts = {
+      {"ChangePassword", "password: 'password one' new_password: 'password two'"},
+      {"DeleteAccount", "password: 'password one'"},
+      {"GetAccount", "name: 'alice'"},
+      {"SendMessage", "recipient: 'alice' body: 'hello'"},
+      {"SendMessages", "messages { recipient: 'alice' body: 'hello' }"},
+      {"MarkRead", "message_ids: 1"},
+      {"DeleteMessages", "message_ids: 1"},
+      {"EditMessage", "message_id: 1 body: 'hello'"},
+      {"React", "message_id: 1 emoji: '👍'"},
+      {"SearchMessages", "query: 'hello'"},
+      {"SetRegistration", "registration: REGISTRATION_OPEN"},
+      {"CreateResetLink", "name: 'alice'"},
+      {"SetStanding", "name: 'alice' standing: STANDING_ADMIN"},
+      {"ListAccountFiles", "name: 'alice'"},
+      {"DeleteAccountFiles", "name: 'alice'"},
+      {"RenameAccount", "name: 'alice' new_name: 'bob'"},
+      {"EraseAccount", "name: 'alice'"},
+      {"DeleteRoom", "room_id: 1"},
+      {"SetRetention", "days: 30"},
+      {"CreateRoom", "name: 'general'"},
+      {"GetRoom", "room_id: 1"},
+      {"ChangeMembers", "room_id: 1 change: MEMBER_CHANGE_ADD account_ids: 1"},
+      {"OpenGroup", "account_ids: [1, 2, 3]"},
+      {"CreateFile", "name: 'a.txt' size_bytes: 1"},
+      {"WriteFile", "file_id: 1 data: 'a'"},
+      {"CreateBot", "name: 'robot'"},
+      {"UpdateBot", "bot_id: 1"},
+      {"DeleteBot", "bot_id: 1"},
+      {"SetBotRoom", "bot_id: 1 room_id: 1"},
+      {"CreateBotToken", "bot_id: 1"},
+      {"RotateBotToken", "bot_id: 1 token_id: 1"},
+      {"RevokeBotToken", "bot_id: 1 token_id: 1"},
+      {"CreateHook", "kind: HOOK_KIND_INCOMING bot_id: 1 room_id: 1"},
+      {"UpdateHook", "hook_id: 1"},
+      {"RotateHookSecret", "hook_id: 1"},
+      {"DeleteHook", "hook_id: 1"},
+      {"RemoveSecondFactor", "factor_id: 1"},
+      {"ResetSecondFactors", "name: 'alice'"},
+      {"ApproveDeviceLogin", "user_code: '" + service::device_code_of("ticket") + "'"},
+      // The browser's keys in the example of RFC 8291.
+      {"SubscribePush",
+       "endpoint: 'https://push.example/path' app_url: 'https://chat.example/' server_key: 'key' "
+       "p256dh: 'BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4' "
+       "auth: 'BTBZMqHH6r4Tts7J_aSIgg'"}};
+  return request_from_text(method, texts[method]);
+}
+
 TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   Api api;
   (void)api.create_account("alice");
   const std::set<std::string_view> open_methods = {
-      "CreateAccount", "LogIn",    "GetRegistration", "GetLink",          "PostToHook",
-      "CompleteLogin", "BeginSso", "FinishSso",       "BeginDeviceLogin", "FinishDeviceLogin"};
+      "CreateAccount", "LogIn",     "GetRegistration",  "GetLink",           "PostToHook",   "CompleteLogin",
+      "BeginSso",      "FinishSso", "BeginDeviceLogin", "FinishDeviceLogin", "ResetPassword"};
   for (const auto& method : service::methods()) {
     if (open_methods.contains(method.name) || method.kind != service::MethodKind::unary) {
       continue;
     }
+    const std::string request = well_formed_request_of(std::string(method.name));
     for (const char* authorization :
          {"", "Bearer", "Bearer ", "Basic abc", "Bearer not-a-token", "Bearer \x01\x02\xff"}) {
-      const auto refused = api.call_raw(method.service, method.name, "", authorization);
+      const auto refused = api.call_raw(method.service, method.name, request, authorization);
       ASSERT_FALSE(refused) << method.name;
-      if (refused.error().code == base::Code::invalid_argument ||
-          (method.is_admin_operation && refused.error().code == base::Code::permission_denied)) {
-        continue;  // The empty request is invalid for this method, or the method is only for operators.
+      if (method.is_admin_operation && refused.error().code == base::Code::permission_denied) {
+        continue;  // The method is only for operators.
       }
       EXPECT_EQ(refused.error().code, base::Code::unauthenticated)
-          << method.name << " with " << authorization;
+          << method.name << " with " << authorization << ": " << refused.error().message;
       EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
     }
   }
@@ -232,7 +288,8 @@ TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
              [&](const base::Result<std::string>& result) { changed.set_value(result.has_value()); });
   auto logged_in = api.start_call("parley.v1.AccountService", "LogIn",
                                   log_in_request("alice", alice.password).SerializeAsString());
-  // Both calls are now waiting. Once they are released, either write can be applied first.
+  // Wait until both calls are held. Once they are released, either write can be applied first.
+  EXPECT_TRUE(parley::testing::wait_until([&] { return api.node.held_count() == 2; }));
   api.node.hold_requests(false);
   const auto session = logged_in.get();
   EXPECT_TRUE(changed.get_future().get());
@@ -263,6 +320,7 @@ TEST(Accounts, J4_ExactlyOneOfTwoRacingPasswordChangesSucceeds) {
   other.call(*service::find_method("parley.v1.AccountService", "ChangePassword"), change.SerializeAsString(),
              {.authorization = alice.authorization()},
              [&](base::Result<std::string> result) { second.set_value(std::move(result)); });
+  EXPECT_TRUE(parley::testing::wait_until([&] { return api.node.held_count() == 2; }));
   api.node.hold_requests(false);
   const bool first_won = first.get().has_value();
   const bool second_won = second.get_future().get().has_value();

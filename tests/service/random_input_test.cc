@@ -72,8 +72,12 @@ base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, 
   const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = api.service->open(*service::find_method(method.service, method.name), bytes,
                                         {.authorization = user.authorization()}, recorder);
-  const auto first = recorder->next_bytes();
-  return first ? base::Result<std::string>(*first) : std::unexpected(*recorder->wait_for_end());
+  if (const auto first = recorder->next_bytes()) {
+    return *first;
+  }
+  const auto end = recorder->wait_for_end();
+  EXPECT_TRUE(end) << method.name << " neither responded nor ended";
+  return std::unexpected(end.value_or(base::Error()));
 }
 
 // Maps the names of request fields to values in protobuf's text format.
@@ -135,15 +139,58 @@ FieldTexts create_integrations(Api& api, const User& admin, const std::string& n
   return texts;
 }
 
-// For a method of bots, hooks or push, returns the fields that a valid request needs besides those that
-// fill_valid() sets, such as the id of an existing bot. First checks that a request with such fields
-// succeeds. That request may delete its bot or hook, so the check uses a separate set of them.
+// Returns true if the request is about a room or a thread, and cannot name a direct conversation instead.
+bool needs_room_or_thread(const service::MethodInfo& method, const Message& request) {
+  const auto has = [&](const char* name) {
+    return request.GetDescriptor()->FindFieldByName(name) != nullptr;
+  };
+  return !method.is_admin_operation && !is_integration_method(method) && !has("recipient") && !has("peer") &&
+         (has("room_id") || has("conversation_id") || has("thread_id"));
+}
+
+// Creates a room with a thread, and an account that is not a member. Returns the fields that make a request
+// of `method` about them valid.
+FieldTexts create_room_with_thread(Api& api, const User& admin, const service::MethodInfo& method,
+                                   const std::string& name) {
+  FieldTexts texts = {{"name", fmt::format("'{}'", name)},
+                      {"body", "'hello'"},
+                      {"change", "MEMBER_CHANGE_ADD"},
+                      {"days", "30"},
+                      {"favorite", "true"},
+                      {"account_ids", std::to_string(api.create_account(name).id)}};
+  texts["room_id"] = std::to_string(
+      call_with_fields<v1::CreateRoomRequest, v1::CreateRoomResponse>(api, admin, texts).room_id());
+  texts["conversation_id"] = texts["room_id"];
+  const auto send = [&] {
+    return std::to_string(
+        call_with_fields<v1::SendMessageRequest, v1::SendMessageResponse>(api, admin, texts).message().id());
+  };
+  texts["thread_id"] = send();
+  texts["up_to"] = send();
+  // GetRoom takes either an id or a name.
+  texts["name"] = method.name == "GetRoom" ? std::string("''") : fmt::format("'{}-new'", name);
+  return texts;
+}
+
+// For a method of rooms, threads, bots, hooks or push, returns the fields that a valid request needs besides
+// those that fill_valid() sets, such as the id of an existing bot. First checks that a request with such
+// fields reaches its target. That request may delete its room, bot or hook, so the check uses a separate set
+// of them.
 FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
                                 const Message& prototype) {
+  const std::unique_ptr<Message> request(prototype.New());
+  if (needs_room_or_thread(method, prototype)) {
+    set_fields(*request, create_room_with_thread(api, admin, method, "trial"));
+    // The room's own rules may still refuse the request, because its caller is the only owner and member.
+    if (const auto trial = call_any(api, method, request->SerializeAsString(), admin); !trial) {
+      EXPECT_NE(trial.error().code, base::Code::not_found) << trial.error().message;
+      EXPECT_NE(trial.error().code, base::Code::invalid_argument) << trial.error().message;
+    }
+    return create_room_with_thread(api, admin, method, "target");
+  }
   if (!is_integration_method(method)) {
     return {};
   }
-  const std::unique_ptr<Message> request(prototype.New());
   set_fields(*request, create_integrations(api, admin, "trial"));
   const auto result = call_any(api, method, request->SerializeAsString(), admin);
   EXPECT_TRUE(result) << "the request is refused even without a mutation: " << result.error().message;

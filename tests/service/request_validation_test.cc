@@ -65,7 +65,11 @@ TEST(Limits, RejectsInvalidNames) {
       expect_refused(call_as(api, list, alice), "peer", "1 to 32");
     }
   }
-  EXPECT_EQ(api.create_account(std::string(32, 'Z')).name, std::string(32, 'Z')) << "32 are allowed";
+  v1::GetAccountRequest longest;
+  longest.set_name(api.create_account(std::string(32, 'Z')).name);
+  const auto found = api.call<v1::GetAccountResponse>(longest, alice.authorization());
+  ASSERT_TRUE(found) << "32 characters are allowed";
+  EXPECT_EQ(found->account().name(), std::string(32, 'z'));
 }
 
 TEST(Limits, RejectsTooShortAndTooLongPasswords) {
@@ -159,7 +163,10 @@ TEST(Limits, RejectsInvalidPageSizesPatternsAndPageTokens) {
   expect_refused(call_as(api, accounts, alice), "pattern", "64");
   accounts.set_pattern("*");
   accounts.set_page_token("garbage");
-  expect_refused(call_as(api, accounts, alice), "page_token", "");
+  const auto refused = call_as(api, accounts, alice);
+  ASSERT_FALSE(refused);
+  expect_refused(refused, "page_token", "");  // A page token has no limit to name.
+  EXPECT_EQ(refused.error().reason, "INVALID_PAGE_TOKEN");
 }
 
 TEST(Limits, RejectsRequestIdsThatAreNotUuidV7) {

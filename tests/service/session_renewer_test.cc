@@ -139,7 +139,7 @@ TEST(SessionRenewal, RequiresAWritableFreshStateAndSupportByAllMembers) {
   };
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.writable = false; }), 0U);
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.as_of.age_ms = 3'600'000; }), 0U)
-      << "in a state that stands still a session is old at each look, though others renew it";
+      << "an outdated state may lack a renewal that another node has already made";
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.as_of.age_ms.reset(); }), 0U);
   EXPECT_EQ(writes_of_a_use(has_older_member), 0U);
   EXPECT_EQ(writes_of_a_use(has_unseen_member), 0U)

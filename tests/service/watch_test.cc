@@ -90,6 +90,7 @@ TEST(Watch, NeedsAValidSession) {
   EXPECT_EQ(ended->wait_for_end()->code, base::Code::unauthenticated);
   const auto anonymous = std::make_shared<StreamRecorder>();
   const auto second = open(api, v1::WatchRequest(), User{}, anonymous);
+  ASSERT_TRUE(anonymous->wait_for_end());
   EXPECT_EQ(anonymous->wait_for_end()->code, base::Code::unauthenticated);
 }
 
@@ -138,6 +139,7 @@ TEST(Watch, ShutdownEndsAllStreams) {
   const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::WatchRequest(), alice, recorder);
   api.service->begin_shutdown();
+  ASSERT_TRUE(recorder->wait_for_end());
   EXPECT_EQ(recorder->wait_for_end()->code, base::Code::unavailable);
   const auto refused = api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), alice.authorization());
   ASSERT_FALSE(refused);
@@ -158,6 +160,7 @@ TEST(WatchStatus, RepeatsUntilItsSessionEnds) {
     EXPECT_EQ(status->status().version(), "test");
   }
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
+  ASSERT_TRUE(recorder->wait_for_end());
   EXPECT_EQ(recorder->wait_for_end()->code, base::Code::unauthenticated);
 }
 
