@@ -33,7 +33,9 @@ async function sendWhileReaderIsAway(origin, { tokens: [reader, writer], roomIds
   for (const message of meant) {
     await send(writer, message);
     const messages = Array(kChatterMessages).fill({ roomId: message.roomId ?? roomId, body: 'Chatter' });
-    await call(origin, 'MessageService/SendMessages', { messages }, writer);
+    const { results } = await call(origin, 'MessageService/SendMessages', { messages }, writer);
+    const refused = results.find(({ failure }) => failure);
+    if (refused) throw new Error(`a message was refused: ${JSON.stringify(refused)}`);
   }
   const edit = { messageId: draft, body: `@${kReader} a mention added by an edit` };
   await call(origin, 'MessageService/EditMessage', edit, writer);

@@ -1,5 +1,5 @@
-// Tests the official Connect clients for Node against a real cluster, in every dialect: all methods, error
-// details, deadlines, cancelling a stream, and resuming it at another node.
+// Tests the official Connect clients for Node against a real cluster, in every dialect: the methods of most
+// services, error details, deadlines, cancelling a stream, and resuming it at another node.
 import { randomBytes } from 'node:crypto';
 
 import {
@@ -323,7 +323,7 @@ async function callIntegrations(
 }
 
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
-  test('every method can be called', async () => {
+  test('every method outside AdminService, ImportService and LoginService can be called', async () => {
     const called = new Set<string>();
     const nobody = clients(kind, 0, '', called);
     const [alice, bob] = [newName(), newName()];

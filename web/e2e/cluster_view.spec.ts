@@ -53,9 +53,10 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
     const { term } = await cluster.status(next);
     await expect(view.getByRole('status')).toContainText(`Node ${String(next)} is the leader`, kSoon);
     await expect(node(next)).toContainText('Leader', kSoon);
-    await expect(
-      view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true }),
-    ).toBeVisible(kSoon);
+    const text = `Node ${String(next)} took over, term ${term.toLocaleString('en')}`;
+    const change = view.locator('.change').filter({ has: chat.page.getByText(text, { exact: true }) });
+    await expect(change).toBeVisible(kSoon);
+    await expect(change.locator('.change-gap')).toHaveText(/^[\d.]+ (ms|s|min)$/, kSoon);
   }).toPass();
   await cluster.heal();
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');

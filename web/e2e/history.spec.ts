@@ -110,7 +110,8 @@ test('a message that arrives while the list is scrolled up moves nothing, and sh
   for (let index = 0; index < 60; ++index) await ben.send(ann.name, `line ${String(index)}`);
   const chat = await open({ as: ann });
   await chat.open(ben.name);
-  await expect(chat.page).toHaveTitle(/Parley/);
+  // Wait until the conversation has opened at its first unread message.
+  await expect(chat.message('line 0')).toBeInViewport();
   await chat.message('line 20').scrollIntoViewIfNeeded();
   const place = await chat.offsetOf('line 20');
   await ben.send(ann.name, 'news');

@@ -94,19 +94,20 @@ test('on a phone Return adds a line and the button sends, and no field is small 
   const [ann, ben] = [await person('ann'), await person('ben')];
   const { defaultBrowserType: _, ...phone } = devices['iPhone 13'];
   const chat = await open({ ...phone });
-  const smallest = (): Promise<number> =>
-    chat.page.evaluate(() =>
-      Math.min(
-        ...[...document.querySelectorAll('input:not([type=checkbox], [type=radio]), textarea')].map((field) =>
-          parseFloat(getComputedStyle(field).fontSize),
-        ),
-      ),
+  const fields = chat.page.locator('input:not([type=checkbox], [type=radio]), textarea');
+  const smallest = async (): Promise<number> => {
+    await expect(fields).not.toHaveCount(0);
+    return fields.evaluateAll((all) =>
+      Math.min(...all.map((field) => parseFloat(getComputedStyle(field).fontSize))),
     );
+  };
+  await expect(chat.loginScreen).toBeVisible();
   expect(await smallest()).toBeGreaterThanOrEqual(16);
   await chat.logIn(ann.name);
   await chat.expectLive();
   await chat.showList();
   await chat.page.getByRole('button', { name: 'Find people' }).first().click();
+  await expect(chat.switcher.getByRole('combobox')).toBeVisible();
   expect(await smallest()).toBeGreaterThanOrEqual(16);
   await chat.page.keyboard.press('Escape');
   await chat.visit(`#/with/${ben.name}`);

@@ -14,7 +14,7 @@ async function expectNoSidewaysScroll(page: Page, what: string): Promise<void> {
 // Expects every visible control to be within the window's width.
 async function expectWithinReach(page: Page, what: string): Promise<void> {
   const outside = await page.evaluate(() =>
-    [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
+    [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea, select, summary')]
       .filter((element) => element.checkVisibility({ visibilityProperty: true }))
       .map((element) => ({
         name: element.getAttribute('aria-label') ?? element.textContent,

@@ -19,7 +19,7 @@ const kHosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 const nodes = new Map<string, NodeProcess>(); // Keyed by host.
 let folder: string;
 let origin: string;
-let browser: Browser;
+let browser: Browser | undefined; // Stays undefined if the setup fails.
 
 const run = (program: string, ...words: string[]): string =>
   execFileSync(program, words, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
@@ -77,12 +77,12 @@ test.beforeAll(async ({ launchOptions }) => {
 
 test.afterAll(async () => {
   await Promise.all([...nodes.values()].map((node) => node.stop()));
-  await browser.close();
+  await browser?.close();
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
 test('at one HTTPS address all features work, and nothing is lost when the serving node dies', async () => {
-  const context = await browser.newContext({
+  const context = await browser!.newContext({
     permissions: ['clipboard-read', 'clipboard-write', 'notifications'],
   });
   const page = await context.newPage();
@@ -105,7 +105,7 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
 
   await test.step('a message notifies, a click leads to it, and reading closes it', async () => {
     const shown = await watchNotifications(page);
-    const ben = new ChatPage(await browser.newPage(), origin);
+    const ben = new ChatPage(await browser!.newPage(), origin);
     await ben.visit();
     await ben.register('ben');
     await ben.expectLive();

@@ -1,5 +1,5 @@
-// The guided story. Each scene's `comment` describes what the simulator does in that step, and
-// web/e2e/lab.spec.ts checks that these texts stay true.
+// The guided story. Each scene's `comment` describes what the simulator does in that step.
+// web/e2e/lab.spec.ts plays the story and checks its main outcomes, but does not read these texts.
 import type { Step, Trace } from './trace';
 
 export interface Scene {

@@ -58,9 +58,12 @@ describe('nodes', () => {
     nodes.succeeded('http://c:1');
     expect(nodes.pick()).toBe('http://c:1');
     expect(nodes.pick(new Set(['http://c:1']))).toBe('http://b:1');
-    nodes.failed('http://c:1');
+    // If all nodes have failed, the node whose backoff ends first is chosen.
     nodes.failed('http://b:1');
-    expect(nodes.pick()).not.toBe(undefined);
+    now = 1;
+    nodes.failed('http://c:1');
+    nodes.failed('http://a:1');
+    expect(nodes.pick()).toBe('http://b:1');
     now = 20_000;
     expect(nodes.pick()).toBe('http://c:1');
   });

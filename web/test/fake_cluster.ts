@@ -100,7 +100,7 @@ export class FakeCluster {
   horizon = 0n; // A watch cannot resume from before this position.
   clockAhead_ms = 0;
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
-  // Awaited before a call is handled. Of the FileService's methods, only CreateFile and WriteFile await it.
+  // Awaited before a call is handled.
   onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
   // If this returns an error, a DeleteMessages call fails with that error. `name` is the caller's account name.
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;

@@ -29,7 +29,10 @@ export class FakeFiles {
 
   serve(rpc: ConnectRouter['rpc'], arrive: (name: string, context: HandlerContext) => Promise<void>): void {
     const methods = FileService.method;
-    rpc(methods.getFileLimits, () => ({ fileBytes: 25_000_000n }));
+    rpc(methods.getFileLimits, async (_request, context) => {
+      await arrive('getFileLimits', context);
+      return { fileBytes: 25_000_000n };
+    });
     rpc(methods.createFile, async ({ requestId, name, mediaType, sizeBytes }, context) => {
       await arrive('createFile', context);
       const id = this.results.get(requestId) ?? BigInt(this.isFull ? 0 : this.results.size + 1);
@@ -46,17 +49,20 @@ export class FakeFiles {
       this.writes += 1;
       return {};
     });
-    rpc(methods.getFile, ({ fileId, stale }) => {
+    rpc(methods.getFile, async ({ fileId, stale }, context) => {
+      await arrive('getFile', context);
       if (this.isBehind)
         throw stale
           ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND')
           : this.refusal(Code.Unavailable, 'NO_LEADER');
       return { writtenBytes: BigInt(this.bytes(fileId).length), complete: this.isComplete(fileId) };
     });
-    rpc(methods.readFile, ({ fileId, offsetBytes }) => ({
-      data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]!,
-    }));
-    rpc(methods.deleteFile, ({ fileId }) => {
+    rpc(methods.readFile, async ({ fileId, offsetBytes }, context) => {
+      await arrive('readFile', context);
+      return { data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]! };
+    });
+    rpc(methods.deleteFile, async ({ fileId }, context) => {
+      await arrive('deleteFile', context);
       this.held.delete(fileId);
       return {};
     });

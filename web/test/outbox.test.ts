@@ -104,9 +104,18 @@ test('messages are sent in order, one at a time, and once each', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
+  // Record how many messages are committed when each send arrives. Each send takes a moment, so that concurrent
+  // sends would overlap.
+  const committedBefore: number[] = [];
+  cluster.onCall = (_, name) => {
+    if (name !== 'sendMessage') return undefined;
+    committedBefore.push(cluster.messages.length);
+    return new Promise((resolve) => setTimeout(resolve, 5));
+  };
   const texts = Array.from({ length: 20 }, (_, at) => `message ${at}`);
   for (const text of texts) timeline.send(text);
   await until(() => cluster.messages.length === 20 && tab.app.queuedCount.value === 0);
+  expect(committedBefore).toEqual([...texts.keys()]);
   expect(cluster.messages.map((message) => message.body)).toEqual(texts);
   expect(new Set(cluster.sends).size).toBe(20);
   await until(() => statuses(timeline).every((mark) => mark === 'committed'));

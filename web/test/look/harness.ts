@@ -1,5 +1,5 @@
-// Opens the scenes of scenes.tsx in a browser. They are built with Vite, and served with a content security
-// policy similar to the web app's.
+// Opens the scenes of scenes.tsx in a browser. They are built with Vite, and served with the web app's content
+// security policy (src/gateway/web/web_app_server.cc), except that they may connect only to their own origin.
 import { createServer, type Server } from 'node:http';
 import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,9 @@ import { build } from 'vite';
 
 const web = fileURLToPath(new URL('../../', import.meta.url));
 const kPolicy =
-  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; manifest-src 'self'; worker-src 'self'";
+  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; " +
+  "manifest-src 'self'; worker-src 'self'; connect-src 'self'; base-uri 'none'; " +
+  "form-action 'none'; frame-ancestors 'none'";
 const kTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html',
   '.js': 'text/javascript',
