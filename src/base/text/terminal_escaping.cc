@@ -9,6 +9,7 @@
 #include <span>
 
 #include "base/text/normalize_text.h"
+#include "base/text/utf8.h"
 
 namespace parley::base {
 namespace {
@@ -30,7 +31,7 @@ Decoded decode_utf8(std::string_view text) {
   }
   std::uint32_t code_point = first & (0x7fU >> length);
   for (std::size_t i = 1; i < length; ++i) {
-    if ((byte(i) & 0xc0U) != 0x80) {
+    if (!is_continuation_byte(text[i])) {
       return {};
     }
     code_point = (code_point << 6U) | (byte(i) & 0x3fU);

@@ -1,19 +1,14 @@
 #include "chat/model/glob.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <optional>
 
 #include "base/limits.h"
+#include "base/text/utf8.h"
 #include "chat/model/account_names.h"
 
 namespace parley::chat {
 namespace {
-
-std::size_t count_chars(std::string_view text) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) != 0x80U; }));
-}
 
 std::size_t byte_of(char c) { return static_cast<unsigned char>(c); }
 
@@ -51,7 +46,7 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
 }  // namespace
 
 std::expected<Glob, std::string> Glob::parse(std::string_view pattern) {
-  if (count_chars(pattern) > base::kMaxGlobChars) {
+  if (base::count_characters(pattern) > base::kMaxGlobChars) {
     return std::unexpected("a pattern can have at most " + std::to_string(base::kMaxGlobChars) +
                            " characters");
   }

@@ -2,11 +2,11 @@
 // outside of the state.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
 
+#include "base/text/utf8.h"
 #include "chat/model/room_types.h"
 
 namespace parley::chat {
@@ -14,11 +14,7 @@ namespace parley::chat {
 // Returns the part of `body` that a quote shows: at most 200 bytes, without cutting a UTF-8 character.
 [[nodiscard]] inline std::string quote_text(const std::string& body) {
   constexpr std::size_t kQuoteBytes = 200;
-  std::size_t end = std::min(body.size(), kQuoteBytes);
-  while (end > 0 && (static_cast<unsigned char>(body[end]) & 0xc0U) == 0x80U) {
-    --end;
-  }
-  return body.substr(0, end);
+  return std::string(base::prefix_of_whole_characters(body, kQuoteBytes));
 }
 
 // Returns `emoji` without the variation selector U+FE0F, which some keyboards add and others omit. From state

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/utf8.h"
+
 namespace parley::demo {
 namespace {
 
 constexpr std::array<const char*, 9> kEighths = {" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
 constexpr std::size_t kTickColumns = 20;  // One label on the time axis every two seconds.
-
-bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U; }
 
 }  // namespace
 
@@ -67,15 +67,12 @@ std::string draw_time_axis(std::size_t width) {
   return line;
 }
 
-std::size_t display_width(const std::string& text) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(text, [](char byte) { return !is_continuation(byte); }));
-}
+std::size_t display_width(const std::string& text) { return base::count_characters(text); }
 
 std::string truncate_to(const std::string& text, std::size_t width) {
   std::size_t characters = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
-    if (!is_continuation(text[at]) && ++characters > width) {
+    if (!base::is_continuation_byte(text[at]) && ++characters > width) {
       return text.substr(0, at);
     }
   }

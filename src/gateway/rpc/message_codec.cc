@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/ensure.h"
+#include "base/text/utf8.h"
 #include "gateway/http/request_errors.h"
 
 namespace parley::gateway {
@@ -20,14 +21,11 @@ using google::protobuf::Message;
 // Cuts an error message of the JSON parser to about 300 bytes. The message quotes the offending value, which
 // can be as long as the request.
 std::string shortened(std::string_view text) {
-  std::size_t size_bytes = 300;
-  if (text.size() <= size_bytes) {
+  constexpr std::size_t kMaxBytes = 300;
+  if (text.size() <= kMaxBytes) {
     return std::string(text);
   }
-  while (size_bytes > 0 && (static_cast<unsigned char>(text[size_bytes]) & 0xc0U) == 0x80U) {
-    --size_bytes;  // Do not cut inside a UTF-8 sequence.
-  }
-  return std::string(text.substr(0, size_bytes)) + "...";
+  return std::string(base::prefix_of_whole_characters(text, kMaxBytes)) + "...";
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "base/text/percent_encoding.h"
 #include "base/text/trim_and_split.h"
+#include "base/text/utf8.h"
 #include "chat/model/file_types.h"
 #include "chat/model/request_validation.h"
 
@@ -75,8 +76,8 @@ bool starts_as_utf8(std::string_view text) {
   constexpr std::size_t kSampleBytes = 64UL * 1024;
   constexpr std::size_t kMaxContinuationBytes = 3;
   std::size_t end = std::min(text.size(), kSampleBytes);
-  const auto is_inside_character = [&] { return (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80; };
-  while (end < text.size() && end < kSampleBytes + kMaxContinuationBytes && is_inside_character()) {
+  while (end < text.size() && end < kSampleBytes + kMaxContinuationBytes &&
+         base::is_continuation_byte(text[end])) {
     ++end;
   }
   return chat::is_utf8(text.substr(0, end));

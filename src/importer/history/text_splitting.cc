@@ -4,7 +4,7 @@
 
 #include "base/limits.h"
 #include "base/text/terminal_escaping.h"
-#include "webhooks/markdown/characters.h"
+#include "base/text/utf8.h"
 
 namespace parley::importer {
 namespace {
@@ -24,9 +24,7 @@ std::string_view take_piece(std::string_view& text) {
         return piece.substr(0, end);
       }
     }
-    while (webhooks::is_continuation_byte(text[piece.size()])) {
-      piece.remove_suffix(1);
-    }
+    piece = base::prefix_of_whole_characters(text, kMaxPieceBytes);
   }
   text.remove_prefix(piece.size());
   return piece;

@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "base/text/utf8.h"
+
 namespace parley::service {
 namespace {
 
@@ -13,8 +15,6 @@ constexpr std::size_t kShortestFence = 3;
 constexpr std::size_t kLongestCodeSpanMarker = 8;
 constexpr std::size_t kLongestFenceIndent = 16;
 constexpr std::size_t kNotFound = std::string_view::npos;
-
-bool is_continuation_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
 
 // Decodes the UTF-8 character that starts at `text[at]`. Returns 0 at the end of the text and in the middle
 // of a character. Also returns 0 for characters above U+FFFF, which no rule in this file refers to.
@@ -62,7 +62,7 @@ bool follows_word(std::string_view line, std::size_t at) {
   if (at == 0) {
     return false;
   }
-  if (at == 1 || !is_continuation_byte(line[at - 1])) {
+  if (at == 1 || !base::is_continuation_byte(line[at - 1])) {
     return is_ascii_alphanumeric(line[at - 1]);
   }
   const char32_t letter = code_point_at(line, at - 2);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/text/utf8.h"
 #include "service/markdown/chat_dialect.h"
 #include "service/markdown/inline_markup.h"
 
@@ -22,15 +23,6 @@ bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' |
 // Returns the first offset at or after `from` whose character is not in `characters`, or else text.size().
 std::size_t skip_characters(std::string_view text, std::string_view characters, std::size_t from = 0) {
   return std::min(text.find_first_not_of(characters, from), text.size());
-}
-
-// Returns the first kMaxConvertedBytes of `text`, or slightly fewer so that no UTF-8 character is split.
-std::string_view converted_prefix(std::string_view text) {
-  std::size_t size = std::min(text.size(), kMaxConvertedBytes);
-  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0U) == 0x80U) {
-    --size;
-  }
-  return text.substr(0, size);
 }
 
 // A run of equal emphasis markers, such as "**".
@@ -163,7 +155,7 @@ std::string as_one_line(std::string_view text) {
 }  // namespace
 
 std::string plain_text(std::string_view body) {
-  const std::string_view source = converted_prefix(body);
+  const std::string_view source = base::prefix_of_whole_characters(body, kMaxConvertedBytes);
   std::string text;
   std::size_t consumed = 0;
   for (const std::string_view line : lines_outside_code_blocks(source)) {

@@ -11,8 +11,6 @@ inline constexpr std::string_view kWordJoiner = "\u2060";
 
 constexpr bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80U; }
 
-constexpr bool is_continuation_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
-
 constexpr bool is_space(char c) { return c == ' ' || c == '\t'; }
 
 constexpr bool is_alphanumeric(char c) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
 
 namespace parley::webhooks {
@@ -25,7 +26,7 @@ utf8proc_int32_t code_point_at(const MarkedLine& line, std::size_t at) {
 }
 
 utf8proc_int32_t code_point_before(const MarkedLine& line, std::size_t at) {
-  while (at > 0 && is_continuation_byte(line.text[at - 1])) {
+  while (at > 0 && base::is_continuation_byte(line.text[at - 1])) {
     --at;
   }
   return at == 0 ? ' ' : code_point_at(line, at - 1);
@@ -41,7 +42,8 @@ bool is_unicode_space(utf8proc_int32_t code_point) {
 }
 
 bool may_insert_at(const MarkedLine& line, std::size_t at) {
-  return at == line.text.size() || (!line.marks[at].is_attached && !is_continuation_byte(line.text[at]));
+  return at == line.text.size() ||
+         (!line.marks[at].is_attached && !base::is_continuation_byte(line.text[at]));
 }
 
 bool can_open_at(const MarkedLine& line, std::size_t at) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text/terminal_escaping.h"
+#include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/markdown/emphasis.h"
 #include "webhooks/markdown/escaping.h"
@@ -20,10 +21,9 @@ constexpr std::size_t kShortenedUrlChars = 60;
 
 // Returns the number of UTF-16 units in the UTF-8 `text`. A character of four bytes takes two units.
 std::size_t utf16_length(std::string_view text) {
-  const auto starts_character = [](char byte) { return !is_continuation_byte(byte); };
   const auto starts_four_bytes = [](unsigned char byte) { return byte >= 0xF0U; };
-  return static_cast<std::size_t>(std::ranges::count_if(text, starts_character) +
-                                  std::ranges::count_if(text, starts_four_bytes));
+  return base::count_characters(text) +
+         static_cast<std::size_t>(std::ranges::count_if(text, starts_four_bytes));
 }
 
 void append_literal(MarkedLine& line, std::string_view text, Style style) {

@@ -10,6 +10,7 @@
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
+#include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/markdown/line.h"
 
@@ -40,10 +41,7 @@ std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
       return text.substr(0, end);
     }
   }
-  while (max_bytes > 0 && is_continuation_byte(text[max_bytes])) {
-    --max_bytes;
-  }
-  return text.substr(0, max_bytes);
+  return base::prefix_of_whole_characters(text, max_bytes);
 }
 
 std::size_t least_rendered_bytes(const Span& span) { return std::max(span.text.size(), span.url.size()); }

@@ -10,6 +10,7 @@
 
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
+#include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
 
 namespace parley::webhooks {
@@ -69,7 +70,7 @@ bool is_word_boundary(std::string_view line, std::size_t at) {
   if (at >= line.size()) {
     return true;
   }
-  while (at > 0 && is_continuation_byte(line[at])) {
+  while (at > 0 && base::is_continuation_byte(line[at])) {
     --at;
   }
   const std::string_view rest = line.substr(at);
