@@ -4,7 +4,7 @@ parley_library(parley_node
     replica_components.cc replica_core_ports.cc replica_direct_channel.cc replica_watch_ports.cc request_intake.cc
     api/readiness.cc api/status_board.cc
     apply/applier.cc apply/apply_entry.cc apply/reader_pool.cc apply/searcher.cc apply/state_comparison.cc
-    apply/state_verdict.cc apply/copy_pace.cc
+    apply/state_verdict.cc apply/copy_pace.cc apply/live_state_file.cc
     core/address_announcer.cc core/apply_batcher.cc core/bootstrap_driver.cc core/core_inbox.cc
     core/core_loop.cc core/core_thread.cc core/heartbeat_reports.cc core/leader_history.cc
     core/maintenance_proposer.cc core/peer_directory.cc core/removal_tracker.cc core/status_reporter.cc

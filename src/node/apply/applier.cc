@@ -30,11 +30,6 @@ constexpr std::uint32_t kPagesPerPurgeStep = 128;
 constexpr std::chrono::milliseconds kPurgeStepInterval{50};
 constexpr std::chrono::seconds kWalPurgeRetryDelay{1};
 
-chat::StateError diverged_state_error() {
-  return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
-          .is_diverged = true};
-}
-
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
 // expired. Its only use is to update the age that stale reads report.
 bool is_probe(const ReadyReads& group) { return group.reads.empty(); }
@@ -234,7 +229,7 @@ void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
     fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     return;
   }
-  if (is_diverged_) {
+  if (file_.is_diverged()) {
     fail(read, base::NodeProblem::state_unreadable,
          "This node's state differs from that of the other nodes.");
     return;
@@ -348,7 +343,7 @@ void Applier::prune_probes() {
 // have put a different file in the state's place. The rejected file is not moved aside, because readers may
 // have it open.
 chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_state() const {
-  if (is_diverged_) {
+  if (file_.is_diverged()) {
     return std::unexpected(diverged_state_error());
   }
   auto opened = chat::StateMachine::open(file_.options());
@@ -461,8 +456,7 @@ void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   progress_.synced.store(0, std::memory_order_release);
   is_replaying_ = false;
   transaction_started_at_.reset();
-  last_hashed_ = {};
-  is_diverged_ = false;
+  hashed_.reset();
   is_damaged_ = false;
   received_ = std::max(received_, change.position);
   file_.switch_to(change.file);
@@ -514,26 +508,25 @@ void Applier::continue_hashing() {
     return;
   }
   for (const chat::RecomputedHash& state : state_->take_recomputed_hashes()) {
-    last_hashed_ = state.position;
+    hashed_ = HashedRange{.first = hashed_ ? hashed_->first : state.position, .last = state.position};
     ports_.on_state_hashed(state);
   }
 }
 
 void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
-  // Ignore a comparison of a state file that a snapshot has replaced since. Such a comparison lies beyond
-  // `last_hashed_`, because switching files resets that position.
-  if (compared_at > last_hashed_) {
+  // Ignore the comparison unless the current file took part in it. Otherwise it is about a file that a
+  // snapshot has replaced since.
+  if (!hashed_ || compared_at < hashed_->first || compared_at > hashed_->last) {
     return;
   }
-  is_diverged_ = true;
+  file_.set_diverged();
   if (state_) {
-    // Mark the state file as diverged, so that it is never opened again. If that write fails, for example on
-    // a full disk, `is_diverged_` still keeps the file out of use until the process exits.
+    // Also store a mark in the file, so that it is not used after a restart. If that write fails, for example
+    // on a full disk, the file stays out of use only until the process exits.
     [[maybe_unused]] const auto marked = state_->mark_diverged();
     fail_state(diverged_state_error());
   }
-  file_.advance_generation();  // Makes readers reopen the file and see the mark.
 }
 
 // ---- Copying the state, for a snapshot or a backup ----

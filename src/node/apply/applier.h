@@ -230,9 +230,13 @@ class Applier {
   std::optional<CopyInProgress> copy_;
   WriteActivity write_activity_;
   SteadyTime next_hash_step_;
-  base::Position last_hashed_;  // The position of the last hash reported for the current file.
-  bool is_diverged_ = false;    // The current file differs from the majority's state.
-  bool is_damaged_ = false;     // The current file has a corrupt page.
+  // The positions of the first and the last hash that were reported for the current file, if any were.
+  struct HashedRange {
+    base::Position first;
+    base::Position last;
+  };
+  std::optional<HashedRange> hashed_;
+  bool is_damaged_ = false;  // The current file has a corrupt page.
   std::optional<SteadyTime> reopen_at_;
   std::chrono::milliseconds reopen_delay_;  // Doubles with each consecutive failure.
   PurgeTimer purge_timer_{limits_.purge_interval, now_};

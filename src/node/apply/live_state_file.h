@@ -1,19 +1,24 @@
 // LiveStateFile records which file in the data folder holds the node's current state. The file changes when a
-// snapshot is installed. Readers get the path here, and reopen the file whenever generation() changes.
+// snapshot is installed. Readers open the file here, and reopen it whenever generation() changes.
 //
-// Thread-safe. Only the apply thread calls advance_generation() and switch_to().
+// Thread-safe. Only the apply thread calls the methods that are not const.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 
+#include "chat/query/reader.h"
 #include "chat/state_machine.h"
 
 namespace parley::node {
+
+// Returns the error for any attempt to use a state that differs from the majority's.
+[[nodiscard]] chat::StateError diverged_state_error();
 
 class LiveStateFile {
  public:
@@ -29,20 +34,23 @@ class LiveStateFile {
   }
   // When this number changes, a file that a reader opened earlier may no longer be the current state.
   [[nodiscard]] std::uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool is_diverged() const {
+    const std::scoped_lock lock(mutex_);
+    return is_diverged_;
+  }
+  // Opens the current file for reading. Fails if the state has diverged.
+  [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open_reader() const;
 
   void advance_generation() { generation_.fetch_add(1, std::memory_order_release); }
-  void switch_to(const std::string& file) {
-    std::string path = path_of(file);
-    {
-      const std::scoped_lock lock(mutex_);
-      options_.path = std::move(path);
-    }
-    advance_generation();
-  }
+  // Records that the current file differs from the majority's state, and makes its readers give it up. This
+  // lasts until switch_to() is called or the process exits.
+  void set_diverged();
+  void switch_to(const std::string& file);
 
  private:
   mutable std::mutex mutex_;
   chat::StateOptions options_;  // Guarded by mutex_.
+  bool is_diverged_ = false;    // Guarded by mutex_.
   std::atomic<std::uint64_t> generation_{0};
 };
 

@@ -52,7 +52,7 @@ void ReaderPool::set_cluster_id(const base::ClusterId& cluster_id) {
 // The state file is checked each time it is opened, because an operator may have replaced it with any other
 // file while the state was unusable.
 chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open_reader() const {
-  auto opened = chat::Reader::open(file_.options());
+  auto opened = file_.open_reader();
   if (!opened) {
     return opened;
   }

@@ -133,7 +133,7 @@ base::Result<void> Searcher::begin_read_snapshot() {
   if (const std::uint64_t newest = file_.generation();
       std::exchange(file_generation_, newest) != newest || !reader_) {
     reader_.reset();
-    auto opened = chat::Reader::open(file_.options());
+    auto opened = file_.open_reader();
     if (!opened) {
       return std::unexpected(chat::state_unreadable(opened.error().what));
     }

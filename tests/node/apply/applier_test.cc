@@ -8,9 +8,11 @@
 
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <numeric>
 #include <optional>
 
+#include "node/apply/searcher.h"
 #include "node/log/timestamped_entry.h"
 #include "node/recovery/backup_copier.h"
 #include "node/requests/write_forwarding.h"
@@ -164,6 +166,13 @@ class ApplierTest : public ::testing::Test {
   void commit() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
   void reopen() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
   void idle() { applier_->run_pending_work(std::chrono::steady_clock::now()); }
+  // Lets the Applier hash the state until it has reported `count` hashes in total.
+  void hash_until_reported(std::size_t count) {
+    for (int i = 0; i < 10 && ports_.hashes.size() < count; ++i) {
+      applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::seconds(++hash_steps_));
+    }
+    ASSERT_THAT(ports_.hashes, SizeIs(count));
+  }
   // Applies these entries, which publishes their events, and then makes the SQLite commit fail.
   void fail_commit_of(std::uint64_t first, std::uint64_t last) {
     disk_.set_full(true);
@@ -212,6 +221,7 @@ class ApplierTest : public ::testing::Test {
   static constexpr std::size_t kEntries = 110;
 
   std::uint8_t requests_ = 0;
+  int hash_steps_ = 0;
   test::TestFolder folder_;
   FailingVfs disk_{"applier-test"};
   const std::string path_ = folder_.path() + "/state.db";
@@ -387,10 +397,7 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   append(chat::CompareStates{});
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, kEntries + 1);
-  for (int i = 0; i < 10 && ports_.hashes.empty(); ++i) {
-    commit();
-  }
-  ASSERT_THAT(ports_.hashes, SizeIs(1));
+  ASSERT_NO_FATAL_FAILURE(hash_until_reported(1));
   const base::Position position = ports_.hashes.front().position;
   EXPECT_EQ(position.value(), kEntries + 1);
   applier_->discard_state(position, std::chrono::steady_clock::now());
@@ -408,6 +415,55 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_THAT(ports_.failure_reason, IsEmpty());
   applier_->discard_state(position, std::chrono::steady_clock::now());
   EXPECT_THAT(ports_.failure_reason, IsEmpty());
+}
+
+// The hashes of the other nodes can arrive so late that this node has installed a snapshot, and has hashed
+// the new state for a later comparison, before it learns that the old state had diverged.
+TEST_F(ApplierTest, LateVerdictOnReplacedStateDoesNotDiscardNewState) {
+  append(chat::CompareStates{});
+  append(chat::CompareStates{});
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, kEntries + 1);
+  ASSERT_NO_FATAL_FAILURE(hash_until_reported(1));
+  applier_->stop();
+  move_state(path_, file_.path_of("state-2.db"));
+  applier_->switch_state({.file = "state-2.db", .position = {}}, std::chrono::steady_clock::now());
+  apply(kEntries + 2, kEntries + 2);
+  ASSERT_NO_FATAL_FAILURE(hash_until_reported(2));
+
+  applier_->discard_state(base::Position(kEntries + 1), std::chrono::steady_clock::now());
+  EXPECT_THAT(ports_.failure_reason, IsEmpty());
+  applier_->discard_state(base::Position(kEntries + 2), std::chrono::steady_clock::now());
+  EXPECT_THAT(ports_.failure_reason, HasSubstr("differs from the majority"));
+}
+
+TEST_F(ApplierTest, DivergedStateIsNotSearchedAlthoughItsFileCouldNotBeMarked) {
+  append(chat::CompareStates{});
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, kEntries + 1);
+  ASSERT_NO_FATAL_FAILURE(hash_until_reported(1));
+  Searcher searcher(file_, progress_,
+                    {.cluster_id = [this] { return ports_.cluster; }, .has_space = [] { return true; }});
+  // Returns the reason why a search for Anna's messages fails, or "" if it succeeds.
+  const auto search = [&searcher] {
+    std::promise<std::string> reason;
+    auto result = reason.get_future();
+    searcher.submit({.session = make_session_hash(1),
+                     .query = {.phrases = {{.words = "hello"}}},
+                     .page = {},
+                     .deadline = std::chrono::steady_clock::now() + std::chrono::minutes(10),
+                     .done = [reason = std::move(reason)](const base::Result<SearchResults>& found) mutable {
+                       reason.set_value(found ? "" : found.error().reason);
+                     }});
+    return result.get();
+  };
+  ASSERT_EQ(search(), "");
+
+  disk_.set_full(true);
+  applier_->discard_state(base::Position(kEntries + 1), std::chrono::steady_clock::now());
+  disk_.set_full(false);
+  ASSERT_TRUE(chat::Reader::open(options_).has_value()) << "the file has no mark";
+  EXPECT_EQ(search(), "STATE_UNREADABLE");
 }
 
 // An older release applies entries without maintaining the state hash. Resetting `hash_position` imitates
