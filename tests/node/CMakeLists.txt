@@ -17,7 +17,7 @@ parley_test(node_unit_test
     requests/call_forwarding_test.cc requests/forwarded_call_server_test.cc requests/group_commit_test.cc
     requests/read_barrier_test.cc requests/write_forwarding_test.cc
     snapshot/download_window_test.cc snapshot/log_compactor_test.cc snapshot/snapshot_lossy_transfer_test.cc
-    snapshot/snapshot_sender_receiver_test.cc snapshot/snapshot_files_test.cc
+    snapshot/snapshot_sender_receiver_test.cc snapshot/snapshot_files_test.cc snapshot/snapshot_installer_test.cc
     storage/data_folder_checks_test.cc storage/disk_quota_test.cc storage/log_write_queue_test.cc
   DEPENDS node_test_cluster parley_sim_disk)
 parley_test(node_applier_test SOURCES apply/applier_test.cc apply/reader_pool_test.cc DEPENDS node_test_cluster SQLiteCpp)

@@ -42,18 +42,16 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   }
 }
 
-void SnapshotInstaller::delete_file(const std::string& file) {
-  // If the job queue is full, the file stays until the next purge round or start.
-  SnapshotJob job = DeleteStateFile{file};
+void SnapshotInstaller::clean_up(SnapshotJob job) {
   if (!ports_.submit_snapshot_job(job)) {
-    leftover_files_.push_back(file);
+    postponed_clean_ups_.push_back(std::move(job));
   }
 }
 
 void SnapshotInstaller::delete_leftover_files(SteadyTime now) {
   receiver_.delete_abandoned_download(now);
-  for (const std::string& file : std::exchange(leftover_files_, {})) {
-    delete_file(file);
+  for (SnapshotJob& job : std::exchange(postponed_clean_ups_, {})) {
+    clean_up(std::move(job));
   }
 }
 
@@ -61,14 +59,7 @@ void SnapshotInstaller::delete_leftover_files(SteadyTime now) {
 // file soon afterwards.
 void SnapshotInstaller::retire_replaced_file() {
   const std::string file = replaced_file_.empty() ? std::string(kInitialStateFile) : replaced_file_;
-  if (!quarantines_replaced_) {
-    delete_file(file);
-    return;
-  }
-  SnapshotJob job = QuarantineStateFile{file};
-  if (!ports_.submit_snapshot_job(job)) {
-    leftover_files_.push_back(file);
-  }
+  clean_up(quarantines_replaced_ ? SnapshotJob(QuarantineStateFile{file}) : DeleteStateFile{file});
 }
 
 void SnapshotInstaller::begin_switch(const std::string& file, raft::Index position) {
@@ -101,7 +92,7 @@ bool SnapshotInstaller::install_snapshot(const SnapshotFinalized& finalized) {
     replacement_ = std::move(point);
     try_install_replacement();
   } else {
-    delete_file(point.state_file);
+    clean_up(DeleteStateFile{point.state_file});
   }
   return false;
 }
@@ -119,7 +110,7 @@ void SnapshotInstaller::try_install_replacement() {
   }
   log_start.state_file = replacement_->state_file;
   if (log_start.index.is_none() || log_start.index > replacement_->index || !apply_health_.needs_snapshot) {
-    delete_file(replacement_->state_file);
+    clean_up(DeleteStateFile{replacement_->state_file});
   } else if (ports_.compact(log_start)) {
     if (is_uncompacted) {
       log_.on_applied(raft::Index(progress_.applied.load(std::memory_order_acquire)));

@@ -46,7 +46,7 @@ class SnapshotInstaller {
     receiver_.on_piece_written(written, now);
   }
   void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
-  // Deletes an abandoned download, and repeats the deletions that did not fit into the job queue.
+  // Deletes an abandoned download, and submits the clean-up jobs that did not fit into the job queue.
   void delete_leftover_files(SteadyTime now);
   // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
   // snapshot was ahead of this node's committed entries, so that the log now begins after the snapshot. In
@@ -68,7 +68,9 @@ class SnapshotInstaller {
 
  private:
   void try_install_replacement();
-  void delete_file(const std::string& file);
+  // Submits a job that deletes or quarantines a state file. If the job queue is full, the job waits for the
+  // next call of delete_leftover_files().
+  void clean_up(SnapshotJob job);
   void retire_replaced_file();
   void begin_switch(const std::string& file, raft::Index position);
 
@@ -88,7 +90,7 @@ class SnapshotInstaller {
   bool may_compact_ = false;
   // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
   bool is_requested_by_raft_ = false;
-  std::vector<std::string> leftover_files_;
+  std::vector<SnapshotJob> postponed_clean_ups_;
 };
 
 }  // namespace parley::node

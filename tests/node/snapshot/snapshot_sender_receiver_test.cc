@@ -12,6 +12,7 @@
 #include "node/snapshot/snapshot_receiver.h"
 #include "node/snapshot/snapshot_sender.h"
 #include "tests/node/support/fake_log.h"
+#include "tests/node/support/recording_snapshot_ports.h"
 
 namespace parley::node::testing {
 namespace {
@@ -20,45 +21,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr std::uint64_t kGigabyte = 1'000'000'000;
-
-class RecordingSnapshotPorts final : public SnapshotPorts {
- public:
-  [[nodiscard]] bool send(base::NodeId /*to*/, PeerMessage message) override {
-    requests.push_back(std::get<SnapshotRequest>(message));
-    return true;
-  }
-  [[nodiscard]] bool compact(const raft::CompactionPoint& /*point*/) override { return true; }
-  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t size_bytes) override {
-    return raft::Index(size_bytes <= log_bytes_after_entry_8 ? 8 : 0);
-  }
-  [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override {
-    jobs.push_back(std::move(job));
-    return true;
-  }
-  [[nodiscard]] bool copy_state(std::uint64_t id, const std::string& file) override {
-    copy_id = id;
-    copy_file = file;
-    return true;
-  }
-
-  [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const override {
-    return more_bytes > free_bytes ? std::optional<std::string>("there is no free space") : std::nullopt;
-  }
-
-  [[nodiscard]] bool has_deleted(const std::string& file) const {
-    return std::ranges::any_of(jobs, [&](const SnapshotJob& job) {
-      const auto* deletion = std::get_if<DeleteStateFile>(&job);
-      return deletion != nullptr && deletion->file == file;
-    });
-  }
-
-  std::vector<SnapshotRequest> requests;
-  std::vector<SnapshotJob> jobs;
-  std::uint64_t copy_id = 0;
-  std::string copy_file;
-  std::uint64_t free_bytes = UINT64_MAX;
-  std::uint64_t log_bytes_after_entry_8 = 0;
-};
 
 class SnapshotSenderTest : public ::testing::Test {
  protected:
