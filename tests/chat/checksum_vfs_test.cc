@@ -160,18 +160,36 @@ TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   EXPECT_TRUE(can_read_all());
 }
 
-TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedIfEmptyingTheirFileFailedAtFirst) {
-  grow_database();
-  machine_.reset();
-  SQLite::Database(options_.path, SQLite::OPEN_READWRITE).exec("UPDATE filler SET bytes = randomblob(3000)");
-  options_.vfs = faulty_disk_.name();
-  faulty_disk_.fail_only_paths_ending_in("-sums");
+// Changes the database behind the back of ChecksumVfs, which makes the stored checksums outdated. Each test
+// then opens the state while one kind of operation on the checksum file fails.
+class OutdatedChecksumsTest : public ChecksumVfsTest {
+ protected:
+  OutdatedChecksumsTest() {
+    grow_database();
+    machine_.reset();
+    SQLite::Database(options_.path, SQLite::OPEN_READWRITE)
+        .exec("UPDATE filler SET bytes = randomblob(3000)");
+    options_.vfs = faulty_disk_.name();
+    faulty_disk_.fail_only_paths_ending_in("-sums");
+  }
+  void open_then_heal_and_restart() {
+    open();
+    ASSERT_GT(faulty_disk_.failures(), 0U);
+    faulty_disk_.heal();
+    apply(10);
+    open();
+  }
+};
+
+TEST_F(OutdatedChecksumsTest, AreNotReloadedIfEmptyingTheirFileFailedAtFirst) {
   faulty_disk_.fail_truncations(true);
-  open();
-  ASSERT_GT(faulty_disk_.failures(), 0U);
-  faulty_disk_.heal();
-  apply(10);
-  open();
+  ASSERT_NO_FATAL_FAILURE(open_then_heal_and_restart());
+  EXPECT_TRUE(can_read_all());
+}
+
+TEST_F(OutdatedChecksumsTest, AreNotReloadedIfOpeningTheirFileFailedAtFirst) {
+  faulty_disk_.fail_opens(true);
+  ASSERT_NO_FATAL_FAILURE(open_then_heal_and_restart());
   EXPECT_TRUE(can_read_all());
 }
 

@@ -22,9 +22,14 @@ struct FaultVfs::Methods {
 
   static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* f, int flags, int* out_flags) {
     FaultVfs& self = owner(vfs);
-    const int code = self.real_->xOpen(self.real_, name, real(f), flags, out_flags);
     file(f).owner = &self;
     file(f).can_fail = name == nullptr || std::string_view(name).ends_with(self.path_suffix_);
+    if (self.opens_fail_ && file(f).can_fail) {
+      ++self.failures_;
+      f->pMethods = nullptr;
+      return SQLITE_CANTOPEN;
+    }
+    const int code = self.real_->xOpen(self.real_, name, real(f), flags, out_flags);
     f->pMethods = real(f)->pMethods != nullptr ? &self.methods_ : nullptr;
     return code;
   }
@@ -140,6 +145,7 @@ void FaultVfs::heal() {
   writes_left_ = -1;
   syncs_fail_ = false;
   truncations_fail_ = false;
+  opens_fail_ = false;
 }
 
 }  // namespace parley::chat::testing

@@ -1,4 +1,4 @@
-// FaultVfs is a SQLite VFS that wraps the default VFS and makes writes, syncs or truncations fail on demand.
+// FaultVfs is a SQLite VFS that wraps the default VFS and makes chosen file operations fail on demand.
 // It must outlive every connection that was opened through it. Not thread-safe.
 #pragma once
 
@@ -27,6 +27,7 @@ class FaultVfs {
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
   // Like writes, and unlike syncs, truncations fail only in files that fail_only_paths_ending_in() selects.
   void fail_truncations(bool fail) { truncations_fail_ = fail; }
+  void fail_opens(bool fail) { opens_fail_ = fail; }
   void heal();
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
@@ -45,6 +46,7 @@ class FaultVfs {
   int write_code_ = 0;
   bool syncs_fail_ = false;
   bool truncations_fail_ = false;
+  bool opens_fail_ = false;
   std::uint64_t failures_ = 0;
   std::uint64_t writes_ = 0;
   std::string path_suffix_;

@@ -455,18 +455,21 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
       return;
     }
   }
-  if (!header.empty()) {
-    // The stored checksums are outdated, so empty the checksum file. An error can be ignored: the file's
-    // header does not match the current WAL, and try_to_save() writes a matching one only into an emptied
-    // file.
+  if (file ? file->size_bytes() > 0 : VfsFile::exists(*real, path + std::string(kChecksumFileSuffix))) {
+    // The stored checksums are outdated or cannot be read, so empty the checksum file. An error can be
+    // ignored, because try_to_save() then empties the file before it writes a new header.
     [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }
 
 int ChecksumVfs::State::discard_checksums(const std::string& path, DatabaseChecksums& database) const {
   database.pages.invalidate(0, kAllPages);
-  const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
-  const int code = file ? file->truncate_and_sync() : SQLITE_OK;
+  const std::string file_path = path + std::string(kChecksumFileSuffix);
+  int code = SQLITE_OK;
+  if (VfsFile::exists(*real, file_path)) {
+    const auto file = VfsFile::open(*real, file_path);
+    code = file ? file->truncate_and_sync() : SQLITE_CANTOPEN;
+  }
   database.must_empty_file = code != SQLITE_OK;
   return code;
 }

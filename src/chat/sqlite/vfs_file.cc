@@ -22,10 +22,13 @@ VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
   path_.push_back('\0');
 }
 
-std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMissing if_missing) {
+bool VfsFile::exists(sqlite3_vfs& vfs, const std::string& path) {
   int is_present = 0;
-  if (if_missing == IfMissing::fail &&
-      (vfs.xAccess(&vfs, path.c_str(), SQLITE_ACCESS_EXISTS, &is_present) != SQLITE_OK || is_present == 0)) {
+  return vfs.xAccess(&vfs, path.c_str(), SQLITE_ACCESS_EXISTS, &is_present) == SQLITE_OK && is_present != 0;
+}
+
+std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMissing if_missing) {
+  if (if_missing == IfMissing::fail && !exists(vfs, path)) {
     return nullptr;
   }
   std::unique_ptr<VfsFile> opened(new VfsFile(vfs, std::move(path)));
