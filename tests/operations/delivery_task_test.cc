@@ -4,12 +4,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <tuple>
 
 #include "operations/cluster/restore_guard.h"
 #include "operations/integrations.h"
 #include "parley/v1/api.pb.h"
 #include "tests/operations/scripted_chat.h"
+#include "webhooks/outgoing.h"
 
 namespace parley::operations {
 namespace {
@@ -70,6 +72,29 @@ TEST_F(DeliveryTaskTest, TheNextLeaderRepeatsOnlyTheUnfinishedCallAndWithTheSame
   EXPECT_NE(network.sent[2].header("webhook-id"), network.sent[0].header("webhook-id"));
   EXPECT_EQ(first.monitor.metrics().webhook.queued, 0U);
   EXPECT_EQ(first.monitor.metrics().webhook.delivered, 1U);
+}
+
+TEST_F(DeliveryTaskTest, ARetriedCallIsSignedWithKeysThatWereReplacedMeanwhile) {
+  script.add_hook();
+  const chat::MessageId message = script.send("one");
+  run();
+  ASSERT_EQ(network.sent.size(), 1U);
+  network.respond({.status = 500});
+  // Without its record, the cluster has no keys, and the next use creates new ones.
+  fake.put(std::string(kSecretRecordPrefix) + "integrations", "");
+  const KeysPtr new_keys = second.keys.get(node::ReadMode::linearizable).value();
+  run(std::chrono::seconds(30));
+  ASSERT_EQ(network.sent.size(), 2U);
+  const RecordingSender::Sent& retry = network.sent[1];
+  const std::array secrets{new_keys->signing_secret(script.hook.secret)};
+  const webhooks::CallId id{.cluster = fake.node(1).status().cluster_id,
+                            .hook = script.hook.id.value(),
+                            .position = base::Position(message.value())};
+  const RecordingSender::Sent expected{
+      .request = webhooks::make_request({.id = id, .url = script.hook.url, .json_body = retry.request.body},
+                                        secrets, std::stoll(retry.header("webhook-timestamp")))};
+  ASSERT_EQ(retry.header("webhook-id"), expected.header("webhook-id"));
+  EXPECT_EQ(retry.header("webhook-signature"), expected.header("webhook-signature"));
 }
 
 TEST_F(DeliveryTaskTest, PositionsAreSavedDespiteDamagedRecordsAndFailedWritesAndNotWhileIdle) {

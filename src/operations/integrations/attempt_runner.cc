@@ -147,7 +147,10 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
     keys_ = *std::move(keys);
     return {};
   };
-  if (!keys_) {
+  // Nothing in a call to a hook shows that the keys have been replaced, so reload them before each call.
+  const bool has_call = std::ranges::any_of(
+      dues, [](const auto& due) { return due && std::holds_alternative<chat::DueCall>(*due); });
+  if (!keys_ || has_call) {
     if (auto loaded = load(node::ReadMode::stale); !loaded) {
       return loaded;
     }

@@ -68,7 +68,7 @@ class AttemptRunner {
     service::DeliveryAttempt report;  // The attempt's entry for the recent deliveries.
   };
 
-  // Makes sure that `keys_` is set. Reloads it if a due push is for a subscription with another VAPID key.
+  // Sets `keys_` to the keys that the due pushes and calls must be signed with.
   [[nodiscard]] base::Result<void> load_keys(const std::vector<base::Result<Due>>& dues);
   void send(const Running& running, outbound::Request request);
   void send_push(Running& running);
