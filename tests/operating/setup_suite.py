@@ -203,6 +203,17 @@ class Setup(ProgramTest):
         host.config.write_text("data = \n")
         self.assertIn("line 1", self.refused(host, *host.domain))
 
+    def test_a_failure_names_the_changes_that_remain(self):
+        host = self.first
+        with subprocess.Popen([BUILD / "parleyd", "--data", host.data, "--bootstrap", "--client", f"127.0.0.1:{host.client}",
+                               "--peer", f"127.0.0.1:{host.peer}", "--http", f"127.0.0.1:{host.http}"], stderr=subprocess.DEVNULL) as node:
+            try:
+                wait_until(lambda: "open" in self.parley("admin", "registration", code=None), "the node has created an open chat")
+            finally:
+                node.terminate()
+        output = self.parley("setup", *host.flags, *host.domain, "--log", "missing/log", code=1)
+        self.assertIn("as it was before, except that registration in the chat now requires an invitation.", output)
+
     def test_interrupted_command_is_undone_or_finished_by_the_next_run(self):
         for number, (step, stop) in enumerate([("Creating the chat", signal.SIGINT), ("Starting the node", signal.SIGINT),
                                                ("Creating the chat", signal.SIGKILL)]):

@@ -2,6 +2,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <csignal>
@@ -131,8 +132,11 @@ class Installation {
   base::Error roll_back(base::Error error) {
     const auto undone = undo_.undo();
     error.outcome = undone ? base::Outcome::refused : base::Outcome::unknown;
-    error.message += undone ? "\nThis machine is as it was before. You can run the command again."
-                            : "\nNot all changes could be reversed: " + undone.error().message;
+    const std::string exceptions =
+        lasting_changes_.empty() ? "" : fmt::format(", except that {}", fmt::join(lasting_changes_, " and "));
+    error.message +=
+        undone ? "\nThis machine is as it was before" + exceptions + ". You can run the command again."
+               : "\nNot all changes could be reversed: " + undone.error().message;
     // The failed join may have left this node in the cluster: the leader adds a node on receiving its
     // request, even if it cannot connect back to that node. This machine can neither check that nor remove
     // the node, which only a member may do. So explain to the operator how to clean up.
@@ -274,7 +278,7 @@ class Installation {
     undo_.delete_additions_on_undo(paths_.tls);
     if (!plan_.needs_ca) {
       // Give the existing CA to the service's user, because the operator may have copied it here as root.
-      std::ignore = run_program({"chown", "--recursive", owner_argument(), paths_.tls});
+      give_to_service_user(paths_.tls);
       return {};
     }
     // A machine without a battery-backed clock starts in the past until NTP has set the time.
@@ -295,8 +299,14 @@ class Installation {
     return stored ? base::Result<void>() : refusal("AUTHORITY", stored.error());
   }
 
-  [[nodiscard]] std::string owner_argument() const {
-    return fmt::format("{}:{}", machine_.service_user.user, machine_.service_user.group);
+  // Changes the owner of `folder` and of everything in it. A failure does not stop the setup.
+  void give_to_service_user(const std::string& folder) {
+    const std::string owner = fmt::format("{}:{}", machine_.service_user.user, machine_.service_user.group);
+    // With --changes, chown prints a line for each file whose owner it has changed.
+    const auto changed = run_program({"chown", "--recursive", "--changes", owner, folder});
+    if (changed && !changed->empty()) {
+      lasting_changes_.push_back(folder + " now belongs to the node's user");
+    }
   }
 
   base::Result<void> write_files() {
@@ -422,7 +432,7 @@ class Installation {
     if (takes_over_backup_folder()) {
       // Let the service's user write new backups to the folder. A failure, which is possible on a network
       // file system, does not stop the restore. `parley cluster doctor` will report the failing backups.
-      std::ignore = run_program({"chown", "--recursive", owner_argument(), restore.location});
+      give_to_service_user(restore.location);
     }
     return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
   }
@@ -449,9 +459,19 @@ class Installation {
       return refusal("NOT_STARTED", child.error());
     }
     const LocalNode node(paths_.data, reporter_.stop);
-    const auto close_registration = [&node] {
+    const auto close_registration = [&] {
       const auto is_open = node.is_registration_open();
-      return is_open && (!*is_open || node.require_invitations());
+      if (!is_open || !*is_open) {
+        return is_open.has_value();
+      }
+      if (!node.require_invitations()) {
+        return false;
+      }
+      // Undoing the setup deletes a new chat, but keeps one that existed before.
+      if (plan_.data_step == DataStep::adopt) {
+        lasting_changes_.emplace_back("registration in the chat now requires an invitation");
+      }
+      return true;
     };
     if (!poll_until([&] { return child->poll_exit() || close_registration(); }, std::chrono::seconds(120),
                     reporter_.stop) ||
@@ -542,6 +562,8 @@ class Installation {
   const Reporter& reporter_;
   const NodeService service_;
   UndoLog undo_;
+  // Describes the changes that `undo_` does not reverse. Each text follows the words "except that".
+  std::vector<std::string> lasting_changes_;
   bool has_asked_to_join_ = false;
 };
 
