@@ -11,6 +11,7 @@ import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import { EventFeed } from '../src/model/connection/event_feed';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { Connection } from '../src/model/contract/app';
+import type { ConversationTimeline } from '../src/model/messages/timeline';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
@@ -145,7 +146,7 @@ test('without a majority the state is read-only, reads work, and the outbox wait
   await until(() => statuses(timeline).join() === 'queued,queued');
   const carol = await tab.open('carol'); // Without a majority, this uses a stale read.
   expect(bodies(carol)).toEqual(['from before']);
-  expect(cluster.sends).toEqual([]);
+  expect(cluster.nodes.flatMap((node) => node.calls)).not.toContain('sendMessage');
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = true;
   });
@@ -547,6 +548,30 @@ test('an older response does not roll back an open conversation', async () => {
   await until(() => bodies(timeline).join() === 'one,two,three,four');
   stop();
   expect([...lengths]).toEqual([3, 4]);
+});
+
+test('an older response does not roll back the messages around a jump', async () => {
+  cluster = new FakeCluster(2);
+  for (const name of ['alice', 'bob']) cluster.addPerson(name);
+  browser = FakeBrowser.of(cluster);
+  const ids = Array.from({ length: 200 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
+  cluster.node(1).appliedTo = ids[60];
+  const tab = openTab();
+  await tab.signIn('alice');
+  const timeline = await tab.open('bob');
+  await until(() => browser.knownNodes === 2 && tab.app.connection.value.kind === 'live');
+  await timeline.jumpTo(ids[60]!);
+  const shown = bodies(timeline);
+  expect(shown.at(-1)).toBe('80');
+  // A refresh reads the newest messages first, and then those around the jump. The lagging node answers the second read.
+  let reads = 0;
+  cluster.onCall = (_, name) => {
+    if (name === 'listMessages' && ++reads === 2) failOverToLaggingNode();
+    return undefined;
+  };
+  await (timeline as ConversationTimeline).refresh();
+  expect(reads).toBeGreaterThan(2);
+  expect(bodies(timeline)).toEqual(shown);
 });
 
 test('the feed reports how far back its buffered events reach', () => {

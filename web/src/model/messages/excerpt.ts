@@ -83,13 +83,14 @@ export class Excerpt {
     );
   }
 
-  // Reloads the shown messages and drops the others. Called after events were missed.
-  async reload(): Promise<void> {
+  // Reloads the shown messages and drops the others. Called after events were missed. If `mayUse` rejects the
+  // response, the excerpt stays as it is.
+  async reload(mayUse: (page: ListMessagesResponse) => boolean): Promise<void> {
     const [startedIn, before] = [this.generation, this.window.peek()];
     const first = before?.shown[0];
     if (!before || !first) return;
     const page = await this.context.page(first.id - 1n, false, before.shown.length);
-    if (startedIn === this.generation)
+    if (startedIn === this.generation && mayUse(page))
       this.#applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
 

@@ -160,7 +160,8 @@ export class MessageLoader {
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
         wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
-      const isFirst = this.asOf === undefined;
+      const previousAsOf = this.asOf;
+      const isFirst = previousAsOf === undefined;
       const { startId = kMaxPosition } = this.options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
@@ -171,7 +172,7 @@ export class MessageLoader {
         if (around) this.excerpt.show(around);
         this.options.onReloaded();
       });
-      if (!isFirst) await this.excerpt.reload();
+      if (!isFirst) await this.#reloadExcerpt(previousAsOf);
       return true;
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
@@ -185,6 +186,16 @@ export class MessageLoader {
     // response cannot replace them.
     if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
       this.asOf = event.position;
+  }
+
+  // A lagging node may answer this read although an up-to-date node has just answered the reload. The excerpt
+  // then keeps its messages, which are current up to `excerptAsOf`, and another reload is scheduled.
+  #reloadExcerpt(excerptAsOf: bigint): Promise<void> {
+    return this.excerpt.reload(({ asOf }) => {
+      const isRollback = this.#isRollback(positionAsOf(asOf), excerptAsOf);
+      if (isRollback) void this.#catchUp();
+      return !isRollback;
+    });
   }
 
   async #extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
@@ -258,8 +269,8 @@ export class MessageLoader {
 
   // Whether using a response from position `asOf` would undo changes. That is the case if the response is no
   // newer than the loaded messages, and the events since `asOf` are not all available to bring it up to date.
-  #isRollback(asOf: bigint): boolean {
-    return this.asOf !== undefined && asOf <= this.asOf && !this.context.feed.hasAllSince(asOf);
+  #isRollback(asOf: bigint, loadedAsOf = this.asOf): boolean {
+    return loadedAsOf !== undefined && asOf <= loadedAsOf && !this.context.feed.hasAllSince(asOf);
   }
 
   #keepLoaded(asOf: bigint): true {
