@@ -221,6 +221,9 @@ TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::unavailable);
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
+  const auto read = cluster.read(1, ReadMode::linearizable, [](chat::Reader&) {});
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, base::Code::unavailable);
   cluster.start(2);
   EXPECT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "back")));
   EXPECT_THAT(cluster.inbox(2, ReadMode::linearizable, anna), ElementsAre("note", "back"));

@@ -116,6 +116,28 @@ TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   EXPECT_EQ(cluster_.inbox(restored, ReadMode::linearizable, anna_).size(), 45U);
 }
 
+// Moving a folder to another disk replaces every file with a copy, but the copy is not outdated.
+TEST_F(Membership, NodeWhoseFolderWasMovedStillVotes) {
+  send(20);
+  cluster_.wait_until_caught_up();
+  const std::uint32_t moved = cluster_.other_than(cluster_.wait_for_leader());
+  cluster_.stop(moved);
+  const test::TestFolder copy;
+  std::filesystem::copy(cluster_.folder(moved), copy.path(), std::filesystem::copy_options::recursive);
+  cluster_.wipe(moved);
+  std::filesystem::copy(copy.path(), cluster_.folder(moved), std::filesystem::copy_options::recursive);
+  cluster_.start(moved);
+  ASSERT_TRUE(wait_until([&] { return voters().size() == 3; }));
+  send(5);
+  cluster_.wait_until_caught_up();
+  // The election of the next leader needs the vote of the moved node.
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  cluster_.kill(leader == moved ? cluster_.other_than(moved) : leader);
+  send(5);
+  EXPECT_FALSE(cluster_.node(moved).status().must_wipe_and_rejoin);
+  EXPECT_EQ(cluster_.inbox(moved, ReadMode::linearizable, anna_).size(), 30U);
+}
+
 TEST_F(Membership, RecoveryCancelsPendingWipeOnlyIfItSucceeds) {
   cluster_.wait_until_caught_up();
   cluster_.stop(1);
