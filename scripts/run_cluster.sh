@@ -20,8 +20,6 @@ parse_run_arguments() {
       *) die "unknown option '$1'; see ./dev run --help" ;;
     esac
   done
-  # ./dev has changed to the repository's root, but a relative path refers to the folder in which the user started it.
-  [[ $data_folder == /* ]] || data_folder=$OLDPWD/$data_folder
   mkdir -p "$data_folder"
   data_folder=$(cd "$data_folder" && pwd)
   existing=$(find "$data_folder" -mindepth 1 -maxdepth 1 -type d -name 'node-[0-9]*' | wc -l)
@@ -161,7 +159,8 @@ Builds the server and the command-line client, starts a local cluster with one p
 connect to it. Ctrl-C stops all nodes. The data is kept, so the next run continues with the same accounts and messages.
 
   --nodes N   the number of nodes, from 1 to 9 (default: as many as DIR holds, or else 5)
-  --data DIR  the folder for the data and the logs (default: parley-data in the repository's root)
+  --data DIR  the folder for the data and the logs (default: parley-data); a relative path starts at the
+              repository's root
 
 The nodes use the ports 7700, 7710, … for clients, 7701, 7711, … for peers, and 8080, 8081, … for browsers. If those are
 taken, higher ports are chosen.
