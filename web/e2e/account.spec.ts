@@ -86,6 +86,11 @@ test('deleting an account requires its password, and the other party sees that i
   await bens.open(ann.name);
   await bens.expectBodies(['kept by ben', 'goes with ann']);
 
+  const room = freshName('room');
+  await ann.makeRoom(room, [ben]);
+  await anns.visit(`#/room/${room}`);
+  await expect(anns.composer).toBeVisible();
+
   consoles.expectRefusal(401);
   consoles.expectRefusal(403);
   const settings = await anns.openSettings();
@@ -96,6 +101,9 @@ test('deleting an account requires its password, and the other party sees that i
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
   await settings.getByRole('button', { name: 'Permanently delete account' }).click();
   await expect(anns.loginScreen).toBeVisible();
+  await expect
+    .poll(() => anns.page.url(), 'the next user must not see which room was open')
+    .not.toContain(room);
 
   await bens.expectBodies(['kept by ben']);
   await expect(bens.page.getByText('This account was deleted.')).toBeVisible();

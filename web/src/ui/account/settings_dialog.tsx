@@ -163,7 +163,7 @@ function DeleteAccountForm({ cancel }: { readonly cancel: () => void }) {
       const outcome = await view.app.deleteAccount(password);
       setBusy(false);
       if (outcome.ok) {
-        view.dialog.value = null;
+        view.reset(false); // Nobody will log in to this account again, so the open room must not stay in the URL.
         return;
       }
       found = outcome.message;
