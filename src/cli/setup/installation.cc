@@ -304,7 +304,9 @@ class Installation {
     const std::string owner = fmt::format("{}:{}", machine_.service_user.user, machine_.service_user.group);
     // With --changes, chown prints a line for each file whose owner it has changed.
     const auto changed = run_program({"chown", "--recursive", "--changes", owner, folder});
-    if (changed && !changed->empty()) {
+    if (!changed) {
+      lasting_changes_.push_back("some files in " + folder + " may now belong to the node's user");
+    } else if (!changed->empty()) {
       lasting_changes_.push_back(folder + " now belongs to the node's user");
     }
   }
