@@ -28,7 +28,7 @@ class RandomBlobRun {
     if (rng_.chance(40)) {
       upload(node, blob);
     } else if (rng_.chance(3)) {
-      // Upload several blobs at once, because a node writes blobs to its journal only when several wait.
+      // Upload several blobs at once, because a node starts a journal only when several blobs wait.
       for (int count = 0; count < 5; ++count) {
         upload(node, blobs_.emplace_back(
                          make_blob("burst " + std::to_string(blobs_.size()) + std::string(300, 'y'))));

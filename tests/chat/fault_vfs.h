@@ -25,7 +25,7 @@ class FaultVfs {
   // counted. This affects only files that are opened after the call.
   void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
-  // Like writes, and unlike syncs, truncations fail only in files that fail_only_paths_ending_in() selects.
+  // Truncations and opens fail only for the files that fail_only_paths_ending_in() selects.
   void fail_truncations(bool fail) { truncations_fail_ = fail; }
   void fail_opens(bool fail) { opens_fail_ = fail; }
   void heal();

@@ -413,9 +413,9 @@ void exercise_records(ChatHarness& harness) {
   EXPECT_TRUE(reader.record("name") && reader.records("n"));
 }
 
-// Runs the commands and most of the queries with which EveryStatementIsCoveredAndUsesAnIndex executes every
-// SQL statement, and returns the arguments for kQueries. The harness must have small limits, so that the
-// statements that enforce the limits run too.
+// Runs the workload of EveryStatementIsCoveredAndUsesAnIndex, and returns the arguments for kQueries. The
+// harness must have small limits, so that the statements that enforce those limits run too, and every SQL
+// statement is covered.
 QueryArguments exercise_all_commands(ChatHarness& harness) {
   const User ada = harness.create_account("ada");
   User bob = harness.create_account("bob");

@@ -24,7 +24,7 @@ constexpr std::size_t kMaxReceivers = 8;
 constexpr std::size_t kCrowdSize = 150;
 constexpr std::size_t kMaxInFlightWithCrowd = 128;
 constexpr int kActions = 70;
-constexpr std::int64_t kRound_ms = 5;  // The shortest delay with which a round schedules the next one.
+constexpr std::int64_t kRound_ms = 5;  // The minimum delay before the next scheduled round.
 constexpr std::int64_t kHealthyResponse_ms = 5;
 constexpr std::int64_t kWallClockOffset_ms = 1'800'000'000'000;
 

@@ -78,7 +78,7 @@ class Rules(BobsDevices):
         self.open_watch(self.bob)
 
         def send_and_read_quickly() -> int:
-            """Returns the message's id, or 0 if the machine was so busy that the read wait of 5 seconds may have ended."""
+            """Returns the message's id, or 0 if marking it read took so long that its push may have been sent."""
             started = time.monotonic()
             message = self.send_to_bob("read at the desk")
             self.write("MessageService/MarkRead", self.bob, messageIds=[message])

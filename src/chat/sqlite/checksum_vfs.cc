@@ -490,7 +490,8 @@ int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& 
 }
 
 // Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
-// better than having wrong ones.
+// better than having wrong ones. A file that cannot be opened keeps the salt of an earlier WAL in its header,
+// from which load() can tell which of its checksums are outdated.
 int ChecksumVfs::State::save(const std::string& path, DatabaseChecksums& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;

@@ -515,8 +515,8 @@ void Applier::continue_hashing() {
 
 void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
-  // Ignore the comparison unless the current file took part in it. Otherwise it is about a file that a
-  // snapshot has replaced since.
+  // A comparison outside `hashed_` is about an earlier state file, which a snapshot has replaced since. It
+  // says nothing about the current file.
   if (!hashed_ || compared_at < hashed_->first || compared_at > hashed_->last) {
     return;
   }

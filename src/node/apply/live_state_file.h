@@ -42,7 +42,7 @@ class LiveStateFile {
   [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open_reader() const;
 
   void advance_generation() { generation_.fetch_add(1, std::memory_order_release); }
-  // Records that the current file differs from the majority's state, and makes its readers give it up. This
+  // Records that the current file differs from the majority's state, and makes its readers close it. This
   // lasts until switch_to() is called or the process exits.
   void set_diverged();
   void switch_to(const std::string& file);

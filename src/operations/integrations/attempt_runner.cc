@@ -147,7 +147,7 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
     keys_ = *std::move(keys);
     return {};
   };
-  // Nothing in a call to a hook shows that the keys have been replaced, so reload them before each call.
+  // Unlike a push subscription, a hook names no key that would reveal outdated keys. So reload for calls.
   const bool has_call = std::ranges::any_of(
       dues, [](const auto& due) { return due && std::holds_alternative<chat::DueCall>(*due); });
   if (!keys_ || has_call) {

@@ -246,8 +246,8 @@ TEST_F(Erasure, MessageSentWhileTheClockIsBehindDoesNotExpireEarly) {
   finish<SetRetention>(RoomId(), 30U);
   pass_hours(25);
   harness_.timestamp().wall_unix_ms -= kYear_ms;
-  // A request id with the time of the wrong clock would count as forgotten. So the id gets the time that the
-  // cluster reports to clients for this purpose.
+  // The cluster would refuse a request id from the wrong clock as too old. So the id gets the time that the
+  // cluster reports to its clients.
   const RequestKey key{harness_.request_id_at(harness_.apply(Tick{}).server_time_unix_ms)};
   ASSERT_EQ(harness_.apply(SendMessage{key, bob_.principal(), "", {}, "misdated", room_}).verdict,
             Verdict::done);

@@ -188,8 +188,8 @@ export class MessageLoader {
       this.asOf = event.position;
   }
 
-  // A lagging node may answer this read although an up-to-date node has just answered the reload. The excerpt
-  // then keeps its messages, which are current up to `excerptAsOf`, and another reload is scheduled.
+  // Reloads the excerpt, whose messages are current up to `excerptAsOf`. A lagging node may answer, even if an
+  // up-to-date node has just served the main window. The excerpt then keeps its messages until a later reload.
   #reloadExcerpt(excerptAsOf: bigint): Promise<void> {
     return this.excerpt.reload(({ asOf }) => {
       const isRollback = this.#isRollback(positionAsOf(asOf), excerptAsOf);

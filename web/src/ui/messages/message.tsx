@@ -87,7 +87,8 @@ function replyContext({ message, active, actions, rules }: MessageProps) {
   );
 }
 
-// The name is not in the tab order. In a room, the menu of another user's message also leads to the profile.
+// The sender's name is not in the tab order. In a room, keyboard users can open another user's profile from
+// the message's menu instead.
 function senderLine({ message, sender, actions }: MessageProps) {
   return (
     <div class="sender">
