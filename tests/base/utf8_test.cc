@@ -1,4 +1,4 @@
-// Tests finding the boundaries of characters in UTF-8 text.
+// Tests the functions that count UTF-8 characters and that cut text between two characters.
 #include "base/text/utf8.h"
 
 #include <gtest/gtest.h>

@@ -173,8 +173,8 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
 }
 
 TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
-  // The write takes so long that the sender probes every second whether its requests were lost. It ends
-  // between two probes, because the simulated links could let a probe's response overtake the write's result.
+  // While the slow write lasts, the sender probes once a second whether its requests were lost. The write
+  // must not end at a whole second, because a probe's response could then overtake the write's response.
   node(2).write_delay = 3'500ms;
   node(3).crash();
   int stored = 0;

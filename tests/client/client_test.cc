@@ -325,7 +325,7 @@ TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
 
   v1::SendMessageRequest again = hello_request();
   again.set_request_id(base::to_string(base::make_request_id(kTwoDaysBack_ms, {})));
-  // The client never replaces an id that the caller supplied.
+  // The id is kept whether or not the caller says that an earlier attempt had an unknown outcome.
   for (const bool previously_unknown : {false, true}) {
     SCOPED_TRACE(previously_unknown);
     const auto outcome = client.send_message(again, {.previously_unknown = previously_unknown});

@@ -564,7 +564,7 @@ class Installation {
   const Reporter& reporter_;
   const NodeService service_;
   UndoLog undo_;
-  // Describes the changes that `undo_` does not reverse. Each text follows the words "except that".
+  // The changes that `undo_` cannot reverse, as clauses for the error message of a failed setup.
   std::vector<std::string> lasting_changes_;
   bool has_asked_to_join_ = false;
 };

@@ -147,7 +147,7 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
     keys_ = *std::move(keys);
     return {};
   };
-  // Unlike a push subscription, a hook names no key that would reveal outdated keys. So reload for calls.
+  // Reload the keys before signing a call to a hook, because the operator may have replaced them.
   const bool has_call = std::ranges::any_of(
       dues, [](const auto& due) { return due && std::holds_alternative<chat::DueCall>(*due); });
   if (!keys_ || has_call) {

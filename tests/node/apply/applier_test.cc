@@ -402,8 +402,8 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_EQ(position.value(), kEntries + 1);
   applier_->discard_state(position, std::chrono::steady_clock::now());
   EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
-  // The Applier marks the state's file as diverged, but that write can fail. The readers would then still
-  // use the file, so the Applier must reject reads itself.
+  // The Applier rejects a stale read of the diverged state at once, without passing the read to a reader
+  // thread.
   const auto answer = std::make_shared<ReadOutcome>();
   applier_->serve_stale_read(make_read(ReadMode::stale, answer), std::chrono::steady_clock::now());
   EXPECT_EQ(*answer, "STATE_UNREADABLE");

@@ -1,8 +1,8 @@
 // Tests how RollbackDetector interprets the positions that peers send (rule 14). The scenarios with whole
 // clusters are in tests/sim/rollback_test.cc.
 //
-// In a list of positions, a member's first element is its durable position, and its second element is its
-// committed position.
+// A list of positions can name a member twice: first with the position up to which its log is on disk, and
+// then with its committed position.
 #include "node/membership/rollback_detector.h"
 
 #include <gtest/gtest.h>

@@ -188,8 +188,8 @@ export class MessageLoader {
       this.asOf = event.position;
   }
 
-  // Reloads the excerpt, whose messages are current up to `excerptAsOf`. A lagging node may answer, even if an
-  // up-to-date node has just served the main window. The excerpt then keeps its messages until a later reload.
+  // Reloads the excerpt, whose messages are current up to the log position `excerptAsOf`. If a lagging node
+  // returns older data, the excerpt keeps its messages and another reload is scheduled.
   #reloadExcerpt(excerptAsOf: bigint): Promise<void> {
     return this.excerpt.reload(({ asOf }) => {
       const isRollback = this.#isRollback(positionAsOf(asOf), excerptAsOf);
