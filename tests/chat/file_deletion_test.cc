@@ -56,8 +56,12 @@ class FileDeletion : public ::testing::Test {
   std::string body_of(MessageId id) { return harness_.read().message(cy_.id, id)->message.body; }
   std::size_t count_hits(const std::string& words) {
     Reader& reader = harness_.read();
-    for (int step = 0; step < 100 && index_.advance(reader) != SearchIndex::Progress::complete; ++step) {
+    auto progress = index_.advance(reader);
+    for (int step = 1; step < 100 && progress != SearchIndex::Progress::complete; ++step) {
+      progress = index_.advance(reader);
     }
+    EXPECT_TRUE(progress.has_value() && *progress != SearchIndex::Progress::behind)
+        << "the search index has not caught up with the state";
     return index_.find(reader, cy_.id, *parse_search(words, 0), {})->items.size();
   }
 

@@ -79,8 +79,12 @@ class Rooms : public ::testing::Test {
   // Returns the bodies of all hits, fetched one per page. After an error, returns only the error's reason.
   Texts search(const testing::User& user, const std::string& input) {
     Reader& reader = harness_.read();
-    for (int step = 0; step < 5 && index_->advance(reader) != SearchIndex::Progress::complete; ++step) {
+    auto progress = index_->advance(reader);
+    for (int step = 1; step < 5 && progress != SearchIndex::Progress::complete; ++step) {
+      progress = index_->advance(reader);
     }
+    EXPECT_TRUE(progress.has_value() && *progress != SearchIndex::Progress::behind)
+        << "the search index has not caught up with the state";
     const auto query = parse_search(input, 60);
     Texts bodies;
     PageRequest request{.page_size = 1};

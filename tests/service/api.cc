@@ -1,5 +1,6 @@
 #include "tests/service/api.h"
 
+#include <gtest/gtest.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -114,7 +115,8 @@ void StreamRecorder::finish(const base::Error& status) {
 
 std::optional<std::string> StreamRecorder::next_bytes() {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, 60s, [this] { return !messages_.empty() || end_; });
+  const bool has_changed = changed_.wait_for(lock, 60s, [this] { return !messages_.empty() || end_; });
+  EXPECT_TRUE(has_changed) << "the stream neither sent a response nor ended within 60 seconds";
   if (messages_.empty()) {
     return std::nullopt;
   }

@@ -95,7 +95,8 @@ class StreamRecorder : public service::ReplyStream {
   [[nodiscard]] std::size_t waiting_messages() override;
   void finish(const base::Error& status) override;
 
-  // Waits for the next response. Returns nullopt if the stream ends or 60 seconds pass first.
+  // Waits for the next response. Returns nullopt if the stream ends first. After 60 seconds, fails the test
+  // and returns nullopt.
   template <class Response>
   [[nodiscard]] std::optional<Response> next() {
     const auto bytes = next_bytes();
