@@ -3,6 +3,7 @@
 // that encoding a parsed value and parsing it again gives the same value.
 #include <google/protobuf/stubs/logging.h>
 
+#include <sodium.h>
 #include <sys/socket.h>
 #include <algorithm>
 #include <array>
@@ -10,8 +11,10 @@
 #include <fstream>
 #include <limits>
 #include <map>
+#include <optional>
 #include <random>
 #include <tuple>
+#include <vector>
 
 #include "acme/messages.h"
 #include "acme/times.h"
@@ -196,23 +199,63 @@ void fuzz_peer_frame(std::string_view bytes) {
   }
 }
 
-// Parses the input as a log segment, and also directly as each kind of record body. A mutated record fails
-// its checksum, so the segment parser alone would never reach the body decoders.
+// The encoder writes a bootstrap record if and only if the point has an index. The decoder also accepts the
+// two other combinations, which therefore cannot be encoded again.
+bool is_encodable(const raft::CompactionPoint& point) {
+  return point.index.is_none() == (point.founding == raft::BootstrapRecord{});
+}
+
+void check_entry_round_trip(const raft::Entry& entry) {
+  constexpr std::uint64_t kSalt = 1;
+  wal::BatchBuilder builder;
+  builder.add(entry);
+  const auto batch = wal::read_batch(builder.finish(kSalt, 0, 1), 0, kSalt, {});
+  base::ensure(batch && batch->records.size() == 1 && wal::decode_entry(batch->records.front()) == entry,
+               "an entry survives a round trip");
+}
+
+// Parses `body` as the body of each kind of record.
+void fuzz_log_record(std::string_view body) {
+  if (const auto start = wal::decode_segment_start(body); start && is_encodable(start->compaction)) {
+    base::ensure(wal::decode_segment_start(wal::encode(*start)) == *start,
+                 "a segment start survives a round trip");
+  }
+  if (const auto hard_state = wal::decode_hard_state(body)) {
+    base::ensure(wal::decode_hard_state(wal::encode(*hard_state)) == *hard_state,
+                 "a term and vote survive a round trip");
+  }
+  if (const auto compaction = wal::decode_compaction(body); compaction && is_encodable(compaction->point)) {
+    base::ensure(wal::decode_compaction(wal::encode(*compaction)) == *compaction,
+                 "a compaction survives a round trip");
+  }
+  if (const auto peers = wal::decode_peer_positions(body)) {
+    base::ensure(wal::decode_peer_positions(wal::encode(*peers)) == *peers,
+                 "peer positions survive a round trip");
+  }
+  for (std::uint8_t kind = 0; kind < 6; ++kind) {
+    const wal::RecordView record{.type = wal::RecordType::entry, .entry_kind = kind, .body = body};
+    if (const auto entry = wal::decode_entry(record)) {
+      check_entry_round_trip(*entry);
+    }
+  }
+}
+
+// Parses the input as a log segment, and also directly as a record body. A mutated record fails its checksum,
+// so the segment parser alone would pass only unchanged records to the body decoders.
 void fuzz_log(std::string_view bytes) {
   if (const auto header = wal::decode_segment_header(bytes.substr(0, wal::kSegmentHeaderBytes))) {
+    const auto decoded_again = wal::decode_segment_header(wal::encode(*header));
+    base::ensure(decoded_again && *decoded_again == *header, "a segment header survives a round trip");
     for (std::uint64_t at = wal::kSegmentHeaderBytes;
          const auto batch = wal::read_batch(bytes, at, header->salt, {});) {
+      for (const wal::RecordView& record : batch->records) {
+        fuzz_log_record(record.body);
+      }
       at = batch->end_bytes;
     }
     std::ignore = wal::has_record_from_batch(bytes, wal::kSegmentHeaderBytes, header->salt, UINT64_MAX);
   }
-  std::ignore = wal::decode_segment_start(bytes);
-  std::ignore = wal::decode_hard_state(bytes);
-  std::ignore = wal::decode_compaction(bytes);
-  std::ignore = wal::decode_peer_positions(bytes);
-  for (std::uint8_t kind = 0; kind < 6; ++kind) {
-    std::ignore = wal::decode_entry({.type = wal::RecordType::entry, .entry_kind = kind, .body = bytes});
-  }
+  fuzz_log_record(bytes);
 }
 
 void fuzz_command(std::string_view bytes) {
@@ -227,17 +270,85 @@ void fuzz_snapshot(std::string_view bytes) {
   }
 }
 
+struct UnpackedBackup {
+  backup::Contents contents;
+  std::string state;
+  std::vector<std::string> blobs;  // Only the blobs that are not missing.
+  bool operator==(const UnpackedBackup&) const = default;
+};
+
+// Returns nullopt if the backup is invalid, or if it expands to more data than the fuzzer should hold.
+std::optional<UnpackedBackup> unpack_backup(std::string_view bytes) {
+  constexpr std::uint64_t kMaxUnpackedBytes = 64UL * 1024 * 1024;
+  UnpackedBackup unpacked;
+  backup::Unpacker unpacker([&unpacked](std::string_view piece, std::uint64_t offset_bytes,
+                                        const backup::Contents& contents) -> backup::Status {
+    const std::uint64_t end_bytes = offset_bytes + piece.size();
+    base::ensure(end_bytes <= contents.state_bytes || end_bytes - contents.state_bytes <= contents.blob_bytes,
+                 "the data does not exceed the declared size");
+    std::ignore = backup::describe(contents);
+    if (end_bytes > kMaxUnpackedBytes) {
+      return std::unexpected("the backup is too large to keep in memory");
+    }
+    if (offset_bytes < contents.state_bytes) {
+      unpacked.state.append(piece);
+    } else {
+      unpacked.blobs.emplace_back(piece);
+    }
+    return {};
+  });
+  if (!unpacker.feed(bytes)) {
+    return std::nullopt;
+  }
+  const auto contents = unpacker.finish();
+  if (!contents) {
+    return std::nullopt;
+  }
+  unpacked.contents = *contents;
+  return unpacked;
+}
+
+// Packs the missing blobs last, because the unpacker does not report where they were.
+std::string pack_backup(const UnpackedBackup& unpacked) {
+  backup::Packer packer(unpacked.contents);
+  std::string bytes = packer.pack(unpacked.state);
+  for (const std::string& blob : unpacked.blobs) {
+    bytes += packer.pack_blob(blob);
+  }
+  for (std::uint64_t missing = 0; missing < unpacked.contents.missing_blobs; ++missing) {
+    bytes += packer.pack_blob({});
+  }
+  return bytes;
+}
+
+// The unpacker accepts two kinds of backup that the packer cannot write: a backup with an empty state, and a
+// backup that declares a total size of blobs but no blobs.
+bool is_encodable(const backup::Contents& contents) {
+  return contents.state_bytes > 0 && (contents.blobs > 0 || contents.blob_bytes == 0);
+}
+
+// Overwrites the hash in a backup's trailer with the hash of the bytes before the trailer.
+std::string with_valid_backup_hash(std::string_view bytes) {
+  constexpr std::size_t kTrailerBytes = 40;
+  constexpr std::size_t kHashBytes = 32;
+  std::string repaired(bytes);
+  if (repaired.size() >= kTrailerBytes) {
+    auto* const data = reinterpret_cast<unsigned char*>(repaired.data());
+    crypto_generichash(data + repaired.size() - kHashBytes, kHashBytes, data, repaired.size() - kTrailerBytes,
+                       nullptr, 0);
+  }
+  return repaired;
+}
+
+// A mutated backup fails its checksum. So an invalid input is unpacked again with a corrected hash, which
+// lets mutations reach the round trip.
 void fuzz_backup(std::string_view bytes) {
-  backup::Unpacker unpacker(
-      [](std::string_view state, std::uint64_t offset_bytes, const backup::Contents& contents) {
-        base::ensure(offset_bytes + state.size() <= contents.state_bytes ||
-                         offset_bytes + state.size() - contents.state_bytes <= contents.blob_bytes,
-                     "the data does not exceed the declared size");
-        std::ignore = backup::describe(contents);
-        return backup::Status();
-      });
-  if (unpacker.feed(bytes)) {
-    std::ignore = unpacker.finish();
+  auto unpacked = unpack_backup(bytes);
+  if (!unpacked) {
+    unpacked = unpack_backup(with_valid_backup_hash(bytes));
+  }
+  if (unpacked && is_encodable(unpacked->contents)) {
+    base::ensure(unpack_backup(pack_backup(*unpacked)) == unpacked, "a backup survives a round trip");
   }
 }
 
