@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <ostream>
 #include <random>
@@ -18,10 +19,12 @@
 #include <utility>
 #include <vector>
 
+#include "raft/config.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/membership_helpers.h"
 #include "tests/process/support/namespace_network.h"
 #include "tests/process/support/node_faults.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/soak/support/file_corruption.h"
 #include "tests/soak/support/soak_run.h"
 #include "tests/support/wait_until.h"
@@ -299,32 +302,123 @@ TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
   finish_after_power_loss("power lost everywhere", "committed writes lost");
 }
 
-// Two nodes are isolated while the other three acknowledge writes. One of those three loses power and
-// restarts. The isolated nodes are reconnected and may catch up from any node. Then the two remaining nodes
-// are isolated, so that the restarted node must form a majority with the two that had missed the writes.
+// Two nodes are isolated while the other three, a bare majority, acknowledge a write. One of those three, the
+// victim, loses power. The other two are isolated before the first two are reconnected. The next leader then
+// needs the vote of the restarted victim, which is the only reachable node that has the write.
 class PowerFailsAtOne : public PowerFails {
  protected:
-  template <class Isolate, class Reconnect>
-  void run(const Isolate& isolate, const Reconnect& reconnect) {
+  using NodeAction = std::function<void(int node)>;
+
+  // An attempt can miss the scenario on a busy machine, so each round makes several attempts.
+  void run(const NodeAction& isolate, const NodeAction& reconnect) {
+    recipient_token_ = sign_up(*cluster_.client(), "recipient");
+    sender_token_ = sign_up(*cluster_.client(), "sender");
     for (int round = 0; round < soak_.rounds && !HasFailure(); ++round) {
-      const std::vector<int> nodes = shuffled();
-      isolate(nodes[0]);
-      isolate(nodes[1]);
-      workload_->wait_for_more(50);
-      lose_power({nodes[2]});
-      cluster_.start(nodes[2]);
-      reconnect(nodes[0]);
-      reconnect(nodes[1]);
-      // A node that was isolated for long has been demoted. Wait until all nodes are voters again.
-      EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, nodes[3]).size() == kNodes; }));
-      isolate(nodes[3]);
-      isolate(nodes[4]);
-      workload_->wait_for_more(50);
-      reconnect(nodes[3]);
-      reconnect(nodes[4]);
-      EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, nodes[2]).size() == kNodes; }));
+      bool has_happened = false;
+      for (int attempt = 0; attempt < kMaxAttempts && !has_happened && !HasFailure(); ++attempt) {
+        has_happened = try_scenario(choose_roles(round % 2 == 1), isolate, reconnect);
+      }
+      EXPECT_TRUE(has_happened) << "no attempt of round " << round
+                                << " left the victim as the only reachable node with the write";
     }
+    wait_until_all_are_voters();
   }
+
+ private:
+  static constexpr int kMaxAttempts = 5;
+  // The leader demotes a voter after 10 seconds without a response. The three connected nodes would then be
+  // the only voters, and no longer a bare majority.
+  static constexpr std::chrono::seconds kMaxIsolation{8};
+
+  struct Roles {
+    std::vector<int> lagging;  // The two nodes that miss the write.
+    int victim = 0;
+    std::vector<int> holders;  // The two other nodes that store the write.
+  };
+
+  void wait_until_all_are_voters() {
+    EXPECT_TRUE(wait_until([&] {
+      return healthy_voters(cluster_, cluster_.wait_for_leader()).size() == kNodes;
+    })) << "not all nodes are healthy voters";
+  }
+
+  // The lagging nodes are followers, so that the write does not have to wait for an election.
+  [[nodiscard]] Roles choose_roles(bool is_victim_leader) {
+    wait_until_all_are_voters();
+    const int leader = cluster_.wait_for_leader();
+    std::vector<int> followers = shuffled();
+    std::erase(followers, leader);
+    return {.lagging = {followers[0], followers[1]},
+            .victim = is_victim_leader ? leader : followers[2],
+            .holders = {is_victim_leader ? followers[2] : leader, followers[3]}};
+  }
+
+  // Sends a message through the bare majority, and returns its position, or 0 if it was not acknowledged.
+  // The kernel of a frozen node still receives appends, which the node processes when it is thawed. So this
+  // first sends enough other messages, one at a time, to fill the leader's window of appends in flight.
+  [[nodiscard]] std::uint64_t send_to_bare_majority(const Roles& roles, const std::string& body) {
+    const auto sender = cluster_.client({roles.holders[0], roles.holders[1], roles.victim});
+    sender->set_token(sender_token_);
+    for (std::size_t sent = 0; sent < raft::FlowConfig{}.max_inflight_appends; ++sent) {
+      if (send_text(*sender, "recipient", "filler") == 0) {
+        return 0;
+      }
+    }
+    return send_text(*sender, "recipient", body);
+  }
+
+  // Returns whether the node's log ends before `position` and still names five voters. First waits until the
+  // node has given up on the old leader, so that it has processed the appends that were still on their way.
+  [[nodiscard]] bool has_missed(int node, std::uint64_t position) {
+    std::optional<v1::GetStatusResponse> status;
+    const bool is_leaderless = wait_until([&] {
+      status = cluster_.status(node);
+      return status.has_value() && status->leader_id() == 0;
+    });
+    EXPECT_TRUE(is_leaderless) << "node " << node << " does not report that it has no leader";
+    return is_leaderless && status->log_entries() < position && all_voters(cluster_, node).size() == kNodes;
+  }
+
+  // With the holders isolated, three of five voters remain, so a leader needs the votes of all three.
+  void expect_election_keeps(const Roles& roles, const std::string& body) {
+    const std::vector<int> electorate = {roles.victim, roles.lagging[0], roles.lagging[1]};
+    cluster_.wait_for_leader_among(electorate);
+    const std::vector<MessageRecord> inbox = inbox_of(cluster_, electorate, recipient_token_);
+    EXPECT_EQ(std::ranges::count(inbox, body, &MessageRecord::body), 1)
+        << "the new leader must have the acknowledged message \"" << body << "\" exactly once";
+    workload_->wait_for_more(50);
+  }
+
+  // Returns whether the scenario happened. In either case, all nodes run and are connected afterwards.
+  [[nodiscard]] bool try_scenario(const Roles& roles, const NodeAction& isolate,
+                                  const NodeAction& reconnect) {
+    const std::string body = fmt::format("stored on a bare majority in attempt {}", ++attempts_);
+    const auto isolated_at = std::chrono::steady_clock::now();
+    std::ranges::for_each(roles.lagging, isolate);
+    const std::uint64_t position = send_to_bare_majority(roles, body);
+    EXPECT_NE(position, 0U) << "three of five nodes did not acknowledge a message";
+    lose_power({roles.victim});
+    const bool is_in_time = std::chrono::steady_clock::now() - isolated_at < kMaxIsolation;
+    if (!is_in_time) {
+      cluster_.start(roles.victim);
+      std::ranges::for_each(roles.lagging, reconnect);
+      return false;
+    }
+    std::ranges::for_each(roles.holders, isolate);
+    std::ranges::for_each(roles.lagging, reconnect);
+    const bool is_missed =
+        std::ranges::all_of(roles.lagging, [&](int node) { return has_missed(node, position); });
+    cluster_.start(roles.victim);
+    if (is_missed) {
+      expect_election_keeps(roles, body);
+    }
+    std::ranges::for_each(roles.holders, reconnect);
+    return is_missed;
+  }
+
+  std::string sender_token_;
+  std::string recipient_token_;
+  int attempts_ = 0;
 };
 
 TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreFrozen) {
