@@ -494,7 +494,7 @@ void SimulatedNode::ProcessRun::answer(node::PendingRead read) {
     reader_.reset();
   }
   if (!reader_) {
-    auto opened = chat::Reader::open(state_file_.options());
+    auto opened = state_file_.open_reader();
     if (!opened) {
       fail(read, base::NodeProblem::state_unreadable, opened.error().what);
       return;
