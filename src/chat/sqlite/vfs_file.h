@@ -16,6 +16,7 @@ namespace parley::chat {
 class VfsFile {
  public:
   enum class IfMissing : std::uint8_t { fail, create };
+  // SQLite's default VFS also reports a file as missing if it is empty, or if stat() fails on it.
   [[nodiscard]] static bool exists(sqlite3_vfs& vfs, const std::string& path);
   // Returns null if the file cannot be opened, or if it is missing and `if_missing` is `fail`.
   [[nodiscard]] static std::unique_ptr<VfsFile> open(sqlite3_vfs& vfs, std::string path,
