@@ -18,7 +18,7 @@
 #include "node/replica_options.h"
 #include "node/request_intake.h"
 #include "node/requests/forwarded_call_server.h"
-#include "node/requests/stale_read_age.h"
+#include "node/requests/freshness.h"
 #include "node/snapshot/snapshot_thread.h"
 #include "node/storage/data_folder.h"
 #include "node/storage/disk_writer.h"

@@ -8,7 +8,7 @@
 #include "node/peer/peer_formats.h"
 #include "node/peer/transport.h"
 #include "node/request_intake.h"
-#include "node/requests/stale_read_age.h"
+#include "node/requests/freshness.h"
 #include "node/watch/watch_hub.h"
 
 namespace parley::node {

@@ -21,8 +21,8 @@
 #include "chat/query/reader.h"
 #include "node/apply/applier.h"
 #include "node/apply/live_state_file.h"
+#include "node/requests/freshness.h"
 #include "node/requests/pending_requests.h"
-#include "node/requests/stale_read_age.h"
 
 namespace parley::node {
 

@@ -5,8 +5,8 @@
 
 #include "chat/model/errors.h"
 #include "chat/model/request_validation.h"
-#include "service/auth/login_and_rate_limit.h"
 #include "service/auth/new_password.h"
+#include "service/auth/password_verification.h"
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"

@@ -8,7 +8,7 @@
 #include "chat/model/integration_types.h"
 #include "chat/model/text_normalization.h"
 #include "service/auth/admin_command.h"
-#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/password_verification.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/handlers/integration_calls.h"

@@ -1,7 +1,7 @@
 // The handlers with which a program without a browser logs in: BeginDeviceLogin, ApproveDeviceLogin and
 // FinishDeviceLogin.
 #include "base/net/web_address.h"
-#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/password_verification.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/logins/device_code.h"

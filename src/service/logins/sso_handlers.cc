@@ -6,7 +6,7 @@
 #include "base/text/terminal_escaping.h"
 #include "chat/model/text_normalization.h"
 #include "parley/internal/v1/login.pb.h"
-#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/password_verification.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/logins/login_calls.h"

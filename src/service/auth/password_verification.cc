@@ -1,4 +1,4 @@
-#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/password_verification.h"
 
 #include <sodium.h>
 
