@@ -96,7 +96,7 @@ class Router final : public RequestHandler {
   std::size_t startup_queue_bytes_ = 0;
   const std::shared_ptr<GrpcHealth> health_;
   GrpcReflection reflection_;
-  std::optional<Downloads> downloads_;         // Set by serve().
+  std::optional<FileDownloads> downloads_;     // Set by serve().
   std::shared_ptr<IncomingHooks> hooks_;       // Set by serve().
   std::optional<OriginPolicy> origin_policy_;  // Set by serve().
   std::chrono::steady_clock::time_point origins_expire_at_;

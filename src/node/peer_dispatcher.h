@@ -1,4 +1,4 @@
-// PeerDispatcher receives the transport's events for a replica. It checks each Hello with Admission, and
+// PeerDispatcher receives the transport's events for a replica. It checks each Hello with PeerAdmission, and
 // passes the peers' messages on to the core loop, the blob thread, the presence board, the watch hub and the
 // direct channel. Called on the transport's threads.
 #pragma once
@@ -22,9 +22,9 @@ namespace parley::node {
 class PeerDispatcher final : public PeerHandler {
  public:
   struct Parts {
-    Admission& admission;
+    PeerAdmission& admission;
     PeerFormats& formats;
-    PresenceBoard& presence;
+    OnlinePresence& presence;
     WatchHub& hub;
     BlobThread& blobs;
     ReplicaDirectChannel& direct;

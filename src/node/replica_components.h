@@ -65,7 +65,7 @@ class ReplicaComponents {
   [[nodiscard]] DirectChannel& direct_channel() { return direct_; }
   [[nodiscard]] BackupMaker& backups() { return backups_; }
   [[nodiscard]] ForwardedCallServer& call_server() { return call_server_; }
-  [[nodiscard]] const PresenceBoard& presence() const { return presence_; }
+  [[nodiscard]] const OnlinePresence& presence() const { return presence_; }
   [[nodiscard]] const StatusBoard& status_board() const { return board_; }
 
  private:
@@ -97,7 +97,7 @@ class ReplicaComponents {
   Freshness freshness_;
   ApplyProgress progress_;
   LiveStateFile state_file_;
-  Admission admission_;
+  PeerAdmission admission_;
   CoreInbox inbox_;
   ApplyQueue apply_queue_;
   RequestIntake intake_;
@@ -105,7 +105,7 @@ class ReplicaComponents {
   ReaderPool readers_;
   PeerFormats formats_;
   ReplicaDirectChannel direct_;
-  PresenceBoard presence_;
+  OnlinePresence presence_;
   std::optional<Searcher> searcher_;
   ReplicaWatchPorts watch_ports_;
   WatchHub hub_;

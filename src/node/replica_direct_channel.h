@@ -1,6 +1,6 @@
-// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. Admission also lets some
-// non-members connect, such as a node that has yet to learn of its removal. Direct messages may contain keys,
-// so this class exchanges them only with current members. Thread-safe.
+// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. PeerAdmission also lets
+// some non-members connect, such as a node that has yet to learn of its removal. Direct messages may contain
+// keys, so this class exchanges them only with current members. Thread-safe.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace parley::node {
 
 class ReplicaDirectChannel final : public DirectChannel {
  public:
-  ReplicaDirectChannel(Transport& transport, const Admission& admission, const PeerFormats& formats)
+  ReplicaDirectChannel(Transport& transport, const PeerAdmission& admission, const PeerFormats& formats)
       : transport_(transport), admission_(admission), formats_(formats) {}
 
   [[nodiscard]] base::Result<void> send(base::NodeId to, DirectMessage message) override;
@@ -30,7 +30,7 @@ class ReplicaDirectChannel final : public DirectChannel {
   [[nodiscard]] bool has_link_to(const raft::Member& member) const;
 
   Transport& transport_;
-  const Admission& admission_;
+  const PeerAdmission& admission_;
   const PeerFormats& formats_;
   mutable std::mutex mutex_;
   std::map<base::NodeId, base::Incarnation> links_;  // Guarded by `mutex_`.

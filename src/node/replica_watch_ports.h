@@ -19,7 +19,7 @@ class ReplicaWatchPorts final : public WatchHub::Ports {
     RequestIntake& intake;
     Transport& transport;
     const PeerFormats& formats;
-    PresenceBoard& presence;
+    OnlinePresence& presence;
     const StatusBoard& board;
     const Freshness& freshness;
   };

@@ -203,7 +203,7 @@ TEST(DirectChannel, ExchangesMessagesOnlyWithTheCurrentIncarnationOfAMember) {
   const raft::Member removed{base::NodeId(3), base::Incarnation(3)};
   const base::ClusterId cluster_id{{1}};
   CountingPeers peers;
-  const node::Admission admission(self, {}, cluster_id, {.voters = {self, member}});
+  const node::PeerAdmission admission(self, {}, cluster_id, {.voters = {self, member}});
   node::PeerFormats formats;
   node::ReplicaDirectChannel channel(peers, admission, formats);
   channel.set_receiver(&peers);

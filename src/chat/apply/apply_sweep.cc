@@ -16,7 +16,7 @@ constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one co
 constexpr std::size_t kRowsPerMembership = 3;
 constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
 
-bool is_result_expired(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
+bool is_result_expired(const StateRow& row, const FormatLimits& limits, const StoredResultTable::Key& key) {
   return row.result_count > limits.max_results ||
          row.timestamp.cluster_time_ms - key.cluster_time_ms >= base::kStoredResultLifetime_ms;
 }

@@ -113,7 +113,7 @@ void CommandExecutor::forget_excess_results() {
   }
 }
 
-void CommandExecutor::forget_result(const ResultTable::Key& key) {
+void CommandExecutor::forget_result(const StoredResultTable::Key& key) {
   store_.results.erase(key);
   --store_.state_row.result_count;
   store_.state_row.highest_forgotten_id = std::max(store_.state_row.highest_forgotten_id, key.id);

@@ -46,7 +46,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult done(AccountId account) const;
   void store_result(const RequestKey& key, const Command& command, const CommandResult& result);
   void forget_excess_results();
-  void forget_result(const ResultTable::Key& key);
+  void forget_result(const StoredResultTable::Key& key);
   [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }

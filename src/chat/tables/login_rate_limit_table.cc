@@ -15,7 +15,8 @@ std::int64_t below_limit_at_ms(const std::vector<std::int64_t>& latest_first_ms,
 
 }  // namespace
 
-void FailedLoginTable::add_known_address(AccountId account, const std::string& network, Position position) {
+void LoginRateLimitTable::add_known_address(AccountId account, const std::string& network,
+                                            Position position) {
   sql_.execute("DELETE FROM home WHERE account = ? AND network = ?", account, network);
   sql_.execute("INSERT INTO home VALUES (?, ?, ?)", account, position, network);
   sql_.execute(
@@ -24,19 +25,19 @@ void FailedLoginTable::add_known_address(AccountId account, const std::string& n
       account, kMaxKnownAddresses);
 }
 
-void FailedLoginTable::erase_known_addresses(AccountId account) {
+void LoginRateLimitTable::erase_known_addresses(AccountId account) {
   sql_.execute("DELETE FROM home WHERE account = ?", account);
 }
 
-std::vector<std::int64_t> FailedLoginTable::expiries_ms(LoginNameKey name, const std::string& network,
-                                                        std::int64_t now_ms) {
+std::vector<std::int64_t> LoginRateLimitTable::expiries_ms(LoginNameKey name, const std::string& network,
+                                                           std::int64_t now_ms) {
   return sql_.all<std::int64_t>(
       "SELECT expires_ms FROM guess WHERE name = ? AND network = ? AND expires_ms > ? ORDER BY position DESC",
       name, network, now_ms);
 }
 
-LoginLimitStatus FailedLoginTable::limit_status(LoginNameKey name, AccountId account,
-                                                const std::string& network, const Timestamp& now) {
+LoginLimitStatus LoginRateLimitTable::limit_status(LoginNameKey name, AccountId account,
+                                                   const std::string& network, const Timestamp& now) {
   const std::int64_t now_ms = now.cluster_time_ms;
   const auto by_network_and_name = expiries_ms(name, network, now_ms);
   std::int64_t until_ms = below_limit_at_ms(by_network_and_name, kMaxFailedLoginsPerNetworkAndName);
@@ -61,20 +62,20 @@ LoginLimitStatus FailedLoginTable::limit_status(LoginNameKey name, AccountId acc
   return status;
 }
 
-bool FailedLoginTable::insert(Position position, LoginNameKey name, const std::string& network,
-                              std::int64_t now_ms) {
+bool LoginRateLimitTable::insert(Position position, LoginNameKey name, const std::string& network,
+                                 std::int64_t now_ms) {
   clear_cache();
   sql_.execute("INSERT INTO guess VALUES (?, ?, ?, ?)", position, now_ms + kFailedLoginLifetime_ms, name,
                network);
   return expiries_ms(name, network, now_ms).size() == 1;
 }
 
-void FailedLoginTable::erase_failures(LoginNameKey name, const std::string& network) {
+void LoginRateLimitTable::erase_failures(LoginNameKey name, const std::string& network) {
   clear_cache();
   sql_.execute("DELETE FROM guess WHERE name = ? AND network = ?", name, network);
 }
 
-std::size_t FailedLoginTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
+std::size_t LoginRateLimitTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
   clear_cache();
   return sql_.execute(
       "DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
@@ -82,7 +83,7 @@ std::size_t FailedLoginTable::erase_expired(std::int64_t now_ms, std::size_t lim
       now_ms, limit);
 }
 
-std::optional<std::int64_t> FailedLoginTable::first_expiry_ms() {
+std::optional<std::int64_t> LoginRateLimitTable::first_expiry_ms() {
   if (!first_expiry_ms_) {
     first_expiry_ms_.emplace(sql_.first<std::int64_t>("SELECT expires_ms FROM guess ORDER BY position"));
   }

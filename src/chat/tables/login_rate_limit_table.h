@@ -1,5 +1,5 @@
-// FailedLoginTable holds failed logins and known addresses, and implements the login rate limit. The limits
-// themselves are in chat/model/format_limits.h. A "network" is an IPv4 address or an IPv6 /64 prefix.
+// LoginRateLimitTable holds failed logins and known addresses, and implements the login rate limit. The
+// limits themselves are in chat/model/format_limits.h. A "network" is an IPv4 address or an IPv6 /64 prefix.
 //
 // The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -13,9 +13,10 @@
 
 namespace parley::chat {
 
-class FailedLoginTable {
+class LoginRateLimitTable {
  public:
-  FailedLoginTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
+  LoginRateLimitTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::teams) {}
   void clear_cache() { first_expiry_ms_.reset(); }
 
   // Records that the account has logged in from `network`. Only the latest kMaxKnownAddresses networks are

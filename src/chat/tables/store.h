@@ -173,12 +173,12 @@ struct Store {
   SessionTable sessions;
   ConversationTable conversations;
   MessageTable messages;
-  ResultTable results;
+  StoredResultTable results;
   EventTable events;
   NodeTable nodes;
   AccessTable access;
   AuditTable audit;
-  FailedLoginTable failed_logins;
+  LoginRateLimitTable failed_logins;
   RoomTable rooms;
   MessageDetailTable details;
   ProfileTable profiles;

@@ -196,7 +196,7 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
   return result;
 }
 
-ResultTable::ResultTable(SQLite::Database& db, RowHashHints& hints)
+StoredResultTable::StoredResultTable(SQLite::Database& db, RowHashHints& hints)
     : pending_(db, hints, ReplicatedTable::result, "result"),
       find_(db,
             "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
@@ -232,7 +232,7 @@ StoredResult read_result(const StatementRun& run) {
 
 }  // namespace
 
-void ResultTable::flush_pending_rows() {
+void StoredResultTable::flush_pending_rows() {
   if (!lowest_pending_) {
     return;
   }
@@ -248,7 +248,7 @@ void ResultTable::flush_pending_rows() {
   }
 }
 
-void ResultTable::clear_cache() {
+void StoredResultTable::clear_cache() {
   pending_.discard();
   clear_recent_ids();
   lowest_pending_.reset();
@@ -256,13 +256,13 @@ void ResultTable::clear_cache() {
   lowest_known_ = false;
 }
 
-void ResultTable::clear_recent_ids() {
+void StoredResultTable::clear_recent_ids() {
   if (std::exchange(recent_id_count_, 0) > 0) {
     recent_id_suffixes_.reset();
   }
 }
 
-ResultTable::WrittenBounds& ResultTable::written_bounds() {
+StoredResultTable::WrittenBounds& StoredResultTable::written_bounds() {
   if (!written_bounds_) {
     StatementRun run(highest_);
     base::RequestId highest;
@@ -276,7 +276,7 @@ ResultTable::WrittenBounds& ResultTable::written_bounds() {
 
 // Returns the stored result of the request, if there is one. Request ids begin with a timestamp, so a new id
 // is usually higher than all ids in SQLite except the most recent ones, and needs no query.
-std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
+std::optional<StoredResult> StoredResultTable::find(const base::RequestId& id, ResultOwner owner) {
   const bool may_be_recent = recent_id_suffixes_.test(id_suffix(id));
   if (may_be_recent) {
     for (const Row& row : pending_.rows()) {
@@ -292,15 +292,15 @@ std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultO
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
-std::optional<StoredResult> ResultTable::find_by_owner_or_session(const base::RequestId& id,
-                                                                  ResultOwner owner,
-                                                                  const SessionPrefix& session) {
+std::optional<StoredResult> StoredResultTable::find_by_owner_or_session(const base::RequestId& id,
+                                                                        ResultOwner owner,
+                                                                        const SessionPrefix& session) {
   flush_pending_rows();
   StatementRun run(find_by_owner_or_session_, to_sql_blob(id.bytes), owner.key, to_sql_blob(session));
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
-void ResultTable::insert(const base::RequestId& id, StoredResult row) {
+void StoredResultTable::insert(const base::RequestId& id, StoredResult row) {
   if (lowest_known_ && (!lowest_key_ || id < lowest_key_->id ||
                         (id == lowest_key_->id && row.owner.key < lowest_key_->owner.key))) {
     lowest_key_ = Key{.id = id, .owner = row.owner, .cluster_time_ms = row.cluster_time_ms};
@@ -314,7 +314,7 @@ void ResultTable::insert(const base::RequestId& id, StoredResult row) {
   }
 }
 
-void ResultTable::erase(const Key& key) {
+void StoredResultTable::erase(const Key& key) {
   lowest_known_ = false;
   StatementRun(erase_, to_sql_blob(key.id.bytes), key.owner.key).execute();
 }
@@ -322,7 +322,7 @@ void ResultTable::erase(const Key& key) {
 // Returns the keys of the `limit` stored results with the lowest request ids. It flushes the buffered rows to
 // SQLite only if one of them could be among those. A full table deletes an old result for each new one, and
 // flushing each time would defeat the batching.
-std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
+std::vector<StoredResultTable::Key> StoredResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {
     flush_pending_rows();
@@ -331,7 +331,7 @@ std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
   return keys;
 }
 
-std::vector<ResultTable::Key> ResultTable::lowest_written(std::size_t limit) {
+std::vector<StoredResultTable::Key> StoredResultTable::lowest_written(std::size_t limit) {
   std::vector<Key> keys;
   StatementRun run(lowest_, static_cast<std::int64_t>(limit));
   while (run.step()) {
@@ -342,7 +342,7 @@ std::vector<ResultTable::Key> ResultTable::lowest_written(std::size_t limit) {
   return keys;
 }
 
-const std::optional<ResultTable::Key>& ResultTable::lowest() {
+const std::optional<StoredResultTable::Key>& StoredResultTable::lowest() {
   if (!lowest_known_) {
     const auto keys = lowest(1);
     lowest_key_ = keys.empty() ? std::nullopt : std::optional(keys.front());

@@ -1,5 +1,5 @@
-// ResultTable holds the stored results of writes, keyed by request id and owner. They give a retry the same
-// response as the first attempt, without a second effect. A row holds only the values that cannot be
+// StoredResultTable holds the stored results of writes, keyed by request id and owner. They give a retry the
+// same response as the first attempt, without a second effect. A row holds only the values that cannot be
 // recovered from the repeated request. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
@@ -50,7 +50,7 @@ struct StoredResult {
                                            AccountTable& accounts);
 
 // New rows are buffered in memory and inserted in batches (chat/tables/insert_buffer.h).
-class ResultTable {
+class StoredResultTable {
  public:
   struct Key {
     base::RequestId id;
@@ -58,7 +58,7 @@ class ResultTable {
     std::int64_t cluster_time_ms = 0;
   };
 
-  ResultTable(SQLite::Database& db, RowHashHints& hints);
+  StoredResultTable(SQLite::Database& db, RowHashHints& hints);
   void flush_pending_rows();
   [[nodiscard]] std::uint64_t pending_rows_hash() const { return pending_.hash(); }
   void clear_cache();

@@ -198,7 +198,7 @@ class Download : public std::enable_shared_from_this<Download> {
 
 }  // namespace
 
-void Downloads::start(const std::shared_ptr<Exchange>& exchange, const Request& request) {
+void FileDownloads::start(const std::shared_ptr<Exchange>& exchange, const Request& request) {
   DownloadRequest file = parse_download_request(request);
   std::optional<std::string> authorization(request.header("authorization"));
   if (const auto key = node_.token_key(); key && !file.ticket.empty()) {

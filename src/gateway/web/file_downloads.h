@@ -1,4 +1,4 @@
-// Downloads serves GET and HEAD requests for uploaded files. It reads them through the service, with the
+// FileDownloads serves GET and HEAD requests for uploaded files. It reads them through the service, with the
 // client's credentials, and stays at most a few chunks ahead of the client. Used only on the network thread.
 #pragma once
 
@@ -9,10 +9,10 @@
 
 namespace parley::gateway {
 
-class Downloads {
+class FileDownloads {
  public:
-  Downloads(service::Service& service, const node::ChatNode& node, std::shared_ptr<EventLoop> loop,
-            std::size_t max_concurrent)
+  FileDownloads(service::Service& service, const node::ChatNode& node, std::shared_ptr<EventLoop> loop,
+                std::size_t max_concurrent)
       : service_(service),
         node_(node),
         loop_(std::move(loop)),

@@ -12,7 +12,7 @@
 
 namespace parley::node {
 
-class PurgeSchedule {
+class SearchPurgeSchedule {
  public:
   using Clock = std::chrono::steady_clock;
 

@@ -59,7 +59,7 @@ class Searcher {
   std::unique_ptr<chat::Reader> reader_;
   std::uint64_t file_generation_ = 0;
   std::uint64_t complete_at_ = 0;  // The index is up to date as of this position. Zero if unknown.
-  PurgeSchedule purge_schedule_;
+  SearchPurgeSchedule purge_schedule_;
   std::jthread thread_;
 };
 

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kAnnounceDeadline{2};
 
 }  // namespace
 
-AddressAnnouncer::AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteRouter& writes,
+AddressAnnouncer::AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteForwarder& writes,
                                    CorePorts& ports, std::shared_ptr<Permits> write_permits, SteadyTime now)
     : own_(std::move(own)),
       peers_(peers),

@@ -17,8 +17,8 @@ namespace parley::node {
 
 class AddressAnnouncer {
  public:
-  AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteRouter& writes, CorePorts& ports,
-                   std::shared_ptr<Permits> write_permits, SteadyTime now);
+  AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteForwarder& writes,
+                   CorePorts& ports, std::shared_ptr<Permits> write_permits, SteadyTime now);
 
   // Starts reading the announced addresses, if a check is due.
   void tick(SteadyTime now);
@@ -29,7 +29,7 @@ class AddressAnnouncer {
  private:
   const chat::AnnounceNode own_;
   const PeerDirectory& peers_;
-  WriteRouter& writes_;
+  WriteForwarder& writes_;
   CorePorts& ports_;
   const std::shared_ptr<Permits> write_permits_;
   const SteadyTime started_at_;

@@ -25,7 +25,7 @@ auto peer_sender(CorePorts& ports) {
 
 CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
                    chat::Timestamp last_timestamp, CoreLoopOptions options, CorePorts& ports,
-                   Admission& admission, const ApplyProgress& progress,
+                   PeerAdmission& admission, const ApplyProgress& progress,
                    std::shared_ptr<Permits> write_permits, SteadyTime now)
     : options_(std::move(options)),
       self_(core.config().self),
@@ -440,8 +440,8 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Passes the majority's space level to the WriteRouter, which decides from it which writes to refuse. This is
-// called before each batch of writes too, so that the refusals begin as soon as the node's status reports
+// Passes the majority's space level to the WriteForwarder, which decides from it which writes to refuse. This
+// is called before each batch of writes too, so that the refusals begin as soon as the node's status reports
 // full disks.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());

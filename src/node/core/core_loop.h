@@ -51,7 +51,7 @@ class CoreLoop final : private RaftPorts {
   // `record` is the content of entry 1, if the log has it. `last_timestamp` is the newest timestamp in the
   // log.
   CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record, chat::Timestamp last_timestamp,
-           CoreLoopOptions options, CorePorts& ports, Admission& admission, const ApplyProgress& progress,
+           CoreLoopOptions options, CorePorts& ports, PeerAdmission& admission, const ApplyProgress& progress,
            std::shared_ptr<Permits> write_permits, SteadyTime now);
 
   void run_iteration(std::deque<CoreEvent> events, SteadyTime now);
@@ -125,10 +125,10 @@ class CoreLoop final : private RaftPorts {
   LeaderHistory leader_history_;
 
   // Requests.
-  WriteRouter writes_;
+  WriteForwarder writes_;
   WriteBatcher write_batcher_;
-  ReadRouter reads_;
-  CallRouter calls_;
+  ReadBarrierRequester reads_;
+  CallForwarder calls_;
 
   // Membership and peers.
   BootstrapDriver bootstrap_;

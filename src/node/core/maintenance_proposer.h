@@ -21,7 +21,7 @@ namespace parley::node {
 class MaintenanceProposer {
  public:
   MaintenanceProposer(const RaftLog& log, const ClusterClock& clock, const ApplyProgress& progress,
-                      const LocalHealth& health, const FormatNegotiation& formats, WriteRouter& writes,
+                      const LocalHealth& health, const FormatNegotiation& formats, WriteForwarder& writes,
                       StateComparison& comparison)
       : log_(log),
         clock_(clock),
@@ -46,7 +46,7 @@ class MaintenanceProposer {
   const ApplyProgress& progress_;
   const LocalHealth& health_;
   const FormatNegotiation& formats_;
-  WriteRouter& writes_;
+  WriteForwarder& writes_;
   StateComparison& comparison_;
   std::optional<EntryId> in_flight_;
   MaintenanceThrottle throttle_;

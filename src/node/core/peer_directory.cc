@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds kRecentContactWindow{1000};
 
 }  // namespace
 
-PeerDirectory::PeerDirectory(const RaftLog& log, MembershipManager& membership, Admission& admission,
+PeerDirectory::PeerDirectory(const RaftLog& log, MembershipManager& membership, PeerAdmission& admission,
                              CorePorts& ports, const CoreLoopOptions& options)
     : log_(log),
       membership_(membership),

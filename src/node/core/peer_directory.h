@@ -1,6 +1,6 @@
 // PeerDirectory tracks this node's peers: their addresses, the links to them, and when each last sent a
 // message. From that and the configuration, it determines which peers the transport dials and which peers
-// Admission accepts. It also recognizes requests to join, and relays addresses between followers.
+// PeerAdmission accepts. It also recognizes requests to join, and relays addresses between followers.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -21,7 +21,7 @@ namespace parley::node {
 
 class PeerDirectory {
  public:
-  PeerDirectory(const RaftLog& log, MembershipManager& membership, Admission& admission, CorePorts& ports,
+  PeerDirectory(const RaftLog& log, MembershipManager& membership, PeerAdmission& admission, CorePorts& ports,
                 const CoreLoopOptions& options);
 
   void on_link_up(const raft::Member& peer) { links_.insert_or_assign(peer.id, peer); }
@@ -43,20 +43,20 @@ class PeerDirectory {
   // Records the addresses that nodes have announced through the log.
   void on_announced(std::vector<chat::NodeAddresses> nodes);
 
-  // Makes Admission accept the members of the log's current configuration.
+  // Makes PeerAdmission accept the members of the log's current configuration.
   void admit_members();
-  // Makes Admission accept only nodes of this cluster, once entry 1 is on disk.
+  // Makes PeerAdmission accept only nodes of this cluster, once entry 1 is on disk.
   void on_bootstrapped(const base::ClusterId& cluster_id);
   // Adopts the log's configuration. Returns true if it has changed.
   [[nodiscard]] bool update_members();
-  // Updates two lists: the peers that the transport dials, and the non-members that Admission accepts.
+  // Updates two lists: the peers that the transport dials, and the non-members that PeerAdmission accepts.
   void update_connections(bool is_bootstrapped);
   // Periodically sends the addresses of the connected members to the other followers. The leader neither
   // sends nor receives them, because a node that reaches the leader learns all addresses from the log.
   void relay_addresses(const LogStatus& status, SteadyTime now);
 
-  // Returns the configuration that was last passed to Admission, which checks Hellos against it. It can lag
-  // behind the log's configuration by one tick.
+  // Returns the configuration that was last passed to PeerAdmission, which checks Hellos against it. It can
+  // lag behind the log's configuration by one tick.
   [[nodiscard]] const raft::Configuration& members() const { return members_; }
   [[nodiscard]] const AddressBook& addresses() const { return addresses_; }
   // Returns the peers whose link is up.
@@ -69,7 +69,7 @@ class PeerDirectory {
  private:
   const RaftLog& log_;
   MembershipManager& membership_;
-  Admission& admission_;
+  PeerAdmission& admission_;
   CorePorts& ports_;
   const CoreLoopOptions& options_;
   const raft::Member self_;

@@ -32,7 +32,7 @@ class StatusReporter {
     const LogStatus& log_status;  // Refreshed only when the leader, the term or the role changes.
     const LocalHealth& health;
     const ClusterClock& clock;
-    const WriteRouter& writes;
+    const WriteForwarder& writes;
     const BootstrapDriver& bootstrap;
     const PeerDirectory& peers;
     const RollbackDetector& rollback_detector;

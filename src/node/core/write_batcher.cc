@@ -5,10 +5,10 @@ namespace parley::node {
 void WriteBatcher::submit(SteadyTime now) {
   for (BatchedWrite& batched : std::exchange(writes_, {})) {
     if (auto* write = std::get_if<PendingWritePtr>(&batched)) {
-      router_.submit(std::move(*write), now);
+      forwarder_.submit(std::move(*write), now);
     } else {
       const auto& [origin, forward] = std::get<ReceivedForward>(batched);
-      router_.on_forward(origin, forward, now);
+      forwarder_.on_forward(origin, forward, now);
     }
   }
 }

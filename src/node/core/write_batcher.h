@@ -1,5 +1,5 @@
 // WriteBatcher holds local and forwarded writes until GroupCommit releases them, and then passes them to the
-// WriteRouter in order of arrival. A follower briefly holds its writes while it stores a batch. They then
+// WriteForwarder in order of arrival. A follower briefly holds its writes while it stores a batch. They then
 // usually leave in the same frame as its acknowledgement of that batch, and reach the leader in time for the
 // next batch.
 //
@@ -20,7 +20,7 @@ namespace parley::node {
 
 class WriteBatcher {
  public:
-  explicit WriteBatcher(WriteRouter& router) : router_(router) {}
+  explicit WriteBatcher(WriteForwarder& forwarder) : forwarder_(forwarder) {}
 
   void add(PendingWritePtr write) { writes_.emplace_back(std::move(write)); }
   void add(const raft::Member& origin, ForwardWrite&& forward) {
@@ -48,7 +48,7 @@ class WriteBatcher {
   };
   using BatchedWrite = std::variant<PendingWritePtr, ReceivedForward>;
 
-  WriteRouter& router_;
+  WriteForwarder& forwarder_;
   std::deque<BatchedWrite> writes_;
   GroupCommit group_commit_;
 };

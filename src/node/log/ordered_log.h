@@ -1,6 +1,6 @@
-// OrderedLog is the interface through which the request routers use replication: they propose entries,
-// request read barriers and read the status. RaftLog implements it, but nothing here depends on how the
-// entries are replicated. Passive. Used only on the core thread.
+// OrderedLog is the interface through which the classes in node/requests use replication: they propose
+// entries, request read barriers and read the status. RaftLog implements it, but nothing here depends on how
+// the entries are replicated. Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

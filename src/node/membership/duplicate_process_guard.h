@@ -6,7 +6,7 @@
 // Once that link connects to a different process, as it does after a normal restart, the earlier process is
 // never accepted again.
 //
-// Not thread-safe. Admission owns it and protects it with a mutex.
+// Not thread-safe. PeerAdmission owns it and protects it with a mutex.
 #pragma once
 
 #include <cstdint>

@@ -11,56 +11,56 @@
 
 namespace parley::node {
 
-Admission::Admission(raft::Member self, std::vector<ListedNode> cluster_list, base::ClusterId cluster_id,
-                     raft::Configuration members)
+PeerAdmission::PeerAdmission(raft::Member self, std::vector<ListedNode> cluster_list,
+                             base::ClusterId cluster_id, raft::Configuration members)
     : self_(self),
       cluster_list_(std::move(cluster_list)),
       cluster_id_(cluster_id),
       members_(std::move(members)) {}
 
-void Admission::set_cluster_id(const base::ClusterId& cluster_id) {
+void PeerAdmission::set_cluster_id(const base::ClusterId& cluster_id) {
   const std::scoped_lock lock(mutex_);
   cluster_id_ = cluster_id;
 }
 
-void Admission::set_members(const raft::Configuration& members) {
+void PeerAdmission::set_members(const raft::Configuration& members) {
   const std::scoped_lock lock(mutex_);
   members_ = members;
 }
 
-void Admission::set_allowed_non_members(std::set<base::NodeId> ids) {
+void PeerAdmission::set_allowed_non_members(std::set<base::NodeId> ids) {
   const std::scoped_lock lock(mutex_);
   allowed_non_members_ = std::move(ids);
 }
 
-void Admission::set_configuration_outdated(bool is_outdated) {
+void PeerAdmission::set_configuration_outdated(bool is_outdated) {
   const std::scoped_lock lock(mutex_);
   is_configuration_outdated_ = is_outdated;
 }
 
-void Admission::on_link_up(const PeerIdentity& to) {
+void PeerAdmission::on_link_up(const PeerIdentity& to) {
   const std::scoped_lock lock(mutex_);
   process_guard_.on_link_up(to);
 }
 
-void Admission::on_link_down(const raft::Member& to) {
+void PeerAdmission::on_link_down(const raft::Member& to) {
   const std::scoped_lock lock(mutex_);
   process_guard_.on_link_down(to);
 }
 
-bool Admission::is_accepted_process(const PeerIdentity& sender) const {
+bool PeerAdmission::is_accepted_process(const PeerIdentity& sender) const {
   const std::scoped_lock lock(mutex_);
   return process_guard_.is_accepted_process(sender);
 }
 
-std::optional<raft::Member> Admission::find_member(base::NodeId id) const {
+std::optional<raft::Member> PeerAdmission::find_member(base::NodeId id) const {
   const std::scoped_lock lock(mutex_);
   const auto all = raft::all_members(members_);
   const auto found = std::ranges::find(all, id, &raft::Member::id);
   return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
-std::expected<void, std::string> Admission::check_member(const Hello& hello) const {
+std::expected<void, std::string> PeerAdmission::check_member(const Hello& hello) const {
   const raft::Member& peer = hello.self;
   if (raft::is_member(members_, peer) ||
       (hello.has_cluster_id() && (is_configuration_outdated_ || allowed_non_members_.contains(peer.id)))) {
@@ -81,7 +81,7 @@ std::expected<void, std::string> Admission::check_member(const Hello& hello) con
       fmt::format("node {} is not a member of this cluster; it may have been removed", peer.id.value()));
 }
 
-std::expected<void, std::string> Admission::check(const Hello& hello) const {
+std::expected<void, std::string> PeerAdmission::check(const Hello& hello) const {
   if (hello.self.id == self_.id) {
     return std::unexpected(
         fmt::format("two nodes use --id {}, or two addresses in --cluster are swapped", self_.id.value()));

@@ -1,4 +1,4 @@
-// Admission checks a peer's Hello to decide whether the peer may exchange messages with this node
+// PeerAdmission checks a peer's Hello to decide whether the peer may exchange messages with this node
 // (docs/protocol.md, rules 1 and 2). Normally it admits only members of this cluster, in the incarnation that
 // the configuration names. While this node's log is empty, it admits nodes that have a log, and nodes that
 // were started with the same `--cluster` list.
@@ -19,11 +19,11 @@
 
 namespace parley::node {
 
-class Admission {
+class PeerAdmission {
  public:
   // `cluster_id` is none if this node's log is empty.
-  Admission(raft::Member self, std::vector<ListedNode> cluster_list, base::ClusterId cluster_id,
-            raft::Configuration members);
+  PeerAdmission(raft::Member self, std::vector<ListedNode> cluster_list, base::ClusterId cluster_id,
+                raft::Configuration members);
 
   void set_cluster_id(const base::ClusterId& cluster_id);
   void set_members(const raft::Configuration& members);

@@ -1,4 +1,4 @@
-// PresenceBoard tracks which accounts are online, that is, have an open watch at some node. Each node
+// OnlinePresence tracks which accounts are online, that is, have an open watch at some node. Each node
 // periodically sends its list of accounts to its peers, and a list expires unless it is sent again. Presence
 // is never written to the log. Thread-safe.
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace parley::node {
 
-class PresenceBoard {
+class OnlinePresence {
  public:
   // Replaces the list for `node`. The accounts must be sorted by id.
   void update(base::NodeId node, Presence presence, SteadyTime now) {

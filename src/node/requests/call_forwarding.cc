@@ -27,8 +27,8 @@ void fail(PendingCall& call, base::NodeProblem trouble, std::string message) {
                                 : base::refused(trouble, std::move(message))));
 }
 
-CallRouter::CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id,
-                       SteadyTime now)
+CallForwarder::CallForwarder(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id,
+                             SteadyTime now)
     : send_(std::move(send)),
       serve_(std::move(serve)),
       limits_(limits),
@@ -38,13 +38,13 @@ CallRouter::CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t 
 
 // ---- Calls from local clients ----
 
-void CallRouter::submit(PendingCallPtr call, SteadyTime now) {
+void CallForwarder::submit(PendingCallPtr call, SteadyTime now) {
   if (!try_dispatch(call, now)) {
     waiting_.push_back(std::move(call));
   }
 }
 
-bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
+bool CallForwarder::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   const CallToLeader& details = call->details;
   if (details.deadline <= now) {
     fail(*call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
@@ -85,8 +85,8 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   return true;
 }
 
-bool CallRouter::send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
-                      SteadyTime now) {
+bool CallForwarder::send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
+                         SteadyTime now) {
   const auto remaining_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(call.details.deadline - now).count();
   return send_(leader.id, ForwardCall{.forward_id = forward_id,
@@ -95,11 +95,11 @@ bool CallRouter::send(std::uint64_t forward_id, const raft::Member& leader, cons
                                       .call = call.details.call});
 }
 
-void CallRouter::dispatch_waiting(SteadyTime now) {
+void CallForwarder::dispatch_waiting(SteadyTime now) {
   std::erase_if(waiting_, [&](PendingCallPtr& call) { return try_dispatch(call, now); });
 }
 
-void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime now) {
+void CallForwarder::on_reply(const raft::Member& from, CallReply reply, SteadyTime now) {
   const auto found = forwarded_.find(reply.forward_id);
   if (found == forwarded_.end() || found->second.leader != from) {
     return;
@@ -132,7 +132,7 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
   }
 }
 
-void CallRouter::retry_or_fail(PendingCallPtr call) {
+void CallForwarder::retry_or_fail(PendingCallPtr call) {
   call->details.may_have_happened = true;
   if (call->details.is_idempotent) {
     waiting_.push_back(std::move(call));
@@ -142,7 +142,8 @@ void CallRouter::retry_or_fail(PendingCallPtr call) {
   }
 }
 
-void CallRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now) {
+void CallForwarder::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate,
+                                      SteadyTime now) {
   for (auto item = forwarded_.begin(); item != forwarded_.end();) {
     if (predicate(item->second)) {
       retry_or_fail(std::move(item->second.call));
@@ -154,13 +155,13 @@ void CallRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>& 
   dispatch_waiting(now);
 }
 
-void CallRouter::on_link_up(SteadyTime now) { dispatch_waiting(now); }
+void CallForwarder::on_link_up(SteadyTime now) { dispatch_waiting(now); }
 
-void CallRouter::on_link_down(const raft::Member& peer, SteadyTime now) {
+void CallForwarder::on_link_down(const raft::Member& peer, SteadyTime now) {
   requeue_forwarded([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
 }
 
-void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
+void CallForwarder::on_status(const LogStatus& status, SteadyTime now) {
   if (leader_ && !status.leader) {
     leaderless_since_ = now;
   }
@@ -182,7 +183,7 @@ void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
       now);
 }
 
-void CallRouter::expire(SteadyTime now) {
+void CallForwarder::expire(SteadyTime now) {
   std::erase_if(forwarded_, [&](auto& item) {
     PendingCall& call = *item.second.call;
     const bool is_expired = call.details.deadline <= now;
@@ -196,7 +197,7 @@ void CallRouter::expire(SteadyTime now) {
 
 // Resends idempotent calls whose reply is overdue. A call keeps its forward id, so a late reply to an earlier
 // copy still counts.
-void CallRouter::resend_overdue(SteadyTime now) {
+void CallForwarder::resend_overdue(SteadyTime now) {
   for (auto& [id, forwarded] : forwarded_) {
     if (forwarded.call->details.is_idempotent && now - forwarded.sent_at >= limits_.resend_interval) {
       forwarded.sent_at = now;
@@ -206,7 +207,7 @@ void CallRouter::resend_overdue(SteadyTime now) {
   }
 }
 
-void CallRouter::tick(SteadyTime now) {
+void CallForwarder::tick(SteadyTime now) {
   if (now >= next_expiry_check_) {
     next_expiry_check_ = now + kCallExpiryCheckInterval;
     expire(now);
@@ -215,7 +216,7 @@ void CallRouter::tick(SteadyTime now) {
   dispatch_waiting(now);
 }
 
-void CallRouter::stop() {
+void CallForwarder::stop() {
   for (auto& [id, forwarded] : std::exchange(forwarded_, {})) {
     forwarded.call->details.may_have_happened = true;
     waiting_.push_back(std::move(forwarded.call));
@@ -227,7 +228,7 @@ void CallRouter::stop() {
 
 // ---- Calls forwarded by other nodes ----
 
-void CallRouter::on_forward(const raft::Member& origin, ForwardCall forward) {
+void CallForwarder::on_forward(const raft::Member& origin, ForwardCall forward) {
   CallReply reply{.forward_id = forward.forward_id, .answer = CallFailure::not_served};
   if (is_leader_ && may_serve_) {
     if (serve_(origin, forward)) {

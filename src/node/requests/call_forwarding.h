@@ -1,10 +1,10 @@
-// CallRouter forwards API calls to the leader: admin operations, and other calls while this node's state is
-// unusable (docs/protocol.md, rule 16). On the leader, it decides whether to serve the calls that other nodes
-// forward. A call waits while there is no leader. A call that was not delivered or not served is retried at
-// the current leader until its deadline.
+// CallForwarder forwards API calls to the leader: admin operations, and other calls while this node's state
+// is unusable (docs/protocol.md, rule 16). On the leader, it decides whether to serve the calls that other
+// nodes forward. A call waits while there is no leader. A call that was not delivered or not served is
+// retried at the current leader until its deadline.
 //
-// Outcomes follow the same rule as in WriteRouter. A write whose reply was lost may have taken effect, so a
-// later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
+// Outcomes follow the same rule as in WriteForwarder. A write whose reply was lost may have taken effect, so
+// a later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
 // only if it has a request id. Otherwise it fails with an unknown outcome. After a lost reply, a read is
 // retried, but an admin operation is not.
 //
@@ -34,7 +34,7 @@ struct CallLimits {
   std::chrono::milliseconds resend_interval{6000};
 };
 
-class CallRouter {
+class CallForwarder {
  public:
   // Sends a message to a peer. Returns false if the message was dropped.
   using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
@@ -44,7 +44,7 @@ class CallRouter {
 
   // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
   // match a call of the current run.
-  CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id, SteadyTime now);
+  CallForwarder(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id, SteadyTime now);
 
   // Accepts a call from a local client.
   void submit(PendingCallPtr call, SteadyTime now);

@@ -22,12 +22,12 @@ void fail(PendingRead& read, base::NodeProblem trouble, std::string message) {
   read.done(std::unexpected(base::refused(trouble, std::move(message))), AsOf{});
 }
 
-ReadRouter::ReadRouter(OrderedLog& log, ReadLimits limits, SteadyTime now)
+ReadBarrierRequester::ReadBarrierRequester(OrderedLog& log, ReadLimits limits, SteadyTime now)
     : log_(log), limits_(limits), leaderless_since_(now), last_requested_at_(now) {}
 
-void ReadRouter::submit(PendingRead read) { queued_.push_back(std::move(read)); }
+void ReadBarrierRequester::submit(PendingRead read) { queued_.push_back(std::move(read)); }
 
-void ReadRouter::flush(SteadyTime now, BootTime boot_now) {
+void ReadBarrierRequester::flush(SteadyTime now, BootTime boot_now) {
   if (queued_.empty()) {
     return;
   }
@@ -41,7 +41,8 @@ void ReadRouter::flush(SteadyTime now, BootTime boot_now) {
   request_barrier(std::exchange(queued_, {}), now, boot_now);
 }
 
-void ReadRouter::request_barrier(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now) {
+void ReadBarrierRequester::request_barrier(std::vector<PendingRead> reads, SteadyTime now,
+                                           BootTime boot_now) {
   const std::uint64_t id = next_barrier_id_++;
   in_flight_.emplace(
       id, BarrierRequest{.sent_at = now, .sent_at_boot_time = boot_now, .reads = std::move(reads)});
@@ -49,7 +50,7 @@ void ReadRouter::request_barrier(std::vector<PendingRead> reads, SteadyTime now,
   log_.request_read_barrier(id);
 }
 
-std::vector<ReadyReads> ReadRouter::on_barrier_results(const std::vector<BarrierResult>& results) {
+std::vector<ReadyReads> ReadBarrierRequester::on_barrier_results(const std::vector<BarrierResult>& results) {
   std::vector<ReadyReads> ready;
   for (const BarrierResult& result : results) {
     const auto found = in_flight_.find(result.barrier_id);
@@ -66,7 +67,7 @@ std::vector<ReadyReads> ReadRouter::on_barrier_results(const std::vector<Barrier
   return ready;
 }
 
-void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
+void ReadBarrierRequester::on_status(const LogStatus& status, SteadyTime now) {
   if (has_leader_ && !status.leader) {
     leaderless_since_ = now;
   }
@@ -87,14 +88,14 @@ void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
   }
 }
 
-void ReadRouter::requeue_overdue(SteadyTime now) {
+void ReadBarrierRequester::requeue_overdue(SteadyTime now) {
   while (!in_flight_.empty() && now - in_flight_.begin()->second.sent_at >= limits_.resend_interval) {
     move_reads(awaiting_retry_, in_flight_.begin()->second.reads);
     in_flight_.erase(in_flight_.begin());
   }
 }
 
-void ReadRouter::drop_expired(SteadyTime now) {
+void ReadBarrierRequester::drop_expired(SteadyTime now) {
   const bool is_leaderless = !has_leader_ && now - leaderless_since_ >= limits_.no_leader_timeout;
   std::erase_if(awaiting_retry_, [&](PendingRead& read) {
     if (is_leaderless) {
@@ -108,7 +109,7 @@ void ReadRouter::drop_expired(SteadyTime now) {
   });
 }
 
-void ReadRouter::tick(SteadyTime now, BootTime boot_now) {
+void ReadBarrierRequester::tick(SteadyTime now, BootTime boot_now) {
   requeue_overdue(now);
   drop_expired(now);
   if (!has_leader_) {
@@ -120,7 +121,7 @@ void ReadRouter::tick(SteadyTime now, BootTime boot_now) {
   }
 }
 
-void ReadRouter::stop() {
+void ReadBarrierRequester::stop() {
   for (auto& [id, request] : in_flight_) {
     move_reads(awaiting_retry_, request.reads);
   }

@@ -1,7 +1,7 @@
-// ReadRouter obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads that
-// arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested again
-// until the read's deadline. When there are no reads, the router periodically requests a barrier as a probe,
-// which keeps the reported age of stale reads up to date.
+// ReadBarrierRequester obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads
+// that arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested
+// again until the read's deadline. When there are no reads, the requester periodically requests a barrier as
+// a probe, which keeps the reported age of stale reads up to date.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -23,9 +23,9 @@ struct ReadLimits {
   std::chrono::milliseconds probe_interval{500};
 };
 
-class ReadRouter {
+class ReadBarrierRequester {
  public:
-  ReadRouter(OrderedLog& log, ReadLimits limits, SteadyTime now);
+  ReadBarrierRequester(OrderedLog& log, ReadLimits limits, SteadyTime now);
 
   void submit(PendingRead read);
   // Requests one barrier for all queued reads. Call this in every loop iteration, before taking the log's
@@ -35,7 +35,7 @@ class ReadRouter {
   [[nodiscard]] std::vector<ReadyReads> on_barrier_results(const std::vector<BarrierResult>& results);
   void on_status(const LogStatus& status, SteadyTime now);
   void tick(SteadyTime now, BootTime boot_now);
-  // Fails all reads that are still in the router.
+  // Fails all reads that are still in the requester.
   void stop();
 
  private:

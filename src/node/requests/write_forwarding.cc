@@ -91,8 +91,8 @@ void finish(WriteResults& results) {
   }
 }
 
-WriteRouter::WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
-                         std::uint64_t first_forward_id, SteadyTime now)
+WriteForwarder::WriteForwarder(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
+                               std::uint64_t first_forward_id, SteadyTime now)
     : log_(log),
       clock_(clock),
       send_(std::move(send)),
@@ -102,17 +102,17 @@ WriteRouter::WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteL
       next_forward_id_(first_forward_id),
       next_expiry_check_(now) {}
 
-void WriteRouter::submit(PendingWritePtr write, SteadyTime now) {
+void WriteForwarder::submit(PendingWritePtr write, SteadyTime now) {
   waiting_.push_back(std::move(write));
   dispatch_waiting(now);
 }
 
-void WriteRouter::set_space_level(SpaceLevel level, std::string reason) {
+void WriteForwarder::set_space_level(SpaceLevel level, std::string reason) {
   space_level_ = level;
   disk_full_message_ = std::move(reason);
 }
 
-std::optional<base::Error> WriteRouter::check_free_space(std::string_view command) const {
+std::optional<base::Error> WriteForwarder::check_free_space(std::string_view command) const {
   if (space_level_ < SpaceLevel::critical || (space_level_ == SpaceLevel::critical && frees_space(command))) {
     return std::nullopt;
   }
@@ -121,22 +121,22 @@ std::optional<base::Error> WriteRouter::check_free_space(std::string_view comman
   return error;
 }
 
-std::optional<EntryId> WriteRouter::propose_maintenance(std::string_view command, SteadyTime now) {
+std::optional<EntryId> WriteForwarder::propose_maintenance(std::string_view command, SteadyTime now) {
   const auto entry_id = log_.propose(make_timestamped_entry(clock_.make_timestamp(now), command));
   return entry_id ? std::optional(*entry_id) : std::nullopt;
 }
 
-bool WriteRouter::is_leaderless(SteadyTime now) const {
+bool WriteForwarder::is_leaderless(SteadyTime now) const {
   return leaderless_since_ && now - *leaderless_since_ >= limits_.no_leader_timeout;
 }
 
-void WriteRouter::dispatch_waiting(SteadyTime now) {
+void WriteForwarder::dispatch_waiting(SteadyTime now) {
   while (!waiting_.empty() && try_dispatch_front(now)) {
     waiting_.pop_front();
   }
 }
 
-bool WriteRouter::try_dispatch_front(SteadyTime now) {
+bool WriteForwarder::try_dispatch_front(SteadyTime now) {
   PendingWrite& write = *waiting_.front();
   if (!status_.leader) {
     if (!is_leaderless(now)) {
@@ -180,8 +180,8 @@ bool WriteRouter::try_dispatch_front(SteadyTime now) {
   return true;
 }
 
-bool WriteRouter::send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
-                       SteadyTime now) {
+bool WriteForwarder::send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
+                          SteadyTime now) {
   const auto remaining_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(write.deadline - now).count();
   return send_(leader.id, ForwardWrite{.forward_id = forward_id,
@@ -190,13 +190,13 @@ bool WriteRouter::send(std::uint64_t forward_id, const raft::Member& leader, con
                                        .command = write.command});
 }
 
-void WriteRouter::reply(const RemoteWriter& to, ForwardReply answer) {
+void WriteForwarder::reply(const RemoteWriter& to, ForwardReply answer) {
   answer.forward_id = to.forward_id;
   // A failure to send is ignored, because the node that forwarded the write resends it if no reply arrives.
   [[maybe_unused]] const bool sent = send_(to.origin.id, std::move(answer));
 }
 
-void WriteRouter::on_forward(const raft::Member& origin, const ForwardWrite& forward, SteadyTime now) {
+void WriteForwarder::on_forward(const raft::Member& origin, const ForwardWrite& forward, SteadyTime now) {
   const RemoteWriter writer{origin, forward.forward_id};
   if (!status_.is_leader) {
     reply(writer, {.answer = ForwardFailure::not_proposed});
@@ -228,7 +228,7 @@ void WriteRouter::on_forward(const raft::Member& origin, const ForwardWrite& for
   }
 }
 
-void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
+void WriteForwarder::on_reply(const raft::Member& from, ForwardReply reply) {
   const auto found = forwarded_.find(reply.forward_id);
   if (found == forwarded_.end() || found->second.leader != from) {
     return;
@@ -255,13 +255,14 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
   }
 }
 
-void WriteRouter::on_link_up(SteadyTime now) { dispatch_waiting(now); }
+void WriteForwarder::on_link_up(SteadyTime now) { dispatch_waiting(now); }
 
-void WriteRouter::on_link_down(const raft::Member& peer, SteadyTime now) {
+void WriteForwarder::on_link_down(const raft::Member& peer, SteadyTime now) {
   requeue_forwarded([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
 }
 
-void WriteRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now) {
+void WriteForwarder::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate,
+                                       SteadyTime now) {
   // Sort the ids, so that the writes are queued in the order in which they were sent.
   std::vector<std::uint64_t> ids;
   for (const auto& [id, forwarded] : forwarded_) {
@@ -280,7 +281,7 @@ void WriteRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>&
   dispatch_waiting(now);
 }
 
-void WriteRouter::retry_writer(Writer writer) {
+void WriteForwarder::retry_writer(Writer writer) {
   if (auto* write = std::get_if<PendingWritePtr>(&writer)) {
     waiting_.push_back(std::move(*write));
   } else if (const auto* remote = std::get_if<RemoteWriter>(&writer)) {
@@ -288,7 +289,7 @@ void WriteRouter::retry_writer(Writer writer) {
   }
 }
 
-void WriteRouter::on_status(const LogStatus& status, SteadyTime now) {
+void WriteForwarder::on_status(const LogStatus& status, SteadyTime now) {
   const LogStatus before = std::exchange(status_, status);
   if (status.leader) {
     leaderless_since_.reset();
@@ -310,7 +311,7 @@ void WriteRouter::on_status(const LogStatus& status, SteadyTime now) {
   dispatch_waiting(now);
 }
 
-std::vector<ApplyItem> WriteRouter::attach_writers(std::vector<raft::Entry> committed) {
+std::vector<ApplyItem> WriteForwarder::attach_writers(std::vector<raft::Entry> committed) {
   std::vector<ApplyItem> items;
   items.reserve(committed.size());
   for (raft::Entry& entry : committed) {
@@ -333,7 +334,7 @@ std::vector<ApplyItem> WriteRouter::attach_writers(std::vector<raft::Entry> comm
   return items;
 }
 
-void WriteRouter::expire(SteadyTime now) {
+void WriteForwarder::expire(SteadyTime now) {
   std::erase_if(waiting_, [&](const PendingWritePtr& write) {
     const bool is_expired = write->deadline <= now;
     if (is_expired) {
@@ -365,7 +366,7 @@ void WriteRouter::expire(SteadyTime now) {
 //   forward id, so that a reply to any copy counts. With a new id each time, every reply from a slow leader
 //   would come too late to match.
 // - Otherwise the write returns to the queue, to be sent to the new leader.
-void WriteRouter::resend_overdue(SteadyTime now) {
+void WriteForwarder::resend_overdue(SteadyTime now) {
   requeue_forwarded(
       [&](const Forwarded& forwarded) {
         return now - forwarded.sent_at >= limits_.resend_interval && status_.leader != forwarded.leader;
@@ -386,7 +387,7 @@ void WriteRouter::resend_overdue(SteadyTime now) {
   }
 }
 
-void WriteRouter::tick(SteadyTime now) {
+void WriteForwarder::tick(SteadyTime now) {
   if (now >= next_expiry_check_) {
     next_expiry_check_ = now + kWriteExpiryCheckInterval;
     expire(now);
@@ -395,7 +396,7 @@ void WriteRouter::tick(SteadyTime now) {
   dispatch_waiting(now);
 }
 
-void WriteRouter::stop() {
+void WriteForwarder::stop() {
   for (Proposed& proposed : proposed_) {
     retry_writer(std::move(proposed.writer));
   }
@@ -411,7 +412,7 @@ void WriteRouter::stop() {
   waiting_.clear();
 }
 
-bool WriteRouter::is_idle() const {
+bool WriteForwarder::is_idle() const {
   return waiting_.empty() && forwarded_.empty() &&
          std::ranges::none_of(proposed_, [](const Proposed& proposed) {
            return std::holds_alternative<PendingWritePtr>(proposed.writer) ||

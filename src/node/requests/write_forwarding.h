@@ -1,10 +1,10 @@
-// WriteRouter gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the leader,
-// the router proposes the write. On a follower, it forwards the write to the leader. While there is no
-// leader, the write waits. After a change of leader, a lost link or a lost reply, the router sends the same
-// bytes again until the write's deadline.
+// WriteForwarder gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the
+// leader, the forwarder proposes the write. On a follower, it forwards the write to the leader. While there
+// is no leader, the write waits. After a change of leader, a lost link or a lost reply, the forwarder sends
+// the same bytes again until the write's deadline.
 //
-// On the leader, the router also proposes the writes that followers forward, and matches each committed entry
-// with the writer that is waiting for its result.
+// On the leader, the forwarder also proposes the writes that followers forward, and matches each committed
+// entry with the writer that is waiting for its result.
 //
 // A write that ends without a result is reported as refused only if no attempt can have reached a log.
 // Otherwise its outcome is unknown, even if a later attempt was refused.
@@ -39,15 +39,15 @@ struct WriteLimits {
   std::size_t max_proposed = 65'536;
 };
 
-class WriteRouter {
+class WriteForwarder {
  public:
   // Sends a message to a peer. Returns false if the message was dropped.
   using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
 
   // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
   // match a write of the current run.
-  WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
-              std::uint64_t first_forward_id, SteadyTime now);
+  WriteForwarder(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
+                 std::uint64_t first_forward_id, SteadyTime now);
 
   // Accepts a write that originates at this node. It is also called to retry a write that was committed, but
   // has no result because this node could not apply it or installed a snapshot that covers it (see
@@ -71,10 +71,10 @@ class WriteRouter {
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Fails all writes that are still in the router.
+  // Fails all writes that are still in the forwarder.
   void stop();
 
-  // Returns true if the router holds no client write, whether local or forwarded by another node.
+  // Returns true if the forwarder holds no client write, whether local or forwarded by another node.
   [[nodiscard]] bool is_idle() const;
   // Returns true if there has been no leader for WriteLimits::no_leader_timeout.
   [[nodiscard]] bool is_leaderless(SteadyTime now) const;

@@ -25,7 +25,7 @@ base::Error outcome_not_seen_error() {
                                "cluster status to see whether it completed.");
 }
 
-// Rewrites an error from forwarding an admin operation to the leader. The call router's messages are meant
+// Rewrites an error from forwarding an admin operation to the leader. The call forwarder's messages are meant
 // for other calls, which are forwarded only when this node's state is unusable, and do not tell the operator
 // what to do.
 base::Error translate_forwarding_error(base::Error error) {
@@ -164,8 +164,8 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     } else if (node::is_state_broken(leader_response.error()) &&
                leader_response.error().outcome == base::Outcome::refused &&
                !std::exchange(has_retried_as_leader_, true)) {
-      // The call router returns this error if this node has itself become the leader in the meantime. Start
-      // again, so that the operation runs here.
+      // The call forwarder returns this error if this node has itself become the leader in the meantime.
+      // Start again, so that the operation runs here.
       begin();
     } else if (leader_response.error().outcome == base::Outcome::unknown && may_repeat_ && !is_repeating_) {
       is_repeating_ = true;

@@ -224,7 +224,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   std::uint64_t last_checked_position_ = 0;
   node::Freshness freshness_{[this] { return boot_time(); }};
   node::ApplyProgress progress_;
-  node::Admission admission_;
+  node::PeerAdmission admission_;
   BlobRunner blobs_{*this, *owner_.disk_, owner_.folder_, process_id_};
   node::Applier applier_;
   node::CoreLoop loop_;

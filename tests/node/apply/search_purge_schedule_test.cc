@@ -8,10 +8,10 @@
 namespace parley::node {
 namespace {
 
-TEST(PurgeSchedule, PausesAfterEachPassInProportionToItsCostAndAtMostFifteenSeconds) {
+TEST(SearchPurgeSchedule, PausesAfterEachPassInProportionToItsCostAndAtMostFifteenSeconds) {
   using std::chrono::milliseconds;
-  const auto at_ms = [](int ms) { return PurgeSchedule::Clock::time_point(milliseconds(ms)); };
-  PurgeSchedule schedule;
+  const auto at_ms = [](int ms) { return SearchPurgeSchedule::Clock::time_point(milliseconds(ms)); };
+  SearchPurgeSchedule schedule;
   EXPECT_TRUE(schedule.is_due(at_ms(0)));
   schedule.on_step(at_ms(0), at_ms(5'000), true);
   EXPECT_TRUE(schedule.is_due(at_ms(5'000))) << "a pass does not pause between its shards";

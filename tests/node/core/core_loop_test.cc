@@ -155,7 +155,7 @@ class CoreLoopTest : public ::testing::Test {
 
   SteadyTime now_{std::chrono::hours(1)};
   FakePorts ports_;
-  Admission admission_{member(1), list(), {}, {}};
+  PeerAdmission admission_{member(1), list(), {}, {}};
   ApplyProgress progress_;
   CoreLoop loop_{raft::Core({.self = member(1), .seed = 1}, {}, {}),
                  std::nullopt,
@@ -445,7 +445,7 @@ TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
                          .configurations = {{.index = first, .configuration = bootstrap.configuration}}};
   FakePorts ports;
   ports.compaction_limit = first;
-  Admission admission(member(1), {}, bootstrap.cluster_id, {});
+  PeerAdmission admission(member(1), {}, bootstrap.cluster_id, {});
   ApplyProgress progress;
   progress.applied = progress.synced = first.value();
   SteadyTime now{std::chrono::hours(1)};
@@ -529,7 +529,7 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
   std::uint64_t last_persisted_batch_ = 0;
   std::size_t applied_at_start_ = 0;
   const std::vector<ListedNode> cluster_list_{{base::NodeId(1), "a:1"}};
-  Admission admission_{member(1), cluster_list_, {}, {}};
+  PeerAdmission admission_{member(1), cluster_list_, {}, {}};
   ApplyProgress progress_;
   CoreLoop loop_{raft::Core({.self = member(1), .flow = flow_, .seed = 1}, {}, {}),
                  std::nullopt,

@@ -220,8 +220,8 @@ raft::Configuration members() {
   return result;
 }
 
-TEST(Admission, AdmitsOnlyCurrentIncarnationsOfMembers) {
-  const Admission admission(member(1), list(), cluster(7), members());
+TEST(PeerAdmission, AdmitsOnlyCurrentIncarnationsOfMembers) {
+  const PeerAdmission admission(member(1), list(), cluster(7), members());
   EXPECT_TRUE(admission.check(bootstrapped_hello(member(2))));
   EXPECT_TRUE(admission.check(hello(member(2)))) << "the peer may be waiting for entry 1";
   EXPECT_FALSE(admission.check(bootstrapped_hello(member(2), 8))) << "another cluster";
@@ -234,8 +234,8 @@ TEST(Admission, AdmitsOnlyCurrentIncarnationsOfMembers) {
   EXPECT_THAT(joining.error(), HasSubstr("node 4 asked to join"));
 }
 
-TEST(Admission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
-  Admission admission(member(1), list(), cluster(7), members());
+TEST(PeerAdmission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
+  PeerAdmission admission(member(1), list(), cluster(7), members());
   admission.set_configuration_outdated(true);
   EXPECT_TRUE(admission.check(bootstrapped_hello(member(4))));
   EXPECT_FALSE(admission.check(bootstrapped_hello(member(4), 8))) << "another cluster";
@@ -243,8 +243,8 @@ TEST(Admission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
   EXPECT_FALSE(admission.check(bootstrapped_hello(member(4))));
 }
 
-TEST(Admission, J1RejectsDifferentClusterListAndShowsBothLists) {
-  const Admission admission(member(1), list(), {}, {});
+TEST(PeerAdmission, J1RejectsDifferentClusterListAndShowsBothLists) {
+  const PeerAdmission admission(member(1), list(), {}, {});
   EXPECT_TRUE(admission.check(hello(member(2))));
   auto other = list();
   other[2].peer_address = "elsewhere:1";
@@ -254,14 +254,14 @@ TEST(Admission, J1RejectsDifferentClusterListAndShowsBothLists) {
   EXPECT_THAT(refused.error(), HasSubstr("3=elsewhere:1"));
 }
 
-TEST(Admission, RejectsPeerWithOwnIdAndExplainsCause) {
-  const auto refused = Admission(member(1), list(), {}, {}).check(hello(member(1, 99)));
+TEST(PeerAdmission, RejectsPeerWithOwnIdAndExplainsCause) {
+  const auto refused = PeerAdmission(member(1), list(), {}, {}).check(hello(member(1, 99)));
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error(), HasSubstr("two nodes use --id 1"));
 }
 
-TEST(Admission, NodeWithEmptyLogAdmitsBootstrappedPeer) {
-  const Admission admission(member(1), list(), {}, {});
+TEST(PeerAdmission, NodeWithEmptyLogAdmitsBootstrappedPeer) {
+  const PeerAdmission admission(member(1), list(), {}, {});
   EXPECT_TRUE(admission.check(bootstrapped_hello(member(2))));
 }
 

@@ -1,4 +1,4 @@
-// Tests CallRouter, which forwards to the leader the calls that this node cannot answer (docs/protocol.md,
+// Tests CallForwarder, which forwards to the leader the calls that this node cannot answer (docs/protocol.md,
 // rules 6 and 16). Each call completes exactly once, and is reported as refused only if no attempt can have
 // had an effect. A call from a peer is served only by a leader with a usable state.
 #include "node/requests/call_forwarding.h"
@@ -36,7 +36,7 @@ CallToLeader log_in_call() {
 
 constexpr std::uint64_t kFirstForwardId = 1;
 
-class CallRouterTest : public ::testing::Test {
+class CallForwarderTest : public ::testing::Test {
  protected:
   std::shared_ptr<CallResult> submit(CallToLeader details, milliseconds deadline = milliseconds(10'000)) {
     auto answer = std::make_shared<CallResult>();
@@ -47,24 +47,24 @@ class CallRouterTest : public ::testing::Test {
       EXPECT_FALSE(answer->has_value()) << "answered twice";
       *answer = std::move(result);
     };
-    router_.submit(std::move(call), now_);
+    forwarder_.submit(std::move(call), now_);
     return answer;
   }
   void follow(std::optional<raft::Member> leader, std::uint64_t term) {
     log_.follow(leader, term);
-    router_.on_status(log_.current_status, now_);
+    forwarder_.on_status(log_.current_status, now_);
   }
   void lead(std::uint64_t term) {
     log_.lead(1, term);
-    router_.on_status(log_.current_status, now_);
+    forwarder_.on_status(log_.current_status, now_);
   }
   void advance_time(milliseconds time) {
     now_ += time;
-    router_.tick(now_);
+    forwarder_.tick(now_);
   }
   void reply(std::size_t index, std::variant<CallFailure, base::Payload, base::Error> answer) {
-    router_.on_reply(member(sent_.at(index).to.value()),
-                     {.forward_id = forwarded(index).forward_id, .answer = std::move(answer)}, now_);
+    forwarder_.on_reply(member(sent_.at(index).to.value()),
+                        {.forward_id = forwarded(index).forward_id, .answer = std::move(answer)}, now_);
   }
   ForwardCall forwarded(std::size_t index) { return std::get<ForwardCall>(sent_.at(index).message); }
   static base::Error refusal() {
@@ -77,24 +77,24 @@ class CallRouterTest : public ::testing::Test {
   std::vector<ForwardCall> served_;
   bool can_send_ = true;
   bool has_capacity_ = true;
-  CallRouter router_{[this](base::NodeId to, PeerMessage message) {
-                       if (can_send_) {
-                         sent_.push_back({to, std::move(message)});
-                       }
-                       return can_send_;
-                     },
-                     [this](const raft::Member&, ForwardCall& forward) {
-                       if (has_capacity_) {
-                         served_.push_back(std::move(forward));
-                       }
-                       return has_capacity_;
-                     },
-                     CallLimits{}, kFirstForwardId, now_};
+  CallForwarder forwarder_{[this](base::NodeId to, PeerMessage message) {
+                             if (can_send_) {
+                               sent_.push_back({to, std::move(message)});
+                             }
+                             return can_send_;
+                           },
+                           [this](const raft::Member&, ForwardCall& forward) {
+                             if (has_capacity_) {
+                               served_.push_back(std::move(forward));
+                             }
+                             return has_capacity_;
+                           },
+                           CallLimits{}, kFirstForwardId, now_};
 };
 
 // ---- Forwarding the calls of this node's clients ----
 
-TEST_F(CallRouterTest, ForwardsCallToLeaderAndReturnsItsResponse) {
+TEST_F(CallForwarderTest, ForwardsCallToLeaderAndReturnsItsResponse) {
   follow(member(2), 5);
   const auto answer = submit(read_call(), milliseconds(700));
   ASSERT_THAT(sent_, SizeIs(1));
@@ -110,16 +110,16 @@ TEST_F(CallRouterTest, ForwardsCallToLeaderAndReturnsItsResponse) {
   EXPECT_EQ((*refused)->error(), refusal()) << "a refusal is passed on like any other response";
 }
 
-TEST_F(CallRouterTest, IgnoresReplyFromOtherIncarnationOrWithUnknownId) {
+TEST_F(CallForwarderTest, IgnoresReplyFromOtherIncarnationOrWithUnknownId) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
-  router_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = base::Payload("x")},
-                   now_);
-  router_.on_reply(member(2), {.forward_id = 77, .answer = base::Payload("x")}, now_);
+  forwarder_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = base::Payload("x")},
+                      now_);
+  forwarder_.on_reply(member(2), {.forward_id = 77, .answer = base::Payload("x")}, now_);
   EXPECT_FALSE(answer->has_value());
 }
 
-TEST_F(CallRouterTest, RefusesCallAfterTwoSecondsWithoutLeader) {
+TEST_F(CallForwarderTest, RefusesCallAfterTwoSecondsWithoutLeader) {
   const auto early = submit(write_call());
   EXPECT_THAT(sent_, IsEmpty());
   advance_time(milliseconds(1900));
@@ -132,7 +132,7 @@ TEST_F(CallRouterTest, RefusesCallAfterTwoSecondsWithoutLeader) {
   ASSERT_TRUE(late->has_value()) << "the call is answered immediately";
 }
 
-TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
+TEST_F(CallForwarderTest, RetriesUnservedCallAtCurrentLeader) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::not_served);
@@ -150,13 +150,13 @@ TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "no earlier attempt was started";
 }
 
-TEST_F(CallRouterTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
+TEST_F(CallForwarderTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
-  router_.on_link_down(member(2), now_);
+  forwarder_.on_link_down(member(2), now_);
   ASSERT_THAT(sent_, SizeIs(2)) << "still the leader, as far as this node knows";
   can_send_ = false;
-  router_.on_link_down(member(2), now_);
+  forwarder_.on_link_down(member(2), now_);
   follow(std::nullopt, 5);
   can_send_ = true;
   follow(member(3), 6);
@@ -171,10 +171,10 @@ TEST_F(CallRouterTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
 
 // Rule 6: the first attempt may have reached the log, so a refusal of a later attempt leaves the outcome
 // unknown.
-TEST_F(CallRouterTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
+TEST_F(CallForwarderTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
-  router_.on_link_down(member(2), now_);
+  forwarder_.on_link_down(member(2), now_);
   follow(member(3), 6);
   ASSERT_FALSE(answer->has_value());
   EXPECT_EQ(sent_.back().to, base::NodeId(3));
@@ -187,7 +187,7 @@ TEST_F(CallRouterTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
 
 // A refusal with a log position is the state machine's verdict on the committed write. It therefore holds for
 // all attempts, including an earlier one whose reply was lost.
-TEST_F(CallRouterTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
+TEST_F(CallForwarderTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::lost);
@@ -200,13 +200,13 @@ TEST_F(CallRouterTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   EXPECT_EQ((*answer)->error(), decided);
 }
 
-TEST_F(CallRouterTest, NeverResendsWriteWithoutRequestId) {
+TEST_F(CallForwarderTest, NeverResendsWriteWithoutRequestId) {
   follow(member(2), 5);
   const auto answer = submit(log_in_call());
   follow(member(3), 6);
   advance_time(milliseconds(7'000));
   EXPECT_FALSE(answer->has_value()) << "the response may still arrive";
-  router_.on_link_down(member(2), now_);
+  forwarder_.on_link_down(member(2), now_);
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -217,7 +217,7 @@ TEST_F(CallRouterTest, NeverResendsWriteWithoutRequestId) {
   EXPECT_EQ((*started)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
+TEST_F(CallForwarderTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
   follow(member(2), 5);
   const auto answer = submit(log_in_call());
   reply(0, CallFailure::not_served);
@@ -228,7 +228,7 @@ TEST_F(CallRouterTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
   EXPECT_TRUE((*answer)->has_value());
 }
 
-TEST_F(CallRouterTest, ResendsCallAfterSixSecondsWithoutReply) {
+TEST_F(CallForwarderTest, ResendsCallAfterSixSecondsWithoutReply) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
   advance_time(milliseconds(5'900));
@@ -239,7 +239,7 @@ TEST_F(CallRouterTest, ResendsCallAfterSixSecondsWithoutReply) {
   EXPECT_TRUE(answer->has_value());
 }
 
-TEST_F(CallRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
+TEST_F(CallForwarderTest, AcceptsReplyToFirstAttemptAfterResend) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   advance_time(milliseconds(6'000));
@@ -250,7 +250,7 @@ TEST_F(CallRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
   reply(1, base::Payload("done at last"));  // The second reply must not complete the call again.
 }
 
-TEST_F(CallRouterTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
+TEST_F(CallForwarderTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
   follow(member(2), 5);
   CallToLeader details = log_in_call();
   details.may_have_happened = true;
@@ -260,7 +260,7 @@ TEST_F(CallRouterTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
+TEST_F(CallForwarderTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   const auto waiting = submit(write_call(), milliseconds(500));
   advance_time(milliseconds(500));
   ASSERT_TRUE(waiting->has_value());
@@ -280,36 +280,36 @@ TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   EXPECT_EQ((*not_served)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(CallRouterTest, WaitsForLinkToLeader) {
+TEST_F(CallForwarderTest, WaitsForLinkToLeader) {
   follow(member(2), 5);
   can_send_ = false;
   const auto answer = submit(read_call());
   advance_time(milliseconds(100));
   EXPECT_FALSE(answer->has_value());
   can_send_ = true;
-  router_.on_link_up(now_);
+  forwarder_.on_link_up(now_);
   EXPECT_THAT(sent_, SizeIs(1));
 }
 
-// The router receives a call that this node could not answer. If this node is the leader, there are two
+// The forwarder receives a call that this node could not answer. If this node is the leader, there are two
 // cases:
 // - It cannot apply entries. It is then about to hand over, so the call waits for the next leader.
 // - It can apply entries. It then stays the leader and has no node to forward the call to, so the call fails.
-TEST_F(CallRouterTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
-  router_.set_may_serve(false);
+TEST_F(CallForwarderTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
+  forwarder_.set_may_serve(false);
   lead(5);
   const auto answer = submit(read_call());
   EXPECT_FALSE(answer->has_value());
   EXPECT_THAT(sent_, IsEmpty());
   follow(member(3), 6);
   EXPECT_THAT(sent_, SizeIs(1));
-  router_.set_may_serve(true);
+  forwarder_.set_may_serve(true);
   lead(7);
   ASSERT_TRUE(answer->has_value()) << "there is no other node to try";
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
 }
 
-TEST_F(CallRouterTest, WriteAlreadyProposedLocallyTimesOutAsUnknown) {
+TEST_F(CallForwarderTest, WriteAlreadyProposedLocallyTimesOutAsUnknown) {
   CallToLeader proposed = write_call();
   proposed.may_have_happened = true;
   const auto answer = submit(proposed, milliseconds(500));
@@ -318,12 +318,12 @@ TEST_F(CallRouterTest, WriteAlreadyProposedLocallyTimesOutAsUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, ShutdownFailsAllPendingCalls) {
+TEST_F(CallForwarderTest, ShutdownFailsAllPendingCalls) {
   follow(member(2), 5);
   const auto sent = submit(write_call());
   can_send_ = false;
   const auto waiting = submit(write_call());
-  router_.stop();
+  forwarder_.stop();
   ASSERT_TRUE(sent->has_value() && waiting->has_value());
   EXPECT_EQ((*sent)->error().outcome, base::Outcome::unknown);
   EXPECT_EQ((*waiting)->error().outcome, base::Outcome::refused);
@@ -331,7 +331,7 @@ TEST_F(CallRouterTest, ShutdownFailsAllPendingCalls) {
 
 // ---- Serving the calls that peers forward ----
 
-TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
+TEST_F(CallForwarderTest, OnlyLeaderThatCanApplyServesForwardedCall) {
   const ForwardCall forward{.forward_id = 4, .deadline_ms = 100, .call = read_call().call};
   const auto refusals = [&] {
     std::size_t count = 0;
@@ -346,24 +346,24 @@ TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
     return count;
   };
   follow(member(2), 5);
-  router_.on_forward(member(3), forward);
+  forwarder_.on_forward(member(3), forward);
   EXPECT_EQ(refusals(), 1U) << "not the leader";
   lead(6);
-  router_.set_may_serve(false);
-  router_.on_forward(member(3), forward);
+  forwarder_.set_may_serve(false);
+  forwarder_.on_forward(member(3), forward);
   EXPECT_EQ(refusals(), 2U) << "this node's state is broken too";
   EXPECT_THAT(served_, IsEmpty());
-  router_.set_may_serve(true);
-  router_.on_forward(member(3), forward);
+  forwarder_.set_may_serve(true);
+  forwarder_.on_forward(member(3), forward);
   ASSERT_THAT(served_, SizeIs(1));
   EXPECT_EQ(served_[0], forward);
   EXPECT_EQ(refusals(), 2U);
 }
 
-TEST_F(CallRouterTest, RefusesForwardedCallWhenOverloaded) {
+TEST_F(CallForwarderTest, RefusesForwardedCallWhenOverloaded) {
   lead(6);
   has_capacity_ = false;
-  router_.on_forward(member(3), {.forward_id = 4, .deadline_ms = 100, .call = read_call().call});
+  forwarder_.on_forward(member(3), {.forward_id = 4, .deadline_ms = 100, .call = read_call().call});
   ASSERT_THAT(sent_, SizeIs(1));
   const auto reply = std::get<CallReply>(sent_[0].message);
   ASSERT_TRUE(std::holds_alternative<base::Error>(reply.answer));

@@ -1,4 +1,4 @@
-// Tests WriteRouter, which proposes writes or forwards them to the leader (docs/protocol.md, rule 6). Each
+// Tests WriteForwarder, which proposes writes or forwards them to the leader (docs/protocol.md, rule 6). Each
 // write completes exactly once, and is reported as refused only if no attempt can have had an effect.
 #include "node/requests/write_forwarding.h"
 
@@ -24,7 +24,7 @@ struct SentWrite {
 
 constexpr std::uint64_t kFirstWriteForwardId = 1;
 
-class WriteRouterTest : public ::testing::Test {
+class WriteForwarderTest : public ::testing::Test {
  protected:
   std::shared_ptr<WriteOutcome> submit(milliseconds deadline = milliseconds(10'000),
                                        const chat::Command& command = chat::Tick{}) {
@@ -36,13 +36,13 @@ class WriteRouterTest : public ::testing::Test {
       EXPECT_FALSE(answer->has_value()) << "answered twice";
       *answer = std::move(result);
     };
-    router_.submit(std::move(write), now_);
+    forwarder_.submit(std::move(write), now_);
     return answer;
   }
-  void report_status() { router_.on_status(log_.current_status, now_); }
+  void report_status() { forwarder_.on_status(log_.current_status, now_); }
   void advance_time(milliseconds time) {
     now_ += time;
-    router_.tick(now_);
+    forwarder_.tick(now_);
   }
   ForwardWrite forwarded(std::size_t index) { return std::get<ForwardWrite>(sent_.at(index).message); }
   ForwardReply replied(std::size_t index) { return std::get<ForwardReply>(sent_.at(index).message); }
@@ -60,90 +60,90 @@ class WriteRouterTest : public ::testing::Test {
   ClusterClock clock_{chat::Timestamp{}};
   std::vector<SentWrite> sent_;
   bool can_send_ = true;
-  WriteRouter router_{log_,
-                      clock_,
-                      [this](base::NodeId to, PeerMessage message) {
-                        if (can_send_) {
-                          sent_.push_back({to, std::move(message)});
-                        }
-                        return can_send_;
-                      },
-                      WriteLimits{},
-                      kFirstWriteForwardId,
-                      now_};
+  WriteForwarder forwarder_{log_,
+                            clock_,
+                            [this](base::NodeId to, PeerMessage message) {
+                              if (can_send_) {
+                                sent_.push_back({to, std::move(message)});
+                              }
+                              return can_send_;
+                            },
+                            WriteLimits{},
+                            kFirstWriteForwardId,
+                            now_};
 };
 
-TEST_F(WriteRouterTest, LeaderProposesWriteAndAttachesWriterToEntry) {
+TEST_F(WriteForwarderTest, LeaderProposesWriteAndAttachesWriterToEntry) {
   log_.lead(1, 5);
   report_status();
   const auto answer = submit();
   ASSERT_THAT(log_.entries, SizeIs(1));
-  auto items = router_.attach_writers(log_.entries);
+  auto items = forwarder_.attach_writers(log_.entries);
   ASSERT_THAT(items, SizeIs(1));
   ASSERT_TRUE(std::holds_alternative<PendingWritePtr>(items[0].writer));
   EXPECT_FALSE(answer->has_value()) << "not applied yet";
   EXPECT_EQ(parse_timestamped_entry(items[0].entry.data.view())->command, chat::encode(chat::Tick{}));
 }
 
-TEST_F(WriteRouterTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExhausted) {
+TEST_F(WriteForwarderTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExhausted) {
   chat::DeleteMessages deletion{.message_ids = {chat::MessageId(1)}};
   deletion.request.id = base::make_request_id(1'700'000'000'000, {});
   deletion.principal = {chat::AccountId(1), {{1}}};
   log_.lead(1, 5);
   report_status();
-  router_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
+  forwarder_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
   const auto refused = submit();
   ASSERT_TRUE(refused->has_value());
   EXPECT_EQ((*refused)->error().code, base::Code::resource_exhausted);
   EXPECT_EQ((*refused)->error().reason, "DISK_FULL");
   EXPECT_EQ((*refused)->error().message, "The disk of node 1 is full.");
   EXPECT_EQ((*refused)->error().outcome, base::Outcome::refused);
-  router_.on_forward(member(2), {.forward_id = 4, .command = base::Payload(chat::encode(chat::Tick{}))},
-                     now_);
+  forwarder_.on_forward(member(2), {.forward_id = 4, .command = base::Payload(chat::encode(chat::Tick{}))},
+                        now_);
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).reason, "DISK_FULL");
   EXPECT_FALSE(submit(milliseconds(10'000), deletion)->has_value());
   EXPECT_THAT(log_.entries, SizeIs(1));
-  router_.set_space_level(SpaceLevel::exhausted, "The disk of node 1 is full.");
+  forwarder_.set_space_level(SpaceLevel::exhausted, "The disk of node 1 is full.");
   EXPECT_TRUE(submit(milliseconds(10'000), deletion)->has_value());
-  router_.set_space_level(SpaceLevel::ample, "");
+  forwarder_.set_space_level(SpaceLevel::ample, "");
   EXPECT_FALSE(submit()->has_value());
   EXPECT_THAT(log_.entries, SizeIs(2));
 }
 
-TEST_F(WriteRouterTest, AcceptsRetractionsButNoOtherMessageChangesWhenSpaceIsCritical) {
+TEST_F(WriteForwarderTest, AcceptsRetractionsButNoOtherMessageChangesWhenSpaceIsCritical) {
   chat::ChangeMessage change{.request = {.id = base::make_request_id(1'700'000'000'000, {})},
                              .principal = {chat::AccountId(1), {{1}}},
                              .message = chat::MessageId(1),
                              .change = chat::MessageChange::pin};
   log_.lead(1, 5);
   report_status();
-  router_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
+  forwarder_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
   EXPECT_TRUE(submit(milliseconds(10'000), change)->has_value());
   change.change = chat::MessageChange::retract;
   EXPECT_FALSE(submit(milliseconds(10'000), change)->has_value());
   EXPECT_THAT(log_.entries, SizeIs(1));
 }
 
-TEST_F(WriteRouterTest, FollowerForwardsWriteAndReturnsResult) {
+TEST_F(WriteForwarderTest, FollowerForwardsWriteAndReturnsResult) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
   ASSERT_THAT(sent_, SizeIs(1));
   EXPECT_EQ(sent_[0].to, base::NodeId(2));
-  router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((**answer)->position, base::Position(7));
 }
 
-TEST_F(WriteRouterTest, IgnoresReplyFromOtherIncarnationOfLeader) {
+TEST_F(WriteForwarderTest, IgnoresReplyFromOtherIncarnationOfLeader) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
-  router_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
+  forwarder_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
   EXPECT_FALSE(answer->has_value());
 }
 
-TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
+TEST_F(WriteForwarderTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
   const auto early = submit();
   EXPECT_FALSE(early->has_value());
   advance_time(milliseconds(1900));
@@ -156,11 +156,11 @@ TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
   ASSERT_TRUE(late->has_value()) << "the call is answered immediately";
 }
 
-TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
+TEST_F(WriteForwarderTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
-  router_.on_link_down(member(2), now_);
+  forwarder_.on_link_down(member(2), now_);
   log_.follow(std::nullopt, 5);
   report_status();
   advance_time(milliseconds(2100));
@@ -170,7 +170,7 @@ TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
+TEST_F(WriteForwarderTest, ResendsSameBytesToNextLeader) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
@@ -180,24 +180,24 @@ TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
   EXPECT_EQ(sent_[1].to, base::NodeId(3));
   EXPECT_EQ(forwarded(0).command, forwarded(1).command);
   EXPECT_NE(forwarded(0).forward_id, forwarded(1).forward_id);
-  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = result(7)});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = result(7)});
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
 // Scenario J6 of tests/scenarios.md: the first leader receives the write and dies. The second leader refuses
 // it because of overload.
-TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
+TEST_F(WriteForwarderTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
   log_.follow(member(3), 6);
   report_status();
-  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, J6LocalRefusalAfterForwardingIsUnknown) {
+TEST_F(WriteForwarderTest, J6LocalRefusalAfterForwardingIsUnknown) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
@@ -209,45 +209,45 @@ TEST_F(WriteRouterTest, J6LocalRefusalAfterForwardingIsUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, J6RemoteRefusalAfterLocalProposalIsUnknown) {
+TEST_F(WriteForwarderTest, J6RemoteRefusalAfterLocalProposalIsUnknown) {
   log_.lead(1, 5);
   report_status();
   const auto answer = submit();
   log_.follow(member(2), 6);
   report_status();
   ASSERT_THAT(sent_, SizeIs(1));
-  router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, RefusalOfFirstAttemptIsReportedAsRefused) {
+TEST_F(WriteForwarderTest, RefusalOfFirstAttemptIsReportedAsRefused) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
-  router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
+TEST_F(WriteForwarderTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
-  router_.on_reply(member(2),
-                   {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::not_proposed});
+  forwarder_.on_reply(member(2),
+                      {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::not_proposed});
   EXPECT_THAT(sent_, SizeIs(1)) << "an immediate retry would go to the same node";
   advance_time(milliseconds(20));
   ASSERT_THAT(sent_, SizeIs(2));
-  router_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, WriteLostByLeaderTimesOutAsUnknown) {
+TEST_F(WriteForwarderTest, WriteLostByLeaderTimesOutAsUnknown) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit(milliseconds(500));
-  router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::lost});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::lost});
   can_send_ = false;
   advance_time(milliseconds(600));
   ASSERT_TRUE(answer->has_value());
@@ -255,7 +255,7 @@ TEST_F(WriteRouterTest, WriteLostByLeaderTimesOutAsUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, UnsentWriteTimesOutAsRefused) {
+TEST_F(WriteForwarderTest, UnsentWriteTimesOutAsRefused) {
   log_.follow(member(2), 5);
   report_status();
   can_send_ = false;
@@ -265,64 +265,64 @@ TEST_F(WriteRouterTest, UnsentWriteTimesOutAsRefused) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, ProposedWriteTimesOutAsUnknownAndEntryIsStillApplied) {
+TEST_F(WriteForwarderTest, ProposedWriteTimesOutAsUnknownAndEntryIsStillApplied) {
   log_.lead(1, 5);
   report_status();
   const auto answer = submit(milliseconds(500));
   advance_time(milliseconds(600));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
-  const auto items = router_.attach_writers(log_.entries);
+  const auto items = forwarder_.attach_writers(log_.entries);
   ASSERT_THAT(items, SizeIs(1));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
 }
 
-TEST_F(WriteRouterTest, ResendsWriteWhenReplyIsOverdue) {
+TEST_F(WriteForwarderTest, ResendsWriteWhenReplyIsOverdue) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
   advance_time(milliseconds(1600));
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_EQ(forwarded(0).command, forwarded(1).command);
-  router_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = result(7)});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = result(7)});
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
 // A slow leader may reply to the first attempt after the resend interval has passed.
-TEST_F(WriteRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
+TEST_F(WriteForwarderTest, AcceptsReplyToFirstAttemptAfterResend) {
   log_.follow(member(2), 5);
   report_status();
   const auto answer = submit();
   const std::uint64_t first = forwarded(0).forward_id;
   advance_time(milliseconds(1600));
-  router_.on_reply(member(2), {.forward_id = first, .answer = result(7)});
+  forwarder_.on_reply(member(2), {.forward_id = first, .answer = result(7)});
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
-TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
+TEST_F(WriteForwarderTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
   log_.lead(1, 5);
   report_status();
   const ForwardWrite write{
       .forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))};
-  router_.on_forward(member(3), write, now_);
-  router_.on_forward(member(3), write, now_);
+  forwarder_.on_forward(member(3), write, now_);
+  forwarder_.on_forward(member(3), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(1));
-  router_.on_forward(member(2), write, now_);
+  forwarder_.on_forward(member(2), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(2)) << "the write came from another node";
   EXPECT_THAT(sent_, SizeIs(0));
-  EXPECT_THAT(router_.attach_writers(log_.entries), SizeIs(2));
-  router_.on_forward(member(3), write, now_);
+  EXPECT_THAT(forwarder_.attach_writers(log_.entries), SizeIs(2));
+  forwarder_.on_forward(member(3), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(3)) << "the response may have been lost";
 }
 
 // 1. A node forwards a write and is killed. It restarts before the leader has replied to that write.
 // 2. The new process run forwards another client's write.
 // 3. The leader's reply to the first write must not be delivered to the second client.
-TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
+TEST_F(WriteForwarderTest, IgnoresReplyMeantForEarlierProcessRun) {
   log_.follow(member(2), 5);
   report_status();
   static_cast<void>(submit());
-  WriteRouter restarted(
+  WriteForwarder restarted(
       log_, clock_,
       [this](base::NodeId to, PeerMessage message) {
         sent_.push_back({to, std::move(message)});
@@ -345,18 +345,18 @@ TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
 // The verdict `request_id_ahead` means that the request id's timestamp is in the future. That refusal is not
 // final, because another attempt with the same id can get a different verdict. So if an earlier attempt may
 // still be executed, the write's outcome must be reported as unknown.
-TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) {
+TEST_F(WriteForwarderTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult ahead = result(7);
   ahead.verdict = chat::Verdict::request_id_ahead;
   log_.follow(member(2), 5);
   report_status();
   const auto first = submit();
-  router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ahead});
+  forwarder_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ahead});
   ASSERT_TRUE(first->has_value() && (*first)->has_value()) << "the result is returned like any other";
   const auto second = submit();
   log_.follow(member(3), 6);
   report_status();
-  router_.on_reply(member(3), {.forward_id = forwarded(2).forward_id, .answer = ahead});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(2).forward_id, .answer = ahead});
   ASSERT_TRUE(second->has_value());
   ASSERT_FALSE((*second)->has_value());
   EXPECT_EQ((*second)->error().outcome, base::Outcome::unknown);
@@ -365,7 +365,7 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
 
 // The new leader refuses the write because of the rate limit, but the previous leader may have accepted it.
 // The outcome must therefore be reported as unknown, not as refused.
-TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
+TEST_F(WriteForwarderTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult limited = result(7);
   limited.verdict = chat::Verdict::rate_limited;
   log_.follow(member(2), 5);
@@ -373,7 +373,7 @@ TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
   const auto answer = submit();
   log_.follow(member(3), 6);
   report_status();
-  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = limited});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = limited});
   ASSERT_TRUE(answer->has_value());
   ASSERT_FALSE((*answer)->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -381,7 +381,7 @@ TEST_F(WriteRouterTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) {
 }
 
 // The limit on failed logins can lapse before a delayed earlier attempt is executed, which then succeeds.
-TEST_F(WriteRouterTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappened) {
+TEST_F(WriteForwarderTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult blocked = result(7);
   blocked.verdict = chat::Verdict::too_many_failed_logins;
   log_.follow(member(2), 5);
@@ -389,7 +389,7 @@ TEST_F(WriteRouterTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappe
   const auto answer = submit();
   log_.follow(member(3), 6);
   report_status();
-  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = blocked});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = blocked});
   ASSERT_TRUE(answer->has_value());
   ASSERT_FALSE((*answer)->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -397,7 +397,7 @@ TEST_F(WriteRouterTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappe
 
 // A retry is refused because its request id is forgotten. The write's outcome must be reported as unknown:
 // the first attempt may have been executed, and its stored result may have been deleted since.
-TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
+TEST_F(WriteForwarderTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult forgotten = result(7);
   forgotten.verdict = chat::Verdict::request_id_forgotten;
   log_.follow(member(2), 5);
@@ -405,29 +405,29 @@ TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappen
   const auto answer = submit();
   log_.follow(member(3), 6);
   report_status();
-  router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = forgotten});
+  forwarder_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = forgotten});
   ASSERT_TRUE(answer->has_value());
   ASSERT_FALSE((*answer)->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
   EXPECT_FALSE((*answer)->error().is_final());
 }
 
-TEST_F(WriteRouterTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
+TEST_F(WriteForwarderTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
   log_.lead(1, 5);
   report_status();
   const auto answer = submit();
   raft::Entry other{raft::Index(1), raft::Term(6), raft::EntryKind::command,
                     make_timestamped_entry({}, "other")};
-  const auto items = router_.attach_writers({other});
+  const auto items = forwarder_.attach_writers({other});
   ASSERT_THAT(items, SizeIs(1));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
   EXPECT_FALSE(answer->has_value()) << "the write is proposed again";
 }
 
-TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
+TEST_F(WriteForwarderTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
   log_.lead(1, 5);
   report_status();
-  router_.on_forward(
+  forwarder_.on_forward(
       member(3),
       {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
   EXPECT_THAT(log_.entries, SizeIs(1));
@@ -439,38 +439,38 @@ TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
   EXPECT_EQ(std::get<ForwardFailure>(replied(0).answer), ForwardFailure::lost);
 }
 
-TEST_F(WriteRouterTest, FollowerDoesNotProposeForwardedWrite) {
+TEST_F(WriteForwarderTest, FollowerDoesNotProposeForwardedWrite) {
   log_.follow(member(2), 5);
   report_status();
-  router_.on_forward(
+  forwarder_.on_forward(
       member(3),
       {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
   EXPECT_EQ(std::get<ForwardFailure>(replied(0).answer), ForwardFailure::not_proposed);
 }
 
-TEST_F(WriteRouterTest, RejectsForwardedBytesThatAreNotACommand) {
+TEST_F(WriteForwarderTest, RejectsForwardedBytesThatAreNotACommand) {
   log_.lead(1, 5);
   report_status();
-  router_.on_forward(member(3),
-                     {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload("\xff garbage")}, now_);
+  forwarder_.on_forward(
+      member(3), {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload("\xff garbage")}, now_);
   EXPECT_THAT(log_.entries, SizeIs(0));
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).code, base::Code::invalid_argument);
 }
 
 // The limit counts local and forwarded writes together. A write stops counting once its entry is committed.
-TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
+TEST_F(WriteForwarderTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
   log_.lead(1, 5);
-  WriteRouter router{log_,
-                     clock_,
-                     [this](base::NodeId to, PeerMessage message) {
-                       sent_.push_back({to, std::move(message)});
-                       return true;
-                     },
-                     {.max_proposed = 2},
-                     kFirstWriteForwardId,
-                     now_};
+  WriteForwarder forwarder{log_,
+                           clock_,
+                           [this](base::NodeId to, PeerMessage message) {
+                             sent_.push_back({to, std::move(message)});
+                             return true;
+                           },
+                           {.max_proposed = 2},
+                           kFirstWriteForwardId,
+                           now_};
   const auto forward = [&](std::uint64_t id) {
-    router.on_forward(
+    forwarder.on_forward(
         member(3),
         {.forward_id = id, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
   };
@@ -480,7 +480,7 @@ TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
     write->command = base::Payload(chat::encode(chat::Tick{}));
     write->deadline = now_ + std::chrono::minutes(1);
     write->done = [answer](base::Result<chat::CommandResult> result) { *answer = std::move(result); };
-    router.submit(std::move(write), now_);
+    forwarder.submit(std::move(write), now_);
     return answer;
   };
   const auto first = submit_here();
@@ -496,12 +496,12 @@ TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
   EXPECT_EQ(replied(0).forward_id, 8U);
   ASSERT_TRUE(std::holds_alternative<base::Error>(replied(0).answer));
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).outcome, base::Outcome::refused);
-  EXPECT_THAT(router.attach_writers(log_.entries), SizeIs(2));
+  EXPECT_THAT(forwarder.attach_writers(log_.entries), SizeIs(2));
   forward(8);
   EXPECT_THAT(log_.entries, SizeIs(3));
 }
 
-TEST_F(WriteRouterTest, ShutdownFailsProposedWritesAsUnknownAndOthersAsRefused) {
+TEST_F(WriteForwarderTest, ShutdownFailsProposedWritesAsUnknownAndOthersAsRefused) {
   const auto waiting = submit();
   log_.lead(1, 5);
   log_.refusal = ProposeRefusal::handing_over;
@@ -511,7 +511,7 @@ TEST_F(WriteRouterTest, ShutdownFailsProposedWritesAsUnknownAndOthersAsRefused) 
   advance_time(milliseconds(20));
   log_.refusal = ProposeRefusal::handing_over;
   const auto never_sent = submit();
-  router_.stop();
+  forwarder_.stop();
   EXPECT_EQ((*waiting)->error().outcome, base::Outcome::unknown);
   EXPECT_EQ((*never_sent)->error().outcome, base::Outcome::refused);
 }
