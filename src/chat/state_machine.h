@@ -144,8 +144,8 @@ class StateMachine {
   // neither will happen. The leader proposes a Tick at that time.
   [[nodiscard]] std::optional<std::int64_t> next_expiry_cluster_time_ms() const;
   [[nodiscard]] StateFormat format() const;
-  // Returns the timestamp of the last applied command. A new leader continues cluster time from the last
-  // timestamp in its log.
+  // Returns the timestamp of the last applied command. A starting node continues cluster time from this
+  // timestamp, unless its log has a newer one.
   [[nodiscard]] Timestamp last_timestamp() const;
 
   // These functions return the values from entry 1, even after that entry has been compacted. The first two

@@ -169,7 +169,8 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
                      (suggestion ? "; did you mean " + std::string(*suggestion) + "?" : std::string()));
 }
 
-// Returns the value to use for `flag`, which may be repeated on the command line: the last one in `given`.
+// Returns the last of the values that were `given` for `flag`. Fails if that value is empty, or if the values
+// differ and `flag` is one of the flags that are listed below.
 std::expected<std::string, EarlyExit> last_value(const std::string& flag,
                                                  const std::vector<std::string>& given) {
   // Reject different values for the flags below, instead of silently using the last one. For example, a user

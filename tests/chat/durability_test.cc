@@ -1,5 +1,5 @@
 // Tests how the state machine handles rollbacks, crashes, checkpoints and failing disks. See rules 3 and 7 in
-// docs/protocol.md, and scenarios J3, J19, E and F in tests/scenarios.md.
+// docs/protocol.md, and scenario J3 and sections E and F in tests/scenarios.md.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <sys/stat.h>

@@ -164,7 +164,8 @@ ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored) {
   const auto repository = open_stored_backups(stored, client, context.call_options(progress).stop);
   auto backups = repository ? repository->list_backups() : std::unexpected(repository.error());
   progress.end();
-  // An empty location is normal while the first backup is pending, or if another machine holds the backups.
+  // If the local node schedules backups to this location, an empty location is not an error. The first backup
+  // may be pending, or another machine may have written the backups to its own disk.
   if (!backups && backups.error().kind == ErrorKind::missing && stored.schedule) {
     backups.emplace();
   }

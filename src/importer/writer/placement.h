@@ -49,9 +49,14 @@ class Placement {
   [[nodiscard]] bool is_direct() const { return !participants_.empty() && participants_.size() <= 2; }
 
  private:
-  // Each of the next three functions returns false if the chat's contents prevent the step.
+  // Locks the last part again. Returns false if that part cannot take the new messages, for example because
+  // it has a message that was not imported, or one that is newer than `first_new`.
   [[nodiscard]] Result<bool> continue_last_part(const Message& first_new);
+  // Creates and locks the conversation itself, or takes over one with the same name or accounts. Returns
+  // false if the destination has such a conversation, but it cannot be taken over.
   [[nodiscard]] Result<bool> create_conversation();
+  // Runs `command`, and appends the locked part to parts(). Returns false if the destination refuses the
+  // command with Verdict::import_conflict.
   [[nodiscard]] Result<bool> create_part(const chat::LockForImport& command, std::size_t archive_number);
   [[nodiscard]] Status create_archive();
   // Whether an earlier import has added someone to the room who is not a member in this export.

@@ -1,5 +1,6 @@
-// The replica of raft_adapter.h. It passes ticks, messages and requests to raft::Core, and carries out the
-// core's output at once. src/raft/README.md describes this loop.
+// Implements the lab's Raft server, which make_replica() in raft_adapter.h returns. The server passes ticks,
+// messages and requests to raft::Core, and carries out the core's output at once. src/raft/README.md
+// describes this loop.
 #include <fmt/core.h>
 
 #include <cstddef>
