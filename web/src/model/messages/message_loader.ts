@@ -60,7 +60,8 @@ export class MessageLoader {
   readonly excerpt: Excerpt;
   private olderToken = '';
   private loads = 0;
-  private asOf: bigint | undefined; // The log position up to which the loaded messages are current.
+  // The newest log position that the main window reflects. The excerpt has its own position.
+  private asOf: bigint | undefined;
   // True if events were missed, so that only a reload can bring the messages up to date.
   private isBehind = false;
   private isCatchingUp = false;
@@ -79,9 +80,7 @@ export class MessageLoader {
       window: messages.excerpt,
       page: (beyondId, newestFirst, pageSize) => this.page({ beyondId, newestFirst, pageSize }),
       onRead: (page) => this.#onPage(page),
-      onMerged: () => {
-        this.olderToken = '';
-      },
+      merge: (excerpt) => this.#merge(excerpt),
     });
     this.stopCaching = effect(() => {
       if (messages.end.value !== MessageWindow.empty && this.asOf !== undefined) this.#cache?.changed();
@@ -160,8 +159,7 @@ export class MessageLoader {
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
         wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
-      const previousAsOf = this.asOf;
-      const isFirst = previousAsOf === undefined;
+      const isFirst = this.asOf === undefined;
       const { startId = kMaxPosition } = this.options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
@@ -172,7 +170,7 @@ export class MessageLoader {
         if (around) this.excerpt.show(around);
         this.options.onReloaded();
       });
-      if (!isFirst) await this.#reloadExcerpt(previousAsOf);
+      if (!isFirst) await this.#reloadExcerpt();
       return true;
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
@@ -182,20 +180,31 @@ export class MessageLoader {
 
   apply(event: WatchResponse): void {
     this.messages.apply(event);
+    this.excerpt.advanceTo(event.position);
     // If no event was missed, the messages are now current up to this event. Advance `asOf`, so that an older
     // response cannot replace them.
     if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
       this.asOf = event.position;
   }
 
-  // Reloads the excerpt, whose messages are current up to the log position `excerptAsOf`. If a lagging node
-  // returns older data, the excerpt keeps its messages and another reload is scheduled.
-  #reloadExcerpt(excerptAsOf: bigint): Promise<void> {
+  // If a lagging node returns older data, the excerpt keeps its messages and another reload is scheduled.
+  #reloadExcerpt(): Promise<void> {
     return this.excerpt.reload(({ asOf }) => {
-      const isRollback = this.#isRollback(positionAsOf(asOf), excerptAsOf);
+      const isRollback = this.#isRollback(positionAsOf(asOf), this.excerpt.asOf);
       if (isRollback) void this.#catchUp();
       return !isRollback;
     });
+  }
+
+  // Merges the excerpt into the main window, which then protects the excerpt's messages from a rollback.
+  // Where the two overlap, the main window's messages are kept, unless that would roll back the excerpt.
+  #merge(excerpt: MessageWindow): void {
+    const { end } = this.messages;
+    const { asOf = 0n } = this;
+    const isOutdated = this.#isRollback(asOf, this.excerpt.asOf);
+    end.value = excerpt.followedBy(isOutdated ? end.peek().allWith(excerpt.all) : end.peek().all);
+    if (this.excerpt.asOf > asOf) this.asOf = this.excerpt.asOf;
+    this.olderToken = '';
   }
 
   async #extendExcerpt(direction: 'older' | 'newer'): Promise<void> {

@@ -115,15 +115,23 @@ export class MessageWindow {
     return at < this.last ? more.#endingAt(this.last + 1) : more;
   }
 
-  // Appends `later`, which must overlap the loaded messages or follow them without a gap.
+  // Appends `later`, which must overlap the loaded messages or follow them without a gap. `later` may even
+  // begin before the loaded messages. The shown range stays in place.
   followedBy(later: readonly Message[]): MessageWindow {
     const all = later[0] ? [...this.all.slice(0, countUpTo(this.all, later[0].id - 1n)), ...later] : this.all;
+    const prepended = countUpTo(later, (this.all[0]?.id ?? 0n) - 1n);
     return new MessageWindow(
       all,
-      Math.min(this.first, all.length),
-      Math.min(this.last, all.length),
+      Math.min(this.first + prepended, all.length),
+      Math.min(this.last + prepended, all.length),
       this.hasOlderPages,
     );
+  }
+
+  // Returns the loaded messages, with `part` in place of those in the same range of ids.
+  allWith(part: readonly Message[]): readonly Message[] {
+    const [from, to] = [part[0]?.id ?? 0n, part.at(-1)?.id ?? 0n];
+    return [...this.all.filter(({ id }) => id < from), ...part, ...this.all.filter(({ id }) => id > to)];
   }
 
   find(id: bigint): Message | undefined {

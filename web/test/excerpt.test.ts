@@ -1,0 +1,128 @@
+// Tests that a lagging node cannot roll back an excerpt, which holds the messages around the target of a jump.
+// One fake node plays both the lagging and the up-to-date nodes, so that a test decides how current each
+// response is.
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import type { ConversationTimeline } from '../src/model/messages/timeline';
+import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
+import { FakeCluster } from './fake_cluster';
+
+let cluster: FakeCluster;
+let tab: Tab;
+let timeline: ConversationTimeline;
+let ids: bigint[]; // The message with the id `ids[n]` has the body n.
+let beforeDeletions: bigint;
+
+// Makes the node answer from `position`, or from the end of the log if that is undefined.
+function answerFrom(position: bigint | undefined): void {
+  cluster.node(0).appliedTo = position;
+}
+
+async function refreshFrom(position: bigint | undefined): Promise<void> {
+  answerFrom(position);
+  await timeline.refresh();
+}
+
+// Opens a conversation from a lagging node. Some messages are deleted before the login, so the event feed
+// cannot apply those deletions to an older response.
+beforeEach(async () => {
+  cluster = new FakeCluster(1);
+  for (const name of ['alice', 'bob']) cluster.addPerson(name);
+  ids = Array.from({ length: 1_000 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
+  beforeDeletions = cluster.position;
+  cluster.deleteBy('alice', [ids[30]!, ids[110]!, ids[910]!]);
+  tab = FakeBrowser.of(cluster).openTab();
+  await tab.signIn('alice');
+  answerFrom(ids[990]);
+  timeline = (await tab.open('bob')) as ConversationTimeline;
+});
+afterEach(() => {
+  tab.close();
+});
+
+test('an excerpt that is newer than the main window is not rolled back', async () => {
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[35]!);
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain('35');
+  expect(bodies(timeline)).not.toContain('30');
+});
+
+test.each([
+  { load: 'loadOlder', target: 60, deleted: '30', neighbor: '31' },
+  { load: 'loadNewer', target: 80, deleted: '110', neighbor: '111' },
+] as const)('a page from $load is not rolled back', async ({ load, target, deleted, neighbor }) => {
+  await timeline.jumpTo(ids[target]!);
+  answerFrom(undefined);
+  await timeline[load]();
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain(neighbor);
+  expect(bodies(timeline)).not.toContain(deleted);
+});
+
+test('a page from a lagging node does not allow a rollback of the other pages', async () => {
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[35]!);
+  answerFrom(ids[990]);
+  await timeline.loadNewer();
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain('60');
+  expect(bodies(timeline)).not.toContain('30');
+});
+
+test('an excerpt is not rolled back after it is merged into the main window', async () => {
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[920]!);
+  await timeline.loadNewer();
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toEqual(expect.arrayContaining(['911', '960']));
+  expect(bodies(timeline)).not.toContain('910');
+});
+
+// In the next two tests, the refresh fetches a large page that extends the main window beyond the excerpt.
+test('a merge with a main window that covers the excerpt keeps the shown messages', async () => {
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[700]!);
+  const shown = bodies(timeline);
+  await timeline.refresh();
+  expect(bodies(timeline)).toEqual(shown);
+});
+
+test('a merge with an outdated main window does not roll back the excerpt', async () => {
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[900]!);
+  await refreshFrom(beforeDeletions);
+  await timeline.loadNewer();
+  expect(bodies(timeline)).toContain('911');
+  expect(bodies(timeline)).not.toContain('910');
+});
+
+test('an event that was applied to an excerpt is not rolled back', async () => {
+  await timeline.jumpTo(ids[60]!);
+  const beforeEvent = cluster.position;
+  answerFrom(undefined);
+  cluster.deleteBy('alice', [ids[61]!]);
+  await until(() => !bodies(timeline).includes('61'));
+
+  // Force a resync, which drops the event from the feed's buffer. Only lagging reads follow.
+  const node = cluster.node(0);
+  cluster.change(() => (node.state = 'down'));
+  answerFrom(ids[990]);
+  await until(() => tab.app.connection.value.kind === 'reconnecting');
+  cluster.horizon = cluster.sendFrom('alice', 'bob', 'missed').id;
+  node.state = 'up';
+  await tab.isLive();
+
+  await refreshFrom(beforeEvent);
+  expect(bodies(timeline)).toContain('60');
+  expect(bodies(timeline)).not.toContain('61');
+});
+
+test('an excerpt from a lagging node catches up when the node does', async () => {
+  await timeline.jumpTo(ids[35]!);
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain('30');
+  answerFrom(undefined);
+  await until(() => !bodies(timeline).includes('30'));
+  expect(bodies(timeline)).toContain('35');
+});
