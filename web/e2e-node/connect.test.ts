@@ -1,15 +1,9 @@
-// Tests the official Connect clients for Node against a real cluster, in every dialect: the methods of most
-// services, error details, deadlines, cancelling a stream, and resuming it at another node.
+// Tests the official Connect clients for Node against a real cluster, in every dialect: every method, error
+// details, deadlines, cancelling a stream, and resuming it at another node. Methods that only the operator may
+// call are tested only for their refusal, because these clients do not use the admin socket.
 import { randomBytes } from 'node:crypto';
 
-import {
-  Code,
-  ConnectError,
-  createClient,
-  type Client,
-  type Interceptor,
-  type Transport,
-} from '@connectrpc/connect';
+import { Code, createClient, type Interceptor, type Transport } from '@connectrpc/connect';
 import {
   createConnectTransport as createNodeTransport,
   createGrpcTransport,
@@ -26,7 +20,6 @@ import {
   AccountService,
   ActivityService,
   ClusterService,
-  ErrorInfoSchema,
   FileService,
   MemberChange,
   MessageService,
@@ -34,20 +27,29 @@ import {
   Registration,
   Role,
   RoomService,
-  type ErrorInfo,
 } from '../src/gen/parley/v1/api_pb';
 import {
+  AdminService,
   HookKind,
   HookService,
+  ImportService,
   IntegrationService,
+  LoginService,
   OperationsService,
   PushService,
 } from '../src/gen/parley/v1/on_demand_pb';
+import {
+  callAccountAdministration,
+  callChatAdministration,
+  callDeviceLogin,
+  callLoginSettings,
+  callSecondFactors,
+} from './admin_and_login_calls';
 import { RealCluster } from './cluster';
+import { errorOf, ids, newName, type Clients, type Person } from './connect_support';
 
 let cluster: RealCluster;
 let adminToken: string;
-const ids = new RequestIds();
 beforeAll(async () => {
   cluster = await RealCluster.start(3);
   // Create an admin first, so that the tests can delete their own accounts. The first account becomes the admin, and
@@ -57,19 +59,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster.stop();
 });
-
-interface Clients {
-  accounts: Client<typeof AccountService>;
-  messages: Client<typeof MessageService>;
-  rooms: Client<typeof RoomService>;
-  activity: Client<typeof ActivityService>;
-  files: Client<typeof FileService>;
-  cluster: Client<typeof ClusterService>;
-  operations: Client<typeof OperationsService>;
-  push: Client<typeof PushService>;
-  hooks: Client<typeof HookService>;
-  integrations: Client<typeof IntegrationService>;
-}
 
 const kinds = {
   'connect-web, JSON': (baseUrl, interceptors) =>
@@ -108,35 +97,20 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     push: createClient(PushService, transport),
     hooks: createClient(HookService, transport),
     integrations: createClient(IntegrationService, transport),
+    admin: createClient(AdminService, transport),
+    imports: createClient(ImportService, transport),
+    logins: createClient(LoginService, transport),
   };
 }
 
-let names = 0;
-const newName = (): string => `person-${(++names).toString()}`;
-
-async function signUp(
-  kind: keyof typeof kinds,
-  at = 0,
-): Promise<Clients & { name: string; id: bigint; token: string }> {
+async function signUp(kind: keyof typeof kinds, at = 0, called?: Set<string>): Promise<Person> {
   const name = newName();
   const { account, token } = await clients(kind, at).accounts.createAccount({
     name,
     password: 'a password',
     requestId: ids.make(),
   });
-  return { ...clients(kind, at, token), name, id: account!.id, token };
-}
-
-async function errorOf(
-  call: Promise<unknown>,
-): Promise<{ code: Code; info: ErrorInfo | undefined; message: string }> {
-  try {
-    await call;
-  } catch (error) {
-    const connect = ConnectError.from(error);
-    return { code: connect.code, info: connect.findDetails(ErrorInfoSchema)[0], message: connect.rawMessage };
-  }
-  throw new Error('it was answered without an error');
+  return { ...clients(kind, at, token, called), name, id: account!.id, token };
 }
 
 async function nextOf<T>(events: AsyncIterator<T>, wanted: (each: T) => boolean): Promise<T> {
@@ -323,7 +297,7 @@ async function callIntegrations(
 }
 
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
-  test('every method outside AdminService, ImportService and LoginService can be called', async () => {
+  test('every method can be called', async () => {
     const called = new Set<string>();
     const nobody = clients(kind, 0, '', called);
     const [alice, bob] = [newName(), newName()];
@@ -428,7 +402,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     );
     expect(watched.status?.nodeId).toBe(2);
 
-    const admin = [
+    const operatorOnly = [
       () => a.cluster.addNode({ nodeId: 9 }),
       () => a.cluster.removeNode({ nodeId: 1 }),
       () => a.cluster.replaceNode({ nodeId: 1 }),
@@ -444,8 +418,13 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       () => a.operations.startBackup({}),
       () => a.operations.getBackupStatus({}),
       () => a.operations.confirmRestore({}),
+      () => a.imports.runImportCommands({}),
+      () => a.imports.writeImportedFile({}),
+      () => a.imports.lookUpImportKeys({}),
+      () => a.imports.getImportTarget({}),
+      () => a.imports.listImportLocks({}),
     ];
-    for (const call of admin) {
+    for (const call of operatorOnly) {
       expect((await errorOf(call())).code).toBe(Code.PermissionDenied);
     }
 
@@ -454,7 +433,13 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await callFiles(a, b, bob);
     await callActivity(a, b, bob);
     await callPush(b);
-    await callIntegrations(clients(kind, 1, adminToken, called), nobody);
+    const admin = clients(kind, 1, adminToken, called);
+    await callIntegrations(admin, nobody);
+    await callChatAdministration(admin, nobody);
+    await callAccountAdministration(admin, await signUp(kind));
+    await callSecondFactors(admin, await signUp(kind, 2, called), nobody);
+    await callDeviceLogin(await signUp(kind, 2, called), nobody);
+    await callLoginSettings(admin, nobody, bob, cluster.node(0).origin);
 
     await a.accounts.changePassword({
       password: 'a password',
@@ -480,6 +465,9 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       PushService,
       HookService,
       IntegrationService,
+      AdminService,
+      ImportService,
+      LoginService,
     ].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
   });
