@@ -94,7 +94,11 @@ export async function callSecondFactors(
   const { enrollment, totpSecret } = await logins.beginEnrollment({});
   await logins.addSecondFactor({ enrollment, code: totpCode(totpSecret), label: 'Phone' });
   const { recoveryCodes } = await logins.createRecoveryCodes({});
-  const { pending } = await nobody.accounts.logIn({ name, password: 'a password' });
+  const { pending } = await nobody.accounts.logIn({
+    name,
+    password: 'a password',
+    supportsSecondFactor: true,
+  });
   expect(pending).toMatchObject({ hasTotp: true });
   const { session } = await nobody.logins.completeLogin({ ticket: pending!.ticket, code: recoveryCodes[0]! });
   expect(session?.account?.id).toBe(id);
