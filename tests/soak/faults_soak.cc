@@ -115,10 +115,9 @@ class FaultsSoakFixture : public ::testing::Test {
     const CheckResult result =
         finish_and_check(cluster_, *workload_, cluster_.ids(), fmt::format("{}-{}", name, soak_.seed));
     print_progress(
-        "{}: {} acknowledged, {} lost, {} doubled, {} diverged, {} other flaws ({} nodes were mended by "
-        "hand, "
-        "{} "
-        "unsynced pages were lost). JetStream: {}",
+        "{}: {} acknowledged, {} lost, {} duplicated, {} diverged, {} other anomalies ({} nodes were "
+        "repaired "
+        "by hand, {} unsynced pages were lost). JetStream: {}",
         kind, workload_->acknowledged(), result[Anomaly::lost], result[Anomaly::duplicated],
         result[Anomaly::diverged], result[Anomaly::reordered] + result[Anomaly::misread], manual_repairs_,
         lost_pages_, jetstream_result);
@@ -423,13 +422,13 @@ class PowerFailsAtOne : public PowerFails {
 
 TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreFrozen) {
   run([this](int node) { cluster_.freeze(node); }, [this](int node) { cluster_.thaw(node); });
-  finish_after_power_loss("power lost at one, others frozen", "nodes disagree for good");
+  finish_after_power_loss("power lost at one, others frozen", "nodes disagree permanently");
 }
 
 TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreCutOff) {
   run([this](int node) { network_.cut_from_peers(node); },
       [this](int node) { network_.heal_from_peers(node); });
-  finish_after_power_loss("power lost at one, others cut off", "nodes disagree for good");
+  finish_after_power_loss("power lost at one, others cut off", "nodes disagree permanently");
 }
 
 }  // namespace
