@@ -116,8 +116,7 @@ class FaultsSoakFixture : public ::testing::Test {
         finish_and_check(cluster_, *workload_, cluster_.ids(), fmt::format("{}-{}", name, soak_.seed));
     print_progress(
         "{}: {} acknowledged, {} lost, {} duplicated, {} diverged, {} other anomalies ({} nodes were "
-        "repaired "
-        "by hand, {} unsynced pages were lost). JetStream: {}",
+        "repaired by hand, {} unsynced pages were lost). JetStream: {}",
         kind, workload_->acknowledged(), result[Anomaly::lost], result[Anomaly::duplicated],
         result[Anomaly::diverged], result[Anomaly::reordered] + result[Anomaly::misread], manual_repairs_,
         lost_pages_, jetstream_result);
