@@ -261,7 +261,7 @@ class Setup(ProgramTest):
         self.assertIn("token", third.register("ann", link))
         code = self.invite()
         self.first.kill()
-        self.assertIn("cannot reach the inviting node", self.refused(self.host("fourth"), "--join", code, code=3))
+        self.assertRegex(self.refused(self.host("fourth"), "--join", code, code=3), r"cannot reach the inviting node at \S+ \(cannot connect\)")
 
     def test_failed_join_is_reversed_only_until_the_cluster_has_reached_the_node(self):
         self.set_up(self.first, *self.first.domain)

@@ -103,13 +103,13 @@ std::string machine_identity(const Machine& machine) {
                      fmt::join(addresses, " "));
 }
 
-std::unexpected<base::Error> inviter_unreachable(const base::Address& inviter) {
+std::unexpected<base::Error> inviter_unreachable(const base::Address& inviter, std::string_view cause) {
   return std::unexpected(base::refused(
       base::Code::unavailable, "INVITER_UNREACHABLE",
-      fmt::format("cannot reach the inviting node at {}. Check that the node is running, and that firewalls "
-                  "allow TCP port {} between the machines. If its machine has another address, run `parley "
-                  "setup --address ADDRESS` and `parley cluster invite` there",
-                  base::to_string(inviter), inviter.port)));
+      fmt::format("cannot reach the inviting node at {} ({}). Check that the node is running, and that "
+                  "firewalls allow TCP port {} between the machines. If its machine has another address, run "
+                  "`parley setup --address ADDRESS` and `parley cluster invite` there",
+                  base::to_string(inviter), cause, inviter.port)));
 }
 
 }  // namespace
@@ -236,15 +236,18 @@ base::Result<void> check_ports(const Request& request, const Machine& machine, P
 
 base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machine& machine) {
   const JoinLine& line = *request.join;
-  const std::string own_address = find_address_towards(line.inviter);
+  // If the inviting machine has just taken over the address of another one, as after a restore, this
+  // machine's ARP cache may still point to the old machine. Linux takes about 8 seconds to notice that.
+  constexpr std::chrono::seconds kConnectTimeout{20};
+  const std::string own_address = find_address_towards(line.inviter, kConnectTimeout);
   if (own_address.empty()) {
-    return inviter_unreachable(line.inviter);
+    return inviter_unreachable(line.inviter, "cannot connect");
   }
   machine.addresses.insert(machine.addresses.begin(), own_address);
   auto grant = tls::fetch_join_grant(line.inviter, line.token, machine_identity(machine),
                                      std::chrono::steady_clock::now() + std::chrono::seconds(20));
   if (!grant && grant.error().kind == tls::Failure::Kind::disconnected) {
-    return inviter_unreachable(line.inviter);
+    return inviter_unreachable(line.inviter, grant.error().message);
   }
   // The inviting node decides by its own clock whether the token has expired. This machine's clock is used
   // only to choose the message after the request has failed.
@@ -275,8 +278,9 @@ std::vector<Warning> check_members_reachable(const Plan& plan) {
   const std::string listed = value_of(plan.settings, "join");
   std::vector<std::pair<std::string_view, std::future<std::string>>> probes;
   for (const std::string_view member : base::split_list(listed)) {
-    probes.emplace_back(member, std::async(std::launch::async, find_address_towards,
-                                           base::parse_address(member).value_or(base::Address())));
+    probes.emplace_back(
+        member, std::async(std::launch::async, find_address_towards,
+                           base::parse_address(member).value_or(base::Address()), std::chrono::seconds(3)));
   }
   std::vector<Warning> warnings;
   for (auto& [member, probe] : probes) {

@@ -109,8 +109,9 @@ std::vector<std::string> find_own_addresses() {
   return addresses;
 }
 
-std::string find_address_towards(const base::Address& server) {
-  const auto socket = base::connect_to_host(server, probe_deadline());
+std::string find_address_towards(const base::Address& server, std::chrono::seconds timeout_per_address) {
+  const auto socket =
+      base::connect_to_host(server, probe_deadline() + timeout_per_address, timeout_per_address);
   return socket ? local_address_of(*socket).host : "";
 }
 

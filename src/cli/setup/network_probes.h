@@ -2,6 +2,7 @@
 // Thread-safe.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <string>
 #include <vector>
@@ -15,8 +16,9 @@ namespace parley::cli::setup {
 [[nodiscard]] std::vector<std::string> find_own_addresses();
 
 // Connects to `server`, and returns this machine's address on that connection. Returns an empty string if the
-// server cannot be reached.
-[[nodiscard]] std::string find_address_towards(const base::Address& server);
+// server cannot be reached. Tries each of the server's IP addresses for at most `timeout_per_address`.
+[[nodiscard]] std::string find_address_towards(const base::Address& server,
+                                               std::chrono::seconds timeout_per_address);
 
 // Returns the IP addresses of `host`, or none if it cannot be resolved.
 [[nodiscard]] std::vector<std::string> look_up_host(const std::string& host);

@@ -138,7 +138,10 @@ class Cluster(ManualTest):
         shutil.copytree(self.folder / "copied-backups", self.nodes[1].root / "var/backups/parley", dirs_exist_ok=True)
         self.assertIn("Issued through ACME", self.step("on the first machine, to restore the newest backup", self.nodes[1]))
         for number in (2, 3):
-            self.nodes[number].sh(f"parley setup --join {self.invite(self.nodes[1])} --start-over")
+            code = self.invite(self.nodes[1])
+            # The ARP cache may still have the hardware address of the lost machine. Setup must wait until it expires.
+            self.nodes[number].ip("neighbour replace 192.0.2.1 dev eth0 lladdr 02:00:00:00:00:01 nud stale")
+            self.nodes[number].sh(f"parley setup --join {code} --start-over")
         self.expect_all_vote()
         self.nodes[1].sh("parley cluster backups now")
 
