@@ -608,7 +608,9 @@ test('the feed reports how far back its buffered events reach', () => {
     false,
     true,
   ]);
+  expect([feed.hasDiscardedSince(from - 2n), feed.hasDiscardedSince(from - 1n)]).toEqual([true, false]);
   feed.onResync(3_000n, cluster.clusterId);
+  expect([feed.hasDiscardedSince(2_199n), feed.hasDiscardedSince(2_200n)]).toEqual([true, false]);
   expect([feed.hasAllSince(2_999n), feed.hasAllSince(3_000n), resyncs]).toEqual([false, true, [3_000n]]);
   // The app has loaded its lists at position 3,010, which is ahead of the feed. The feed skips to that position, so it
   // does not claim to have the events before it.

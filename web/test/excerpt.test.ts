@@ -1,6 +1,6 @@
-// Tests that a lagging node cannot roll back an excerpt, which holds the messages around the target of a jump.
-// One fake node plays both the lagging and the up-to-date nodes, so that a test decides how current each
-// response is.
+// Tests that a lagging node cannot roll back the main window or an excerpt, which holds the messages around
+// the target of a jump. One fake node plays both the lagging and the up-to-date nodes, so that a test decides
+// how current each response is.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { ConversationTimeline } from '../src/model/messages/timeline';
@@ -12,6 +12,7 @@ let tab: Tab;
 let timeline: ConversationTimeline;
 let ids: bigint[]; // The message with the id `ids[n]` has the body n.
 let beforeDeletions: bigint;
+let afterFirstDeletion: bigint;
 
 // Makes the node answer from `position`, or from the end of the log if that is undefined.
 function answerFrom(position: bigint | undefined): void {
@@ -23,6 +24,17 @@ async function refreshFrom(position: bigint | undefined): Promise<void> {
   await timeline.refresh();
 }
 
+// Forces a resync, which empties the feed's buffer of events. The node then lags.
+async function resync(): Promise<void> {
+  const node = cluster.node(0);
+  cluster.change(() => (node.state = 'down'));
+  answerFrom(ids[990]);
+  await until(() => tab.app.connection.value.kind === 'reconnecting');
+  cluster.horizon = cluster.sendFrom('alice', 'bob', 'missed').id;
+  node.state = 'up';
+  await tab.isLive();
+}
+
 // Opens a conversation from a lagging node. Some messages are deleted before the login, so the event feed
 // cannot apply those deletions to an older response.
 beforeEach(async () => {
@@ -30,7 +42,9 @@ beforeEach(async () => {
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   ids = Array.from({ length: 1_000 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
   beforeDeletions = cluster.position;
-  cluster.deleteBy('alice', [ids[30]!, ids[110]!, ids[910]!]);
+  cluster.deleteBy('alice', [ids[970]!]);
+  afterFirstDeletion = cluster.position;
+  cluster.deleteBy('alice', [ids[30]!, ids[110]!, ids[910]!, ids[925]!]);
   tab = FakeBrowser.of(cluster).openTab();
   await tab.signIn('alice');
   answerFrom(ids[990]);
@@ -79,7 +93,7 @@ test('an excerpt is not rolled back after it is merged into the main window', as
   expect(bodies(timeline)).not.toContain('910');
 });
 
-// In the next two tests, the refresh fetches a large page that extends the main window beyond the excerpt.
+// In the next two tests, the refresh asks for enough messages to extend the main window beyond the excerpt.
 test('a merge with a main window that covers the excerpt keeps the shown messages', async () => {
   answerFrom(undefined);
   await timeline.jumpTo(ids[700]!);
@@ -97,22 +111,89 @@ test('a merge with an outdated main window does not roll back the excerpt', asyn
   expect(bodies(timeline)).not.toContain('910');
 });
 
+test('a page from a lagging node does not roll back the main window in a merge', async () => {
+  timeline.close();
+  answerFrom(afterFirstDeletion);
+  timeline = (await tab.open('bob')) as ConversationTimeline;
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[935]!);
+  answerFrom(beforeDeletions);
+  await timeline.loadNewer();
+  expect(bodies(timeline)).toEqual(expect.arrayContaining(['935', '971']));
+  expect(bodies(timeline)).not.toContain('970');
+});
+
+// The excerpt around 915 is merged after the older page arrives, and the one around 935 before.
+test.each([915, 935])('an older page that arrives after a jump to %i rolls nothing back', async (target) => {
+  let isHeld = false;
+  let hasJumped = false;
+  cluster.onCall = (_, name) => {
+    if (name !== 'listMessages' || isHeld) return undefined;
+    isHeld = true;
+    return until(() => hasJumped);
+  };
+  const olderPage = timeline.loadOlder();
+  await until(() => isHeld);
+  answerFrom(undefined);
+  await timeline.jumpTo(ids[target]!);
+  answerFrom(beforeDeletions);
+  hasJumped = true;
+  await olderPage;
+  answerFrom(undefined);
+  await timeline.loadNewer();
+  expect(bodies(timeline)).toEqual(expect.arrayContaining(['924', '926']));
+  expect(bodies(timeline)).not.toContain('925');
+});
+
+test('an older page of the main window is not rolled back', async () => {
+  answerFrom(undefined);
+  await timeline.loadOlder();
+  await timeline.loadOlder();
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain('909');
+  expect(bodies(timeline)).not.toContain('910');
+
+  // An up-to-date response is still accepted.
+  await refreshFrom(undefined);
+  expect(bodies(timeline)).not.toContain('970');
+});
+
+test('the newer pages of a reload are not rolled back', async () => {
+  let reads = 0;
+  cluster.onCall = (_, name) => {
+    if (name === 'listMessages') answerFrom(++reads === 1 ? undefined : ids[995]);
+    return undefined;
+  };
+  await timeline.refresh();
+  expect(reads).toBe(2);
+  cluster.onCall = undefined;
+  await refreshFrom(beforeDeletions);
+  expect(bodies(timeline)).toContain('971');
+  expect(bodies(timeline)).not.toContain('970');
+});
+
+test('an event that was applied to the main window after a gap is not rolled back', async () => {
+  const beforeEvent = cluster.position;
+  // Hold back all reloads, so that the main window still has its gap when the event arrives.
+  let isHeld = true;
+  cluster.onCall = (_, name) => (name === 'listMessages' ? until(() => !isHeld) : undefined);
+  answerFrom(undefined);
+  cluster.deleteBy('alice', [ids[980]!]);
+  await until(() => !bodies(timeline).includes('980'));
+  await resync();
+  isHeld = false;
+  await refreshFrom(beforeEvent);
+  expect(bodies(timeline)).toContain('981');
+  expect(bodies(timeline)).not.toContain('980');
+});
+
 test('an event that was applied to an excerpt is not rolled back', async () => {
   await timeline.jumpTo(ids[60]!);
   const beforeEvent = cluster.position;
   answerFrom(undefined);
   cluster.deleteBy('alice', [ids[61]!]);
   await until(() => !bodies(timeline).includes('61'));
-
-  // Force a resync, which drops the event from the feed's buffer. Only lagging reads follow.
-  const node = cluster.node(0);
-  cluster.change(() => (node.state = 'down'));
-  answerFrom(ids[990]);
-  await until(() => tab.app.connection.value.kind === 'reconnecting');
-  cluster.horizon = cluster.sendFrom('alice', 'bob', 'missed').id;
-  node.state = 'up';
-  await tab.isLive();
-
+  await resync();
   await refreshFrom(beforeEvent);
   expect(bodies(timeline)).toContain('60');
   expect(bodies(timeline)).not.toContain('61');

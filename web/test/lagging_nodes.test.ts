@@ -231,11 +231,12 @@ test('older messages from a lagging node are corrected when the cluster recovers
 
 // Creates a fake feed that has all events after `from`, and a fake reader that returns `answer.value`.
 const makeFakes = () => {
-  const known = { from: 100n, events: [] as WatchResponse[] };
+  const known = { from: 100n, lastDiscarded: 0n, events: [] as WatchResponse[] };
   const answer: { value: unknown } = { value: undefined };
   const feed = {
     since: (position: bigint) => known.events.filter((event) => event.position > position),
     hasAllSince: (position: bigint) => position >= known.from,
+    hasDiscardedSince: (position: bigint) => position < known.lastDiscarded,
   };
   return {
     feed,
@@ -250,6 +251,7 @@ const makeFakes = () => {
       return made;
     },
     resync: (position: bigint) => {
+      known.lastDiscarded = known.events.at(-1)?.position ?? known.lastDiscarded;
       Object.assign(known, { from: position, events: [] });
     },
   };
@@ -266,10 +268,10 @@ const messageOf = (id: bigint): Message =>
 
 const openAlone = async () => {
   const fakes = makeFakes();
-  const respondWith = (position: bigint, ids: readonly bigint[]): void => {
+  const respondWith = (position: bigint, ids: readonly bigint[], clusterId = 'cluster-1'): void => {
     fakes.answer.value = create(ListMessagesResponseSchema, {
       messages: ids.map(messageOf).reverse(),
-      asOf: { position },
+      asOf: { position, clusterId },
     });
   };
   respondWith(100n, [90n]);
@@ -293,8 +295,8 @@ const openAlone = async () => {
     conversationId: 7n,
   });
   await timeline.refresh();
-  const read = async (position: bigint, ids: readonly bigint[]) => {
-    respondWith(position, ids);
+  const read = async (...response: Parameters<typeof respondWith>) => {
+    respondWith(...response);
     await timeline.refresh();
     return timeline.messages.value.map(({ id }) => id);
   };
@@ -320,6 +322,24 @@ test("a message confirmed by a send's response stays in the conversation until i
   expect(await read(105n, [90n])).toEqual([90n, 106n]);
   timeline.apply(event(106n, { case: 'message', value: messageOf(106n) }));
   expect(await read(106n, [90n, 106n])).toEqual([90n, 106n]);
+  timeline.close();
+});
+
+test('a message that was just sent stays when a response is older than the loaded messages', async () => {
+  const { timeline, read } = await openAlone();
+  timeline.addMessage(messageOf(106n));
+  expect(await read(107n, [90n, 106n])).toEqual([90n, 106n]);
+  expect(await read(105n, [90n])).toEqual([90n, 106n]);
+  timeline.close();
+});
+
+test('a conversation accepts the lower positions of a new cluster, and drops the old messages', async () => {
+  const { timeline, read, event, resync } = await openAlone();
+  timeline.apply(event(103n, { case: 'message', value: messageOf(103n) }));
+  resync(95n);
+  expect(await read(95n, [90n], 'cluster-2')).toEqual([90n]);
+  resync(98n);
+  expect(await read(98n, [90n, 97n], 'cluster-2')).toEqual([90n, 97n]);
   timeline.close();
 });
 

@@ -45,6 +45,7 @@ export class EventFeed implements WatchHandler {
   private connected_ms = 0;
   private readonly recent: WatchResponse[] = []; // All events after position `recentFrom`.
   private recentFrom: bigint | undefined;
+  private lastDiscarded = 0n; // The position of the last event that was removed from `recent`.
   private readonly lifetime = new AbortController();
   private readonly stopWatching: (() => void)[] = [];
   private probe: AbortController | undefined;
@@ -115,6 +116,12 @@ export class EventFeed implements WatchHandler {
   // cannot be brought up to date.
   hasAllSince(position: bigint): boolean {
     return this.recentFrom === undefined || position >= this.recentFrom;
+  }
+
+  // Whether an event after `position` was delivered but is no longer buffered. A response from that position
+  // would undo the event, and `since(position)` could not restore it.
+  hasDiscardedSince(position: bigint): boolean {
+    return position < this.lastDiscarded;
   }
 
   // Reports that a write failed because the cluster had no leader.
@@ -343,15 +350,21 @@ export class EventFeed implements WatchHandler {
     this.position = response.position;
     if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
     this.recent.push(response);
-    if (this.recent.length > kMaxBufferedEvents)
-      this.recentFrom = this.recent.splice(0, kMaxBufferedEvents / 2).at(-1)?.position;
+    if (this.recent.length > kMaxBufferedEvents) {
+      this.#discardOldest(kMaxBufferedEvents / 2);
+      this.recentFrom = this.lastDiscarded;
+    }
     this.handler.onEvent(response);
   }
 
   #resync(position: bigint): void {
     this.position = position;
     this.recentFrom = position;
-    this.recent.length = 0;
+    this.#discardOldest(this.recent.length);
     this.handler.reload(position);
+  }
+
+  #discardOldest(count: number): void {
+    this.lastDiscarded = this.recent.splice(0, count).at(-1)?.position ?? this.lastDiscarded;
   }
 }

@@ -4,7 +4,6 @@
 import { batch, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../../gen/parley/v1/api_pb';
-import { positionAsOf } from '../common/cluster_reader';
 import { kPageSize, kShownBeforeTarget, MessageWindow } from './message_window';
 
 type PagesAround = readonly [older: ListMessagesResponse, newer: ListMessagesResponse];
@@ -16,28 +15,15 @@ export interface ExcerptContext {
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
   // Called after each page is loaded. The callback must apply the events that are newer than the page.
   readonly onRead: (page: ListMessagesResponse) => void;
-  // Called when the excerpt meets the main window. The callback must add the excerpt's messages to `end`.
-  readonly merge: (excerpt: MessageWindow) => void;
+  readonly onMerged: () => void;
 }
 
 export class Excerpt {
   private readonly window;
   private generation = 0;
-  private position = 0n;
 
   constructor(private readonly context: ExcerptContext) {
     this.window = context.window;
-  }
-
-  // The newest log position that the excerpt's messages reflect. Its pages may come from different nodes, and
-  // a response that is older than any page or applied event could undo a change.
-  get asOf(): bigint {
-    return this.position;
-  }
-
-  // Records that a page or an event from `position` has been applied to the messages.
-  advanceTo(position: bigint): void {
-    if (position > this.position) this.position = position;
   }
 
   close(): void {
@@ -62,7 +48,7 @@ export class Excerpt {
   show(pages: PagesAround): void {
     const [older, newer] = pages;
     const messages = [...older.messages.reverse(), ...newer.messages];
-    this.#replace(pages, MessageWindow.of(messages, older.nextPageToken !== ''));
+    this.#applyPages(++this.generation, pages, MessageWindow.of(messages, older.nextPageToken !== ''));
   }
 
   async older(): Promise<void> {
@@ -105,12 +91,7 @@ export class Excerpt {
     if (!before || !first) return;
     const page = await this.context.page(first.id - 1n, false, before.shown.length);
     if (startedIn === this.generation && mayUse(page))
-      this.#replace([page], MessageWindow.of(page.messages, before.hasOlder));
-  }
-
-  #replace(pages: readonly ListMessagesResponse[], window: MessageWindow): void {
-    this.position = 0n;
-    this.#applyPages(++this.generation, pages, window);
+      this.#applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
 
   #applyPages(
@@ -120,13 +101,16 @@ export class Excerpt {
     isAtEnd = false,
   ): void {
     if (startedIn !== this.generation || !window) return;
-    const { end, onRead, merge } = this.context;
-    for (const page of pages) this.advanceTo(positionAsOf(page.asOf));
+    const { end, onRead, onMerged } = this.context;
     batch(() => {
       this.window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {
-        merge(window);
+        // Keep the main window's messages where the two overlap, because the page that reached them may come
+        // from a lagging node. This cannot roll back the excerpt: while an excerpt is open, only a reload
+        // extends the main window backwards, and the loader rejects a reload that would roll back either.
+        end.value = window.followedBy(end.peek().all);
         this.close();
+        onMerged();
       }
       for (const page of pages) onRead(page);
     });

@@ -36,7 +36,7 @@ export interface LoaderContext {
   readonly account: bigint;
   readonly reader: ClusterReader;
   readonly store: Store;
-  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
+  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince' | 'hasDiscardedSince'>;
 }
 
 // What to load, and the steps of loading that depend on the timeline.
@@ -60,8 +60,10 @@ export class MessageLoader {
   readonly excerpt: Excerpt;
   private olderToken = '';
   private loads = 0;
-  // The newest log position that the main window reflects. The excerpt has its own position.
+  // The highest log position of any page that was loaded into the main window or an excerpt. Other pages may
+  // be older, and events do not change this value. It is undefined until the first load is complete.
   private asOf: bigint | undefined;
+  private clusterId: string | undefined; // The cluster whose log `asOf` refers to.
   // True if events were missed, so that only a reload can bring the messages up to date.
   private isBehind = false;
   private isCatchingUp = false;
@@ -80,7 +82,9 @@ export class MessageLoader {
       window: messages.excerpt,
       page: (beyondId, newestFirst, pageSize) => this.page({ beyondId, newestFirst, pageSize }),
       onRead: (page) => this.#onPage(page),
-      merge: (excerpt) => this.#merge(excerpt),
+      onMerged: () => {
+        this.olderToken = '';
+      },
     });
     this.stopCaching = effect(() => {
       if (messages.end.value !== MessageWindow.empty && this.asOf !== undefined) this.#cache?.changed();
@@ -165,8 +169,7 @@ export class MessageLoader {
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
       if (isSuperseded()) return this.#onSuperseded();
       batch(() => {
-        for (const { joins } of pages) this.messages.addJoins(joins);
-        this.#replace(newestFirst.reverse(), pageToken, asOf);
+        this.#replace(pages, asOf);
         if (around) this.excerpt.show(around);
         this.options.onReloaded();
       });
@@ -180,31 +183,15 @@ export class MessageLoader {
 
   apply(event: WatchResponse): void {
     this.messages.apply(event);
-    this.excerpt.advanceTo(event.position);
-    // If no event was missed, the messages are now current up to this event. Advance `asOf`, so that an older
-    // response cannot replace them.
-    if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
-      this.asOf = event.position;
   }
 
   // If a lagging node returns older data, the excerpt keeps its messages and another reload is scheduled.
   #reloadExcerpt(): Promise<void> {
     return this.excerpt.reload(({ asOf }) => {
-      const isRollback = this.#isRollback(positionAsOf(asOf), this.excerpt.asOf);
+      const isRollback = this.#isRollback(positionAsOf(asOf));
       if (isRollback) void this.#catchUp();
       return !isRollback;
     });
-  }
-
-  // Merges the excerpt into the main window, which then protects the excerpt's messages from a rollback.
-  // Where the two overlap, the main window's messages are kept, unless that would roll back the excerpt.
-  #merge(excerpt: MessageWindow): void {
-    const { end } = this.messages;
-    const { asOf = 0n } = this;
-    const isOutdated = this.#isRollback(asOf, this.excerpt.asOf);
-    end.value = excerpt.followedBy(isOutdated ? end.peek().allWith(excerpt.all) : end.peek().all);
-    if (this.excerpt.asOf > asOf) this.asOf = this.excerpt.asOf;
-    this.olderToken = '';
   }
 
   async #extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
@@ -224,6 +211,12 @@ export class MessageLoader {
       const beyondId = this.olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
       const page = await this.page({ pageToken: this.olderToken, pageSize: kPageSize, beyondId });
       if (load !== this.loads || this.lifetime.signal.aborted) return;
+      // Drop the page if the user has jumped meanwhile. It may overlap the excerpt with older versions, which
+      // would replace the excerpt's messages in a merge.
+      if (this.messages.excerpt.peek()) {
+        this.loading.value = null;
+        return;
+      }
       batch(() => {
         const older = page.messages.reverse();
         end.value = end
@@ -246,9 +239,15 @@ export class MessageLoader {
     }
   }
 
-  #onPage({ joins, asOf }: ListMessagesResponse): void {
+  #onPage(page: ListMessagesResponse): void {
+    this.#recordPage(page);
+    this.#applyLaterEvents(positionAsOf(page.asOf));
+  }
+
+  #recordPage({ joins, asOf }: ListMessagesResponse): void {
     this.messages.addJoins(joins);
-    this.#applyLaterEvents(positionAsOf(asOf));
+    const position = positionAsOf(asOf);
+    if (this.asOf !== undefined && position > this.asOf) this.asOf = position;
   }
 
   #applyLaterEvents(asOf: bigint): void {
@@ -276,10 +275,13 @@ export class MessageLoader {
     return true;
   }
 
-  // Whether using a response from position `asOf` would undo changes. That is the case if the response is no
-  // newer than the loaded messages, and the events since `asOf` are not all available to bring it up to date.
-  #isRollback(asOf: bigint, loadedAsOf = this.asOf): boolean {
-    return loadedAsOf !== undefined && asOf <= loadedAsOf && !this.context.feed.hasAllSince(asOf);
+  // Whether using a response from position `asOf` could undo a change from a loaded page or an applied event.
+  // A response is always accepted if the buffered events can bring it up to date, so the loader never rejects
+  // the response of an up-to-date node.
+  #isRollback(asOf: bigint): boolean {
+    const { feed } = this.context;
+    if (this.asOf === undefined || feed.hasAllSince(asOf)) return false;
+    return asOf <= this.asOf || feed.hasDiscardedSince(asOf);
   }
 
   #keepLoaded(asOf: bigint): true {
@@ -298,13 +300,21 @@ export class MessageLoader {
     return true;
   }
 
-  #replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
+  // Replaces the main window with the pages of a reload, newest page first. `asOf` is their lowest position.
+  #replace(pages: readonly ListMessagesResponse[], asOf: bigint): void {
     const { end } = this.messages;
-    const all = [...response, ...this.#newerThan(response, asOf)];
+    const response = pages.flatMap(({ messages }) => messages).reverse();
+    const olderToken = pages.at(-1)?.nextPageToken ?? '';
+    // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
+    const clusterId = pages[0]?.asOf?.clusterId ?? '';
+    const isSameCluster = clusterId === this.clusterId;
+    const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
     const before = this.asOf === undefined ? MessageWindow.empty : end.peek();
-    this.asOf = asOf;
+    if (!isSameCluster) this.asOf = asOf;
+    this.clusterId = clusterId;
+    for (const page of pages) this.#recordPage(page);
     end.value = before.replacedBy(all, olderToken !== '');
     this.olderToken = olderToken;
     this.error.value = null;
@@ -319,7 +329,6 @@ export class MessageLoader {
   // replaces the list. Applying later events would not restore all of them: a message that the user has just
   // sent may be known only from the send's response, because its event has not arrived yet.
   #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
-    if (this.asOf === undefined || asOf < this.asOf) return [];
     const newest = response.at(-1)?.id ?? 0n;
     return this.messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }

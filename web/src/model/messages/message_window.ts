@@ -89,9 +89,10 @@ export class MessageWindow {
     return new MessageWindow(all, Math.max(first, last - kMaxShownMessages, 0), last, hasOlderPages);
   }
 
+  // Prepends the messages of `page` that are older than all loaded ones.
   withOlderPage(page: readonly Message[], hasOlderPages: boolean): MessageWindow {
-    const known = new Set(this.all.map((message) => message.id));
-    const older = page.filter((message) => !known.has(message.id));
+    const oldest = this.all[0];
+    const older = oldest ? page.filter(({ id }) => id < oldest.id) : page;
     return new MessageWindow(
       [...older, ...this.all],
       this.first + older.length,
@@ -126,12 +127,6 @@ export class MessageWindow {
       Math.min(this.last + prepended, all.length),
       this.hasOlderPages,
     );
-  }
-
-  // Returns the loaded messages, with `part` in place of those in the same range of ids.
-  allWith(part: readonly Message[]): readonly Message[] {
-    const [from, to] = [part[0]?.id ?? 0n, part.at(-1)?.id ?? 0n];
-    return [...this.all.filter(({ id }) => id < from), ...part, ...this.all.filter(({ id }) => id > to)];
   }
 
   find(id: bigint): Message | undefined {
