@@ -239,11 +239,11 @@ base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machin
   // If the inviting machine has just taken over the address of another one, as after a restore, this
   // machine's ARP cache may still point to the old machine. Linux takes about 8 seconds to notice that.
   constexpr std::chrono::seconds kConnectTimeout{20};
-  const std::string own_address = find_address_towards(line.inviter, kConnectTimeout);
-  if (own_address.empty()) {
-    return inviter_unreachable(line.inviter, "cannot connect");
+  const auto own_address = find_address_towards(line.inviter, kConnectTimeout);
+  if (!own_address) {
+    return inviter_unreachable(line.inviter, own_address.error());
   }
-  machine.addresses.insert(machine.addresses.begin(), own_address);
+  machine.addresses.insert(machine.addresses.begin(), *own_address);
   auto grant = tls::fetch_join_grant(line.inviter, line.token, machine_identity(machine),
                                      std::chrono::steady_clock::now() + std::chrono::seconds(20));
   if (!grant && grant.error().kind == tls::Failure::Kind::disconnected) {
@@ -276,7 +276,7 @@ base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machin
 
 std::vector<Warning> check_members_reachable(const Plan& plan) {
   const std::string listed = value_of(plan.settings, "join");
-  std::vector<std::pair<std::string_view, std::future<std::string>>> probes;
+  std::vector<std::pair<std::string_view, std::future<std::expected<std::string, std::string>>>> probes;
   for (const std::string_view member : base::split_list(listed)) {
     probes.emplace_back(
         member, std::async(std::launch::async, find_address_towards,
@@ -284,7 +284,7 @@ std::vector<Warning> check_members_reachable(const Plan& plan) {
   }
   std::vector<Warning> warnings;
   for (auto& [member, probe] : probes) {
-    if (probe.get().empty()) {
+    if (!probe.get()) {
       warnings.push_back({"MEMBER_UNREACHABLE", fmt::format("cannot reach the member at {}; if its node is "
                                                             "running, a firewall blocks that port",
                                                             member)});

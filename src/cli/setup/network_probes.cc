@@ -109,10 +109,14 @@ std::vector<std::string> find_own_addresses() {
   return addresses;
 }
 
-std::string find_address_towards(const base::Address& server, std::chrono::seconds timeout_per_address) {
+std::expected<std::string, std::string> find_address_towards(const base::Address& server,
+                                                             std::chrono::seconds timeout_per_address) {
   const auto socket =
       base::connect_to_host(server, probe_deadline() + timeout_per_address, timeout_per_address);
-  return socket ? local_address_of(*socket).host : "";
+  if (!socket) {
+    return std::unexpected(socket.error());
+  }
+  return local_address_of(*socket).host;
 }
 
 std::vector<std::string> look_up_host(const std::string& host) {

@@ -15,10 +15,10 @@ namespace parley::cli::setup {
 // comes before IPv6, and within each, the interface with the IPv4 default route comes first.
 [[nodiscard]] std::vector<std::string> find_own_addresses();
 
-// Connects to `server`, and returns this machine's address on that connection. Returns an empty string if the
-// server cannot be reached. Tries each of the server's IP addresses for at most `timeout_per_address`.
-[[nodiscard]] std::string find_address_towards(const base::Address& server,
-                                               std::chrono::seconds timeout_per_address);
+// Connects to `server`, and returns this machine's address on that connection, or the reason why the server
+// cannot be reached. Tries each of the server's IP addresses for at most `timeout_per_address`.
+[[nodiscard]] std::expected<std::string, std::string> find_address_towards(
+    const base::Address& server, std::chrono::seconds timeout_per_address);
 
 // Returns the IP addresses of `host`, or none if it cannot be resolved.
 [[nodiscard]] std::vector<std::string> look_up_host(const std::string& host);
