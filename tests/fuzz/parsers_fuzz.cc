@@ -199,8 +199,8 @@ void fuzz_peer_frame(std::string_view bytes) {
   }
 }
 
-// The encoder writes a bootstrap record if and only if the point has an index. The decoder also accepts the
-// two other combinations, which therefore cannot be encoded again.
+// The encoder writes a bootstrap record if and only if the point has an index. The decoder also accepts a
+// record without an index, and an index without a record. Neither can be encoded again.
 bool is_encodable(const raft::CompactionPoint& point) {
   return point.index.is_none() == (point.founding == raft::BootstrapRecord{});
 }

@@ -307,7 +307,7 @@ class PowerFailsAtOne : public PowerFails {
  protected:
   using NodeAction = std::function<void(int node)>;
 
-  // An attempt can miss the scenario on a busy machine, so each round makes several attempts.
+  // An attempt can miss the scenario on a busy machine, so a round makes up to kMaxAttempts attempts.
   void run(const NodeAction& isolate, const NodeAction& reconnect) {
     recipient_token_ = sign_up(*cluster_.client(), "recipient");
     sender_token_ = sign_up(*cluster_.client(), "sender");
@@ -324,8 +324,9 @@ class PowerFailsAtOne : public PowerFails {
 
  private:
   static constexpr int kMaxAttempts = 5;
-  // The leader demotes a voter after 10 seconds without a response. The three connected nodes would then be
-  // the only voters, and no longer a bare majority.
+  // An attempt is abandoned if the lagging nodes have been isolated for this long. The leader demotes a voter
+  // after 10 seconds without a response. The three connected nodes would then be the only voters, and no
+  // longer a bare majority.
   static constexpr std::chrono::seconds kMaxIsolation{8};
 
   struct Roles {

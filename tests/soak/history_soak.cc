@@ -175,7 +175,7 @@ TEST_F(HistorySoak, HistoryStaysLinearizableUnderFaults) {
   }
   print_progress("{} operations ({} sends, {} marks, {} deletions, {} reads, {} counts)",
                  workload_.history().size(), kinds[0], kinds[1], kinds[2], kinds[3], kinds[4]);
-  print_progress("lost {}, doubled {}, reordered {}, diverged {}, misread {}", result[Anomaly::lost],
+  print_progress("lost {}, duplicated {}, reordered {}, diverged {}, misread {}", result[Anomaly::lost],
                  result[Anomaly::duplicated], result[Anomaly::reordered], result[Anomaly::diverged],
                  result[Anomaly::misread]);
 }

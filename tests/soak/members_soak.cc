@@ -112,9 +112,9 @@ TEST_F(MembersSoak, ContinuousMembershipChangesLoseNothing) {
   }
   const CheckResult result =
       finish_and_check(cluster_, workload_, cluster_.ids(), fmt::format("members-{}", soak_.seed));
-  print_progress("{} acknowledged; lost {}, doubled {}, reordered {}, diverged {}", workload_.acknowledged(),
-                 result[Anomaly::lost], result[Anomaly::duplicated], result[Anomaly::reordered],
-                 result[Anomaly::diverged]);
+  print_progress("{} acknowledged; lost {}, duplicated {}, reordered {}, diverged {}",
+                 workload_.acknowledged(), result[Anomaly::lost], result[Anomaly::duplicated],
+                 result[Anomaly::reordered], result[Anomaly::diverged]);
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ class Upgrade : public ::testing::Test {
   }
   void expect_nothing_lost(const std::string& name) {
     const CheckResult result = finish_and_check(cluster_, workload_, cluster_.ids(), name);
-    print_progress("{} acknowledged; lost {}, doubled {}, reordered {}, diverged {}",
+    print_progress("{} acknowledged; lost {}, duplicated {}, reordered {}, diverged {}",
                    workload_.acknowledged(), result[Anomaly::lost], result[Anomaly::duplicated],
                    result[Anomaly::reordered], result[Anomaly::diverged]);
   }

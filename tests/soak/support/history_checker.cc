@@ -14,7 +14,7 @@ namespace parley::testing {
 namespace {
 
 constexpr std::size_t kMaxExamples = 20;
-constexpr const char* kAnomalyNames[] = {"LOST", "DOUBLED", "REORDERED", "DIVERGED", "MISREAD"};
+constexpr const char* kAnomalyNames[] = {"LOST", "DUPLICATED", "REORDERED", "DIVERGED", "MISREAD"};
 
 std::string format_messages(const std::vector<SeenMessage>& messages) {
   std::vector<std::string> words;
