@@ -1,5 +1,5 @@
 // PeerDispatcher receives the transport's events for a replica. It checks each Hello with PeerAdmission, and
-// passes the peers' messages on to the core loop, the blob thread, the presence board, the watch hub and the
+// passes the peers' messages on to the core loop, the blob thread, OnlinePresence, the watch hub and the
 // direct channel. Called on the transport's threads.
 #pragma once
 

@@ -59,7 +59,7 @@ class CallForwarder {
   // or is about to stop.
   void set_may_serve(bool allowed) { may_serve_ = allowed; }
   void tick(SteadyTime now);
-  // Fails all calls that are still in the router.
+  // Fails all calls that are still waiting.
   void stop();
 
  private:

@@ -1,6 +1,6 @@
 // ReadBarrierRequester obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads
 // that arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested
-// again until the read's deadline. When there are no reads, the requester periodically requests a barrier as
+// again until the read's deadline. When there are no reads, this class periodically requests a barrier as
 // a probe, which keeps the reported age of stale reads up to date.
 //
 // Passive. Used only on the core thread.
@@ -35,7 +35,7 @@ class ReadBarrierRequester {
   [[nodiscard]] std::vector<ReadyReads> on_barrier_results(const std::vector<BarrierResult>& results);
   void on_status(const LogStatus& status, SteadyTime now);
   void tick(SteadyTime now, BootTime boot_now);
-  // Fails all reads that are still in the requester.
+  // Fails all reads that are still waiting for a barrier.
   void stop();
 
  private:
