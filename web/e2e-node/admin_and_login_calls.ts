@@ -1,11 +1,12 @@
 // The calls with which connect.test.ts covers AdminService and LoginService.
-import { createHmac, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 
 import { expect } from 'vitest';
 
 import { Registration, Standing } from '../src/gen/parley/v1/api_pb';
 import { Action } from '../src/gen/parley/v1/on_demand_pb';
 import { errorOf, ids, newName, type Clients, type Person } from './connect_support';
+import { totpCode } from './totp';
 
 // All dialects share one cluster, so the settings chosen here must not restrict the other tests.
 export async function callChatAdministration(
@@ -71,19 +72,6 @@ export async function callAccountAdministration({ admin }: Clients, person: Pers
   await admin.eraseAccount({ name, requestId: ids.make() });
   const { accounts } = await admin.listDeletedAccounts({});
   expect(accounts.find(({ account }) => account?.id === accountId)).toMatchObject({ erased: true });
-}
-
-// Returns the code that an authenticator app shows at `time_ms` (RFC 6238). `secret` is in base32.
-function totpCode(secret: string, time_ms = Date.now()): string {
-  const bits = Array.from(secret, (letter) =>
-    'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0'),
-  ).join('');
-  const key = Buffer.from(bits.match(/.{8}/gu)!.map((byte) => parseInt(byte, 2)));
-  const step = Buffer.alloc(8);
-  step.writeBigUInt64BE(BigInt(Math.floor(time_ms / 30_000)));
-  const hash = createHmac('sha1', key).update(step).digest();
-  const number = hash.readUInt32BE(hash.at(-1)! & 0xf) & 0x7fff_ffff;
-  return (number % 1_000_000).toString().padStart(6, '0');
 }
 
 export async function callSecondFactors(

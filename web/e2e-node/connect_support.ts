@@ -54,5 +54,5 @@ export async function errorOf(
     const connect = ConnectError.from(error);
     return { code: connect.code, info: connect.findDetails(ErrorInfoSchema)[0], message: connect.rawMessage };
   }
-  throw new Error('it was answered without an error');
+  throw new Error('the call succeeded, but the test expected an error');
 }

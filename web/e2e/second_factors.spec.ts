@@ -7,9 +7,10 @@ import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 
 import { kParleyd } from '../e2e-node/node_process';
+import { totpCode } from '../e2e-node/totp';
 import { AdminService, LoginService } from '../src/gen/parley/v1/on_demand_pb';
 import { choose, expectAccessible, fill, managePerson, press } from './support/actions';
-import { addAuthenticator, logInWithSso, test, totpCode } from './support/login_test';
+import { addAuthenticator, logInWithSso, test } from './support/login_test';
 import { expect, freshName } from './support/test';
 import { until } from './support/wait';
 

@@ -1,7 +1,5 @@
 // The fixtures and helpers for the tests of logins. These tests share a cluster of their own, because they change the
 // login policy. Each test starts with the default policy, and with single sign-on through the provider "Acme".
-import { execFileSync } from 'node:child_process';
-
 import type { Page } from '@playwright/test';
 
 import { Registration } from '../../src/gen/parley/v1/api_pb';
@@ -52,13 +50,6 @@ export async function expectLoggedIn(chat: ChatPage, name: string): Promise<void
   expect(await chat.page.evaluate(() => localStorage.getItem('parley.session'))).toContain(
     `"name":"${name}"`,
   );
-}
-
-// Returns the code that an authenticator app would show in `ahead_s` seconds. Each code works once, but a node also
-// accepts the code of the next 30-second period. So a test passes 30 for its second code instead of waiting.
-export function totpCode(secret: string, ahead_s = 0): string {
-  const now = `@${Math.floor(Date.now() / 1000) + ahead_s}`;
-  return execFileSync('oathtool', ['--totp', '--base32', '--now', now, secret], { encoding: 'utf8' }).trim();
 }
 
 // Gives the page a virtual device that holds passkeys.
