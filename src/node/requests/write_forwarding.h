@@ -1,5 +1,5 @@
 // WriteForwarder gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the
-// leader, the forwarder proposes the write. On a follower, it forwards the write to the leader. While there
+// leader, this class proposes the write. On a follower, it forwards the write to the leader. While there
 // is no leader, the write waits. After a change of leader, a lost link or a lost reply, the forwarder sends
 // the same bytes again until the write's deadline.
 //

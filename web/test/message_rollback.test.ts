@@ -35,8 +35,8 @@ async function resync(): Promise<void> {
   await tab.isLive();
 }
 
-// Opens a conversation from a lagging node. Some messages are deleted before the login, so the event feed
-// cannot apply those deletions to an older response.
+// Opens a conversation at a lagging node. Some of its messages are deleted before the user logs in, so the tab
+// never receives those deletions as events. Only a response from an up-to-date node shows them as deleted.
 beforeEach(async () => {
   cluster = new FakeCluster(1);
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
@@ -123,7 +123,8 @@ test('a page from a lagging node does not roll back the main window in a merge',
   expect(bodies(timeline)).not.toContain('970');
 });
 
-// The excerpt around 915 is merged after the older page arrives, and the one around 935 before.
+// Delays the response to loadOlder() until the user has jumped. After a jump to message 915, the excerpt is
+// still open when that response arrives. After a jump to 935, it has already merged into the main window.
 test.each([915, 935])('an older page that arrives after a jump to %i rolls nothing back', async (target) => {
   let isHeld = false;
   let hasJumped = false;
