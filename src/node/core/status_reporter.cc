@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "raft/membership.h"
 
@@ -24,6 +25,12 @@ std::optional<std::uint32_t> elapsed_ms(SteadyTime since, SteadyTime now) {
 bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Member& member) {
   return std::ranges::binary_search(members.voters, member) &&
          (members.outgoing_voters.empty() || std::ranges::binary_search(members.outgoing_voters, member));
+}
+
+// Returns the learners, and the voters that a joint configuration is demoting, sorted by id. The status must
+// list those voters, because its users treat a node that it does not list as removed.
+std::vector<raft::Member> present_and_next_learners(const raft::Configuration& members) {
+  return raft::is_joint(members) ? raft::leave_joint(members).learners : members.learners;
 }
 
 }  // namespace
@@ -129,7 +136,7 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
   for (const raft::Member& member : raft_status.configuration.voters) {
     status.nodes.push_back(member_status(member, true, raft_status, now));
   }
-  for (const raft::Member& member : raft_status.configuration.learners) {
+  for (const raft::Member& member : present_and_next_learners(raft_status.configuration)) {
     status.nodes.push_back(member_status(member, false, raft_status, now));
   }
   status.is_promotion_pending =
