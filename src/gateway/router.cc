@@ -207,10 +207,8 @@ void Router::handle_browser_request(const std::shared_ptr<Exchange>& exchange, R
   } else if (verdict == OriginPolicy::Verdict::foreign_origin) {
     exchange->respond(foreign_origin_response(request));
   } else if (request.path.starts_with(kApiPrefix) || request.path.starts_with(kHealthPrefix)) {
-    const std::string origin(request.header("origin"));
-    const bool is_cors_allowed =
-        !origin.empty() && origin_policy_->is_allowed_origin(origin, request.header("host"));
-    handle_rpc(exchange, std::move(request), is_cors_allowed ? origin : std::string());
+    const std::string origin = origin_policy_->cors_origin(request);
+    handle_rpc(exchange, std::move(request), origin);
   } else if (request.path.starts_with(kFilesPrefix) &&
              (request.verb == Verb::get || request.verb == Verb::head)) {
     downloads_->start(exchange, request);
@@ -243,7 +241,7 @@ void Router::handle_rpc(const std::shared_ptr<Exchange>& exchange, Request reque
   };
   const RpcMethod* const rpc_method = find_rpc_method(request.path);
   if (rpc_method == nullptr) {
-    send_response(make_rejection(request, 404, no_such_method(request.path)));
+    send_response(rejection_response(request, 404, no_such_method(request.path)));
     return;
   }
   if (request.verb == Verb::options) {
@@ -433,8 +431,16 @@ std::shared_ptr<MessageReceiver> Router::open_message_stream(const std::shared_p
 }
 
 Response Router::make_rejection(const Request& head, unsigned status, const base::Error& error) {
-  return head.path.starts_with(kHooksPrefix) ? hook_error_response(error)
-                                             : rejection_response(head, status, error);
+  if (head.path.starts_with(kHooksPrefix)) {
+    return hook_error_response(error);
+  }
+  Response response = rejection_response(head, status, error);
+  // Let the web app of another node read the error. The members' origins are unknown before serve().
+  if (targets_ && head.has_header("origin")) {
+    refresh_origins();
+    add_cors_headers(response, origin_policy_->cors_origin(head));
+  }
+  return response;
 }
 
 Response Router::serve_health_or_web_app(const Request& request) {

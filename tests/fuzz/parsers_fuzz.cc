@@ -106,8 +106,8 @@ void fuzz_http(std::string_view bytes) {
     progress = reader.feed(bytes);
     bytes.remove_prefix(progress.consumed_bytes);
   } while (!progress.rejection && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
-  // A real connection calls path() even for a request that it rejects, so that call must be safe too.
-  std::ignore = reader.path();
+  // A real connection makes this call for a request that it rejects, so the call must be safe after an error.
+  std::ignore = reader.head_for_rejection();
   if (!progress.is_done || progress.rejection) {
     return;
   }

@@ -94,6 +94,22 @@ TEST_F(Cors, AllowsOriginOfTheCluster) {
   EXPECT_EQ(reply.header("access-control-allow-origin"), localhost_origin());
 }
 
+// Without the CORS header, a browser hides the response and reports a network error instead.
+TEST_F(Cors, OnlyOriginOfTheClusterMayReadWhyItsRequestWasRejected) {
+  const auto post_too_much = [this](const std::string& origin) {
+    auto connection = connect();
+    EXPECT_TRUE(connection.send("POST " + kAccounts + "LogIn HTTP/1.1\r\nContent-Length: 999999999\r\n" +
+                                "Host: 127.0.0.1\r\nOrigin: " + origin + "\r\n\r\n"));
+    return connection.read_reply().value_or(HttpReply{});
+  };
+  const auto own = post_too_much(localhost_origin());
+  EXPECT_EQ(own.status, 413);
+  EXPECT_EQ(own.header("access-control-allow-origin"), localhost_origin());
+  const auto foreign = post_too_much("http://evil.example");
+  EXPECT_EQ(foreign.status, 413);
+  EXPECT_EQ(foreign.header("access-control-allow-origin"), "");
+}
+
 TEST_F(Cors, RejectsForeignOrigin) {
   for (const std::string origin : {"http://evil.example", "null", "http://127.0.0.1:1"}) {
     const auto preflight = round_trip("OPTIONS", kAccounts + "LogIn",

@@ -151,11 +151,17 @@ bool Http1Parser::announces_body() const {
 
 std::size_t Http1Parser::body_bytes() const { return parser_->http.get().body().size(); }
 
-std::string Http1Parser::path() const {
-  Request request;
-  std::string host;
-  split_target(parser_->http.get().target(), request, host);
-  return std::move(request.path);
+Request Http1Parser::head_for_rejection() const {
+  const auto& message = parser_->http.get();
+  Request head;
+  std::string host_in_target;
+  split_target(message.target(), head, host_in_target);
+  for (const char* const name : {"host", "origin"}) {
+    if (const auto field = message.find(name); field != message.end()) {
+      head.headers.emplace_back(name, field->value());
+    }
+  }
+  return head;
 }
 
 std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {

@@ -157,6 +157,11 @@ bool OriginPolicy::is_allowed_origin(std::string_view origin, std::string_view h
   return wanted == "http://" + own || wanted == "https://" + own || is_member_origin(origin);
 }
 
+std::string OriginPolicy::cors_origin(const Request& request) const {
+  const auto origin = request.header("origin");
+  return is_allowed_origin(origin, request.header("host")) ? std::string(origin) : std::string();
+}
+
 void add_cors_headers(Response& response, const std::string& origin) {
   if (!origin.empty()) {
     response.add("Access-Control-Allow-Origin", origin);

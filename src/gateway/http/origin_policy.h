@@ -30,9 +30,12 @@ class OriginPolicy {
   // port is ignored, because a tunnel or proxy may change it.
   [[nodiscard]] bool is_allowed_host(std::string_view host) const;
 
-  // Returns true if an Origin header matches the request's `host` or the address of a cluster member. Only
-  // these origins get CORS headers.
+  // Returns true if an Origin header matches the request's `host` or the address of a cluster member.
   [[nodiscard]] bool is_allowed_origin(std::string_view origin, std::string_view host) const;
+
+  // Returns the argument for add_cors_headers(): the request's Origin if is_allowed_origin() accepts it, and
+  // otherwise an empty string.
+  [[nodiscard]] std::string cors_origin(const Request& request) const;
 
   // Returns the connect-src list for the web app's Content-Security-Policy: 'self' and the cluster's members.
   [[nodiscard]] const std::string& connect_sources() const { return connect_sources_; }

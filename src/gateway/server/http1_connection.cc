@@ -249,7 +249,7 @@ void Http1Connection::reject(const Http1Parser::Rejection& rejection) {
   context_.release_body(counted_body_bytes_);
   free_buffer(unparsed_input_);
   const auto* const reading = std::get_if<Reading>(&state_);
-  const Request head{.path = reading != nullptr ? reading->parser->path() : std::string()};
+  const Request head = reading != nullptr ? reading->parser->head_for_rejection() : Request();
   Response response = handler_.make_rejection(head, rejection.status, parse_failure_error(rejection));
   response.close = true;
   is_head_request_ = false;
