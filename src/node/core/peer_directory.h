@@ -51,8 +51,8 @@ class PeerDirectory {
   [[nodiscard]] bool update_members();
   // Updates two lists: the peers that the transport dials, and the non-members that PeerAdmission accepts.
   void update_connections(bool is_bootstrapped);
-  // Periodically sends the addresses of the connected members to the other followers. The leader neither
-  // sends nor receives them, because a node that reaches the leader learns all addresses from the log.
+  // On a follower, periodically sends the other followers the addresses of the members that are connected to
+  // this node. The leader takes no part, because a node that reaches it learns all addresses from the log.
   void relay_addresses(const LogStatus& status, SteadyTime now);
 
   // Returns the configuration that was last passed to PeerAdmission, which checks Hellos against it. It can
