@@ -346,6 +346,23 @@ test('everything is reloaded if the position is too old or the cluster has chang
   await until(() => bodies(timeline).join() === 'one,two,three,four' && tab.app.totalUnread.value === 4);
 });
 
+test('a tab that slept through a restore follows the new cluster through the leader tab', async () => {
+  const sleeper = openTab();
+  await sleeper.signIn('alice');
+  const backup = cluster.position;
+  cluster.position += 1_000n;
+  cluster.sendFrom('bob', 'alice', 'lost');
+  await until(() => sleeper.row('bob')?.lastLine === 'lost');
+  sleeper.suspend();
+  await until(() => cluster.streamCount === 0);
+  cluster.restoreTo(backup);
+  // The new leader tab starts in the new cluster, so it never gets a resync that it could forward.
+  await openTab().isLive();
+  sleeper.wake();
+  cluster.sendFrom('bob', 'alice', 'new');
+  await until(() => sleeper.row('bob')?.lastLine === 'new', 'the new message', 20_000);
+});
+
 test('two tabs of one account agree, with one stream between them, and one takes over when the other closes', async () => {
   const first = openTab();
   await first.signIn('alice');

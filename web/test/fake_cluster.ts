@@ -202,6 +202,15 @@ export class FakeCluster {
     });
   }
 
+  // Simulates a restore from a backup that was made at `position`. The cluster gets a new id, and loses the
+  // later events and direct messages. All other state is kept.
+  restoreTo(position: bigint): void {
+    this.clusterId += '-restored';
+    this.position = position;
+    this.log.length = this.log.filter(({ response }) => response.position <= position).length;
+    this.messages.length = this.messages.filter(({ id }) => id <= position).length;
+  }
+
   get streamCount(): number {
     return [...this.streams.values()].reduce((sum, count) => sum + count, 0);
   }

@@ -65,12 +65,20 @@ export interface LoadResult {
   readonly isComplete: boolean;
 }
 
+// The cluster that served a response, and the position in its log up to which the response is current.
+export interface ResponseSource {
+  readonly clusterId: string;
+  readonly position: bigint;
+}
+
 // Returns the smaller position. The pages of a list may come from different nodes, so the list is only as
 // current as its oldest page.
 export const minPosition = (one: bigint | undefined, other: bigint): bigint =>
   one === undefined || other < one ? other : one;
 
 export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?? 0n;
+
+export const clusterIdOf = (asOf: AsOf | undefined): string => asOf?.clusterId ?? '';
 
 export const dateOf = (
   time: { readonly seconds: bigint; readonly nanos: number } | undefined,

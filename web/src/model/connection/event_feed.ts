@@ -34,6 +34,9 @@ export interface FeedHandler {
   onSessionEnd(): void;
 }
 
+// The methods that a list needs to bring a response up to date.
+export type EventHistory = Pick<EventFeed, 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'>;
+
 export class EventFeed implements WatchHandler {
   private readonly state = signal<Connection>({ kind: 'connecting' });
   private readonly debouncer = new ConnectionDebouncer(this.state);
@@ -122,6 +125,11 @@ export class EventFeed implements WatchHandler {
   // would undo the event, and `since(position)` could not restore it.
   hasDiscardedSince(position: bigint): boolean {
     return position < this.lastDiscarded;
+  }
+
+  // Whether the feed has advanced to `position`, so that it will deliver no more events up to that position.
+  hasReached(position: bigint): boolean {
+    return this.position !== undefined && position <= this.position;
   }
 
   // Reports that a write failed because the cluster had no leader.
@@ -341,7 +349,13 @@ export class EventFeed implements WatchHandler {
     // Ignore events while the lists are still loading. If the lists miss this event, the next forwarded
     // response reveals the gap.
     if (this.position === undefined) return;
-    if (from > this.position) this.#resync(response.position);
+    // This tab may have slept through a restore from a backup. A leader tab that was opened after the restore
+    // forwards no resync, so only its heartbeats reveal the new cluster.
+    const { event } = response;
+    const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
+    const isNewCluster = !!clusterId && clusterId !== this.clusterId;
+    if (isNewCluster) this.clusterId = clusterId;
+    if (isNewCluster || from > this.position) this.#resync(response.position);
     else this.#deliver(response);
   }
 
