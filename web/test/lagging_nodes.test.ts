@@ -237,6 +237,7 @@ const makeFakes = () => {
     since: (position: bigint) => known.events.filter((event) => event.position > position),
     hasAllSince: (position: bigint) => position >= known.from,
     hasDiscardedSince: (position: bigint) => position < known.lastDiscarded,
+    hasReached: (position: bigint) => position <= (known.events.at(-1)?.position ?? known.from),
   };
   return {
     feed,
@@ -330,6 +331,22 @@ test('a message that was just sent stays when a response is older than the loade
   timeline.addMessage(messageOf(106n));
   expect(await read(107n, [90n, 106n])).toEqual([90n, 106n]);
   expect(await read(105n, [90n])).toEqual([90n, 106n]);
+  timeline.close();
+});
+
+test('a conversation keeps a response that is ahead of the stream', async () => {
+  const { timeline, read } = await openAlone();
+  // Message 103 is deleted between the positions of the two responses.
+  expect(await read(110n, [90n])).toEqual([90n]);
+  expect(await read(105n, [90n, 103n])).toEqual([90n]);
+  timeline.close();
+});
+
+test('a conversation ignores the late event of a message that a response shows as deleted', async () => {
+  const { timeline, read, event } = await openAlone();
+  await read(110n, [90n]);
+  timeline.apply(event(105n, { case: 'message', value: messageOf(105n) }));
+  expect(bodies(timeline)).toEqual(['90']);
   timeline.close();
 });
 

@@ -24,6 +24,9 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
+  // The lowest log position of the pages that were loaded in or after the last reload. Those pages reflect
+  // every message up to this position.
+  lowestPagePosition = 0n;
   private readonly joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
 
   constructor(
@@ -40,7 +43,8 @@ export class LoadedMessages {
     const { event, position } = response;
     switch (event.case) {
       case 'message':
-        this.add(event.value);
+        // An event from a lagging stream could bring back a message that has since been deleted.
+        if (position > this.lowestPagePosition) this.add(event.value);
         // Update the thread's summary here and not in `add`. Replies must be counted in log order, and the
         // response to a send can arrive before the event of an earlier reply.
         if (threadIdOf(event.value) !== 0n) this.change((window) => window.withReply(event.value));

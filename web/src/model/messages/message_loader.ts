@@ -15,9 +15,15 @@ import {
   type Message,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
-import { minPosition, kMaxPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import {
+  clusterIdOf,
+  minPosition,
+  kMaxPosition,
+  positionAsOf,
+  type ClusterReader,
+} from '../common/cluster_reader';
 import { errorMessage, toEmptyOutcome } from '../common/outcomes';
-import type { EventFeed } from '../connection/event_feed';
+import type { EventHistory } from '../connection/event_feed';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 import { Excerpt } from './excerpt';
@@ -36,7 +42,7 @@ export interface LoaderContext {
   readonly account: bigint;
   readonly reader: ClusterReader;
   readonly store: Store;
-  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince' | 'hasDiscardedSince'>;
+  readonly feed: EventHistory;
 }
 
 // What to load, and the steps of loading that depend on the timeline.
@@ -62,8 +68,8 @@ export class MessageLoader {
   private loads = 0;
   // The highest log position of any page that was loaded into the main window or an excerpt. Other pages may
   // be older, and events do not change this value. It is undefined until the first load is complete.
-  private asOf: bigint | undefined;
-  private clusterId: string | undefined; // The cluster whose log `asOf` refers to.
+  private highestPagePosition: bigint | undefined;
+  private clusterId: string | undefined; // The cluster whose log `highestPagePosition` refers to.
   // True if events were missed, so that only a reload can bring the messages up to date.
   private isBehind = false;
   private isCatchingUp = false;
@@ -87,7 +93,8 @@ export class MessageLoader {
       },
     });
     this.stopCaching = effect(() => {
-      if (messages.end.value !== MessageWindow.empty && this.asOf !== undefined) this.#cache?.changed();
+      if (messages.end.value !== MessageWindow.empty && this.highestPagePosition !== undefined)
+        this.#cache?.changed();
     });
   }
 
@@ -143,7 +150,8 @@ export class MessageLoader {
     // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
     // cached messages are shown, because fetching back to those could mean fetching the many messages that
     // were sent since they were cached.
-    const loaded = (): readonly Message[] => (this.asOf === undefined ? [] : this.messages.end.peek().all);
+    const loaded = (): readonly Message[] =>
+      this.highestPagePosition === undefined ? [] : this.messages.end.peek().all;
     try {
       await this.peer.resolve();
       await this.options.prepare();
@@ -156,14 +164,14 @@ export class MessageLoader {
         const page = await this.page({ pageToken, pageSize: Math.min(wanted, kMaxPageSize) });
         if (isSuperseded()) return this.#onSuperseded();
         asOf = minPosition(asOf, positionAsOf(page.asOf));
-        if (this.#isRollback(asOf)) return this.#keepLoaded(asOf);
+        if (this.#isRollback(asOf, clusterIdOf(page.asOf))) return this.#keepLoaded();
         pages.push(page);
         newestFirst.push(...page.messages);
         pageToken = page.nextPageToken;
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
         wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
-      const isFirst = this.asOf === undefined;
+      const isFirst = this.highestPagePosition === undefined;
       const { startId = kMaxPosition } = this.options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
@@ -188,7 +196,7 @@ export class MessageLoader {
   // If a lagging node returns older data, the excerpt keeps its messages and another reload is scheduled.
   #reloadExcerpt(): Promise<void> {
     return this.excerpt.reload(({ asOf }) => {
-      const isRollback = this.#isRollback(positionAsOf(asOf));
+      const isRollback = this.#isRollback(positionAsOf(asOf), clusterIdOf(asOf));
       if (isRollback) void this.#catchUp();
       return !isRollback;
     });
@@ -247,7 +255,10 @@ export class MessageLoader {
   #recordPage({ joins, asOf }: ListMessagesResponse): void {
     this.messages.addJoins(joins);
     const position = positionAsOf(asOf);
-    if (this.asOf !== undefined && position > this.asOf) this.asOf = position;
+    this.messages.lowestPagePosition = minPosition(this.messages.lowestPagePosition, position);
+    if (clusterIdOf(asOf) !== this.clusterId) return;
+    if (this.highestPagePosition !== undefined && position > this.highestPagePosition)
+      this.highestPagePosition = position;
   }
 
   #applyLaterEvents(asOf: bigint): void {
@@ -276,18 +287,20 @@ export class MessageLoader {
   }
 
   // Whether using a response from position `asOf` could undo a change from a loaded page or an applied event.
-  // A response is always accepted if the buffered events can bring it up to date, so the loader never rejects
-  // the response of an up-to-date node.
-  #isRollback(asOf: bigint): boolean {
+  // A response is accepted if the buffered events can bring it as far as the loaded pages, so the loader never
+  // keeps rejecting an up-to-date node. The positions of a restored cluster cannot be compared with the old ones.
+  #isRollback(asOf: bigint, clusterId: string): boolean {
     const { feed } = this.context;
-    if (this.asOf === undefined || feed.hasAllSince(asOf)) return false;
-    return asOf <= this.asOf || feed.hasDiscardedSince(asOf);
+    const highest = this.highestPagePosition;
+    if (highest === undefined || clusterId !== this.clusterId) return false;
+    if (feed.hasAllSince(asOf)) return asOf < highest && !feed.hasReached(highest);
+    return asOf <= highest || feed.hasDiscardedSince(asOf);
   }
 
-  #keepLoaded(asOf: bigint): true {
+  #keepLoaded(): true {
     this.error.value = null;
     this.loading.value = null;
-    if (!this.context.feed.hasAllSince(asOf)) void this.#catchUp();
+    void this.#catchUp();
     return true;
   }
 
@@ -306,14 +319,15 @@ export class MessageLoader {
     const response = pages.flatMap(({ messages }) => messages).reverse();
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
-    const clusterId = pages[0]?.asOf?.clusterId ?? '';
+    const clusterId = clusterIdOf(pages[0]?.asOf);
     const isSameCluster = clusterId === this.clusterId;
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
-    const before = this.asOf === undefined ? MessageWindow.empty : end.peek();
-    if (!isSameCluster) this.asOf = asOf;
+    const before = this.highestPagePosition === undefined ? MessageWindow.empty : end.peek();
+    if (!isSameCluster) this.highestPagePosition = asOf;
     this.clusterId = clusterId;
+    this.messages.lowestPagePosition = asOf;
     for (const page of pages) this.#recordPage(page);
     end.value = before.replacedBy(all, olderToken !== '');
     this.olderToken = olderToken;
