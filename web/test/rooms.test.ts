@@ -111,6 +111,8 @@ test('room counts match a reference model in any interleaving of responses and e
       feed: {
         since: (position) => reference.log.slice(Number(position), delivered),
         hasAllSince: () => true,
+        hasDiscardedSince: () => false,
+        hasReached: () => true,
       },
     });
     const load = (): void => {

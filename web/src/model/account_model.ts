@@ -374,7 +374,10 @@ export class AccountModel implements FeedHandler {
             this.preferences.restart(asOf);
             this.linked.clear();
             this.#expireMessageCache();
-            for (const timeline of this.timelines) void timeline.refresh();
+            for (const timeline of this.timelines) {
+              if (timeline instanceof OpenThread) timeline.restart(asOf);
+              void timeline.refresh();
+            }
             if (!unread.isComplete) this.#refreshLater('unread');
             if (!conversations.isComplete) this.#refreshLater('conversations');
             if (!rooms.isComplete) this.#refreshLater('rooms');

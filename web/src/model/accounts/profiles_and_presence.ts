@@ -27,6 +27,7 @@ export const profileOf = (profile: api.Profile): Profile => ({ ...profile, id: p
 
 export class Profiles implements People {
   private readonly known = new Map<bigint, ProfileEntry>();
+  private clusterId: string | undefined; // The cluster whose log the entries' positions refer to.
   private readonly cached;
   private timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -110,6 +111,11 @@ export class Profiles implements People {
 
   // Records the profiles that a response has included, whichever method returned it.
   recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
+    // A cluster that was restored from a backup has a new id, and may have lower positions.
+    if (asOf && asOf.clusterId !== this.clusterId) {
+      if (this.clusterId !== undefined) for (const entry of this.known.values()) entry.asOf = 0n;
+      this.clusterId = asOf.clusterId;
+    }
     batch(() => {
       for (const each of profiles)
         this.#record(each, positionAsOf(asOf), each.online || each.accountId === this.account);

@@ -4,9 +4,15 @@ import { batch, signal } from '@preact/signals';
 import { CallError } from '../../api/errors';
 import { pause } from '../../api/failover_caller';
 import { ActivityService, type ActivityItem } from '../../gen/parley/v1/api_pb';
-import { kMaxPosition, minPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import {
+  clusterIdOf,
+  kMaxPosition,
+  minPosition,
+  positionAsOf,
+  type ClusterReader,
+} from '../common/cluster_reader';
 import { errorMessage, isBeforeUpgrade } from '../common/outcomes';
-import { Refetcher } from '../common/refetcher';
+import { Refetcher, type Fetched } from '../common/refetcher';
 
 const kMaxPageSize = 500;
 const kRetryDelay_ms = 1_500;
@@ -78,10 +84,11 @@ export class ActivityPages {
   }
 
   // Fetches further pages and appends them to `start`, until it has `this.wanted` items or the list ends.
-  async #load(start: Loaded): Promise<{ data: Loaded; position: bigint }> {
+  async #load(start: Loaded): Promise<Fetched<Loaded>> {
     const { reader, unreadOnly } = this.context;
     let { items, token } = start;
     let position = kMaxPosition;
+    let clusterId: string;
     do {
       const pageSize = Math.min(this.wanted - items.length, kMaxPageSize);
       const page = await reader.read(ActivityService.method.listActivity, (stale) => ({
@@ -93,7 +100,8 @@ export class ActivityPages {
       items = [...items, ...page.items];
       token = page.nextPageToken;
       position = minPosition(position, positionAsOf(page.asOf));
+      clusterId = clusterIdOf(page.asOf);
     } while (token !== '' && items.length < this.wanted);
-    return { data: { items, token }, position };
+    return { data: { items, token }, position, clusterId };
   }
 }

@@ -4,10 +4,17 @@
 import { computed, signal } from '@preact/signals';
 
 import { MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
-import { kMaxPosition, minPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import {
+  clusterIdOf,
+  kMaxPosition,
+  minPosition,
+  positionAsOf,
+  type ClusterReader,
+} from '../common/cluster_reader';
 import { newerCopy, threadIdOf } from '../common/message_versions';
-import { Refetcher } from '../common/refetcher';
-import type { EventFeed } from '../connection/event_feed';
+import { Refetcher, type Fetched } from '../common/refetcher';
+import type { EventHistory } from '../connection/event_feed';
+import { RollbackGuard } from '../connection/rollback_guard';
 import { markedUnreadBy } from './read_state';
 
 const kPageSize = 500;
@@ -15,7 +22,7 @@ const kPageSize = 500;
 export interface DirectRepliesContext {
   readonly reader: ClusterReader;
   readonly account: bigint;
-  readonly feed: Pick<EventFeed, 'since'>;
+  readonly feed: EventHistory;
   readonly lifetime: AbortSignal;
 }
 
@@ -30,15 +37,19 @@ export class DirectReplies {
     return threads;
   });
   private readonly replies = signal<readonly Message[]>([]); // Oldest first.
-  private readonly refetcher;
-  private asOf = 0n; // The log position of the last load.
+  private readonly refetcher: Refetcher<readonly Message[]>;
+  private readonly guard: RollbackGuard;
 
   constructor(private readonly context: DirectRepliesContext) {
+    this.guard = new RollbackGuard(context.feed);
     this.refetcher = new Refetcher({
       lifetime: context.lifetime,
       load: () => this.#load(),
-      onLoaded: (loaded: readonly Message[], position) => {
-        this.asOf = position;
+      accept: ({ position, clusterId }) => {
+        const isComplete = context.feed.hasAllSince(position) && this.refetcher.isCurrent(position);
+        return this.guard.accept({ position, clusterId, isComplete });
+      },
+      onLoaded: (loaded, position) => {
         this.replies.value = context.feed
           .since(position)
           .reduce((replies, event) => this.#withEvent(replies, event), loaded);
@@ -47,12 +58,12 @@ export class DirectReplies {
   }
 
   restart(position: bigint): void {
-    this.asOf = 0n;
     void this.refetcher.restart(position);
   }
 
   apply(event: WatchResponse): void {
-    if (event.position <= this.asOf) return;
+    this.guard.recordEvent(event);
+    if (this.guard.isLate(event)) return;
     this.replies.value = this.#withEvent(this.replies.peek(), event);
     if (markedUnreadBy(event)) void this.refetcher.request(event.position);
   }
@@ -70,9 +81,10 @@ export class DirectReplies {
     return changed ? replies.map((reply) => newerCopy(reply, changed)) : replies;
   }
 
-  async #load(): Promise<{ data: Message[]; position: bigint }> {
+  async #load(): Promise<Fetched<readonly Message[]>> {
     const data: Message[] = [];
     let position = kMaxPosition;
+    let clusterId: string;
     let pageToken = '';
     do {
       const page = await this.context.reader.read(MessageService.method.listMessages, (stale) => ({
@@ -83,12 +95,13 @@ export class DirectReplies {
         stale,
       }));
       position = minPosition(position, positionAsOf(page.asOf));
+      clusterId = clusterIdOf(page.asOf);
       // A node of an older release ignores `onlyThreadReplies`, and returns ordinary messages. Stop in that case: a
       // cluster with such a node has no thread-only replies.
       if (page.messages.some(({ details }) => !details?.threadOnly)) break;
       data.push(...page.messages);
       pageToken = page.nextPageToken;
     } while (pageToken !== '');
-    return { data, position };
+    return { data, position, clusterId };
   }
 }

@@ -4,7 +4,7 @@ import { computed, signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
-import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { clusterIdOf, positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import { Refetcher } from '../common/refetcher';
 import { stableList } from '../common/stable_list';
@@ -83,7 +83,7 @@ export class StoredPreferences implements Preferences {
       load: () =>
         reader
           .read(methods.getPreferences, (stale) => ({ stale }))
-          .then((data) => ({ data, position: positionAsOf(data.asOf) })),
+          .then((data) => ({ data, position: positionAsOf(data.asOf), clusterId: clusterIdOf(data.asOf) })),
       onLoaded: (preferences) => {
         this.loaded.value = preferences;
         cached.changed();

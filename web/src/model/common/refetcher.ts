@@ -3,6 +3,7 @@
 // is an unfinished upgrade.
 import { CallError } from '../../api/errors';
 import { pause } from '../../api/failover_caller';
+import type { ResponseSource } from './cluster_reader';
 import { isBeforeUpgrade } from './outcomes';
 
 const kBatchDelay_ms = 30;
@@ -10,17 +11,23 @@ const kMinInterval_ms = 250;
 const kRetryDelay_ms = 2_000;
 const kUpgradeCheckInterval_ms = 30_000;
 
+export interface Fetched<T> extends ResponseSource {
+  readonly data: T;
+}
+
 export interface RefetcherContext<T> {
   readonly lifetime: AbortSignal;
-  // Returns the data, and the log position up to which it is current.
-  readonly load: () => Promise<{ readonly data: T; readonly position: bigint }>;
+  readonly load: () => Promise<Fetched<T>>;
+  // Returns whether to use a response. A rejected response is requested again. Data that events also update
+  // needs this check, because by default a response is compared only with the last one that was used.
+  readonly accept?: (source: ResponseSource) => boolean;
   readonly onLoaded: (data: T, position: bigint) => void;
   readonly onFailed?: (error: CallError) => void;
 }
 
 export class Refetcher<T> {
   private notBefore = 0n; // The log position of the last known change. Responses from before it are outdated.
-  private asOf = 0n; // The position of the last response that was used.
+  private lastUsed: ResponseSource | undefined;
   private waiting: (() => void)[] = [];
   private isRunning = false;
   private retryPause: AbortController | undefined;
@@ -56,7 +63,7 @@ export class Refetcher<T> {
   async #run(): Promise<void> {
     const { lifetime } = this.context;
     this.isRunning = true;
-    if (this.asOf !== 0n) await pause(kBatchDelay_ms, lifetime);
+    if (this.lastUsed) await pause(kBatchDelay_ms, lifetime);
     while (!lifetime.aborted) {
       const served = this.waiting.splice(0);
       const retry_ms = await this.#load();
@@ -71,19 +78,21 @@ export class Refetcher<T> {
     this.isRunning = false;
   }
 
+  // Whether a response is older than the loaded data. Positions from different clusters cannot be compared.
+  #isOlder({ clusterId, position }: ResponseSource): boolean {
+    return clusterId === this.lastUsed?.clusterId && position < this.lastUsed.position;
+  }
+
   // Loads the data once. Returns how long to wait before loading again, or undefined if no further load is
   // needed.
   async #load(): Promise<number | undefined> {
     try {
-      const { data, position } = await this.context.load();
-      const isCurrent = this.isCurrent(position);
-      // Use the response if it is up to date, or at least newer than the data that is already loaded.
-      // Any other response would replace that data with older data.
-      if ((isCurrent || position > this.asOf) && !this.context.lifetime.aborted) {
-        this.asOf = position;
-        this.context.onLoaded(data, position);
-      }
-      return isCurrent ? undefined : kRetryDelay_ms;
+      const { data, ...source } = await this.context.load();
+      if (this.context.lifetime.aborted) return undefined;
+      if (!(this.context.accept?.(source) ?? !this.#isOlder(source))) return kRetryDelay_ms;
+      this.lastUsed = source;
+      this.context.onLoaded(data, source.position);
+      return this.isCurrent(source.position) ? undefined : kRetryDelay_ms;
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       this.context.onFailed?.(error);

@@ -12,9 +12,16 @@ import {
   type Message,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
-import { dateOf, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
+import {
+  clusterIdOf,
+  dateOf,
+  positionAsOf,
+  type LoadResult,
+  type ClusterReader,
+} from '../common/cluster_reader';
 import { newerCopy } from '../common/message_versions';
-import type { EventFeed } from '../connection/event_feed';
+import type { EventHistory } from '../connection/event_feed';
+import { RollbackGuard } from '../connection/rollback_guard';
 import type { ConversationRow } from '../contract/app';
 import { textOf } from '../outbox/outbox_states';
 import type { OutboxEntry, Store } from '../storage/store';
@@ -31,7 +38,7 @@ export interface ConversationsContext {
   readonly reader: ClusterReader;
   readonly store: Store;
   readonly account: bigint;
-  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
+  readonly feed: EventHistory;
   // Called when a loaded page has missed events, so that the list must be reloaded.
   readonly onIncomplete: () => void;
   readonly unread: () => ReadonlyMap<bigint, number>;
@@ -67,12 +74,13 @@ export class Conversations {
   readonly rows = computed(() => this.#buildRows());
   private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
   private token = '';
-  private asOf = 0n; // The log position up to which the list is current.
+  private readonly guard: RollbackGuard;
   private loads = 0;
   private readonly stopCaching: () => void;
   private cacheTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly context: ConversationsContext) {
+    this.guard = new RollbackGuard(context.feed);
     this.stopCaching = effect(() => {
       if (this.known.value.size > 0 || this.isLoaded.peek())
         this.cacheTimer ??= setTimeout(() => this.#saveToCache(), kCacheDelay_ms);
@@ -105,11 +113,8 @@ export class Conversations {
     // Discard the response if another load has started since. That load may be `loadMore`, which fetches only
     // the next page and leaves the existing rows outdated, so report the result as incomplete.
     if (load !== this.loads) return { position, isComplete: false };
-    // Discard a response that would only roll the list back: one that is no newer than the current list, and
-    // to which the later events could not all be applied.
-    if (position <= this.asOf && !isComplete) return { position, isComplete };
-    this.asOf = position;
-    for (const event of this.context.feed.since(position)) this.#advancePosition(event);
+    if (!this.guard.accept({ position, clusterId: clusterIdOf(response.asOf), isComplete }))
+      return { position, isComplete: false };
     this.token = response.nextPageToken;
     this.known.value = known;
     this.hasMore.value = this.token !== '';
@@ -140,7 +145,7 @@ export class Conversations {
     for (const each of response.conversations)
       if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.token = response.nextPageToken;
-    if (!page.isComplete) this.context.onIncomplete();
+    if (!page.isComplete || this.guard.hasUndeliveredChangesAfter(page.position)) this.context.onIncomplete();
     this.known.value = known;
     this.hasMore.value = this.token !== '';
   }
@@ -160,9 +165,10 @@ export class Conversations {
   // Updates the list with an event. Returns true if the event's effect cannot be computed locally, so that the list
   // must be reloaded.
   apply(event: WatchResponse): boolean {
-    this.#advancePosition(event);
+    this.guard.recordEvent(event);
     if (event.event.case === 'message') {
-      this.addMessage(event.event.value);
+      // A late event could bring back a message that has since been deleted.
+      if (!this.guard.isLate(event)) this.addMessage(event.event.value);
       return false;
     }
     const known = new Map(this.known.peek());
@@ -174,12 +180,9 @@ export class Conversations {
   // Records a committed message, from an event or from the response to a send.
   addMessage(message: Message): void {
     const known = new Map(this.known.peek());
-    if (this.#putMessage(known, message)) this.known.value = known;
-  }
-
-  // Advances `asOf` to the event's position, unless events in between were missed.
-  #advancePosition(event: WatchResponse): void {
-    if (event.position > this.asOf && this.context.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+    if (!this.#putMessage(known, message)) return;
+    this.guard.recordWrite(message.id);
+    this.known.value = known;
   }
 
   // Applies the event to `known`. Returns true if its effect cannot be computed locally.

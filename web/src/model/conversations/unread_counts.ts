@@ -8,8 +8,16 @@ import {
   type Message,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
-import { minPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
-import type { EventFeed } from '../connection/event_feed';
+import {
+  clusterIdOf,
+  minPosition,
+  positionAsOf,
+  type LoadResult,
+  type ClusterReader,
+  type ResponseSource,
+} from '../common/cluster_reader';
+import type { EventHistory } from '../connection/event_feed';
+import { RollbackGuard } from '../connection/rollback_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 
@@ -25,16 +33,17 @@ const needsReload = (event: WatchResponse['event']): boolean =>
 export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly isLoaded = signal(false);
-  private asOf = 0n; // The log position up to which the counts are current.
+  private readonly guard: RollbackGuard;
   private loads = 0;
   private readonly cached;
 
   constructor(
     private readonly reader: ClusterReader,
     private readonly account: bigint,
-    private readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>,
+    private readonly feed: EventHistory,
     store: Store,
   ) {
+    this.guard = new RollbackGuard(feed);
     const counts = () =>
       [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
     this.cached = new CachedList(
@@ -52,7 +61,7 @@ export class UnreadCounts {
   // Shows the counts that were cached when the web app was last used.
   async loadCached(): Promise<void> {
     const cached = await this.cached.loadCached();
-    if (cached && this.asOf === 0n)
+    if (cached && !this.guard.hasLoaded)
       this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
@@ -62,7 +71,7 @@ export class UnreadCounts {
   }
 
   // Loads the counts, in at most kMaxPages pages. The result includes the id of the cluster that served them.
-  async load(): Promise<LoadResult & { readonly clusterId: string }> {
+  async load(): Promise<LoadResult & ResponseSource> {
     const load = ++this.loads;
     const counts = new Map<bigint, number>();
     let token = '';
@@ -76,43 +85,34 @@ export class UnreadCounts {
         stale,
       }));
       asOf = minPosition(asOf, positionAsOf(response.asOf));
-      clusterId = response.asOf?.clusterId ?? '';
+      clusterId = clusterIdOf(response.asOf);
       for (const each of response.counts) counts.set(each.conversationId, each.unreadCount);
       token = response.nextPageToken;
       if (token === '') break;
     }
     const position = asOf ?? 0n;
     let isComplete = this.feed.hasAllSince(position);
-    const events = this.feed.since(position);
-    for (const { event } of events) {
+    for (const { event } of this.feed.since(position)) {
       if (event.case === 'message') this.#count(counts, event.value);
       else if (needsReload(event)) isComplete = false;
     }
-    // The loaded counts are incomplete if some later events could not be applied to them. Use incomplete
-    // counts only if they are newer than the current counts, which they would otherwise roll back.
-    if (load === this.loads && (position > this.asOf || isComplete)) {
-      this.asOf = position;
-      this.#setCounts(counts);
-      this.isLoaded.value = true;
-      for (const event of events) this.#advancePosition(event);
-    }
-    return { position, clusterId, isComplete };
+    const result = { position, clusterId, isComplete };
+    if (load !== this.loads) return result;
+    if (!this.guard.accept(result)) return { ...result, isComplete: false };
+    this.#setCounts(counts);
+    this.isLoaded.value = true;
+    return result;
   }
 
   // Updates the counts for one event. Returns true if the event's effect cannot be computed locally, so that
   // the counts must be reloaded.
   apply(event: WatchResponse): boolean {
-    if (event.position <= this.asOf) return false;
-    this.#advancePosition(event);
+    this.guard.recordEvent(event);
+    if (this.guard.isLate(event)) return false;
     if (event.event.case !== 'message') return needsReload(event.event);
     const counts = new Map(this.counts.peek());
     if (this.#count(counts, event.event.value)) this.#setCounts(counts);
     return false;
-  }
-
-  // Advances `asOf` to the event's position, unless events in between were missed.
-  #advancePosition(event: WatchResponse): void {
-    if (event.position > this.asOf && this.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
   #count(counts: Map<bigint, number>, message: Message): boolean {

@@ -12,10 +12,11 @@ import {
 import { CallError } from '../../api/errors';
 import { changesText, isLateActivity } from '../activity/activity_events';
 import { markedUnreadBy } from '../activity/read_state';
-import { kMaxPosition, positionAsOf } from '../common/cluster_reader';
+import { clusterIdOf, kMaxPosition, positionAsOf, type ResponseSource } from '../common/cluster_reader';
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { toEmptyOutcome } from '../common/outcomes';
-import { Refetcher } from '../common/refetcher';
+import { Refetcher, type Fetched } from '../common/refetcher';
+import { RollbackGuard } from '../connection/rollback_guard';
 import type { Peer } from '../contract/app';
 import type { Outcome } from '../contract/common';
 import type { OpenOptions, ShownMessage, ThreadTimeline } from '../contract/messages';
@@ -28,6 +29,9 @@ interface ThreadState {
   readonly following: boolean;
   readonly readUpTo: bigint;
 }
+
+// The source of a state that has no log position. Such a state is always used, and is never outdated.
+const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {
   if (event.case === 'message') return withReplyCounted(first, event.value);
@@ -46,11 +50,12 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     return message && this.shown.ofMessage(message);
   });
   private readonly state = signal<ThreadState>({ following: false, readUpTo: 0n });
-  private stateAsOf = 0n;
+  private readonly guard = new RollbackGuard(this.context.feed);
   private readonly lifetime = new AbortController();
-  private readonly refetcher = new Refetcher({
+  private readonly refetcher: Refetcher<ThreadState> = new Refetcher({
     lifetime: this.lifetime.signal,
     load: () => this.#loadState(),
+    accept: (source) => this.#accept(source),
     onLoaded: (state, position) => this.#setState(state, position),
   });
 
@@ -61,6 +66,12 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   override close(): void {
     this.lifetime.abort();
     super.close();
+  }
+
+  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(), because a restore
+  // from a backup may have moved the log position back.
+  restart(position: bigint): void {
+    void this.refetcher.restart(position);
   }
 
   setFollowing(isFollowing: boolean): Promise<Outcome> {
@@ -74,14 +85,16 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
 
   override apply(event: WatchResponse): void {
     super.apply(event);
+    this.guard.recordEvent(event);
     this.#applyToFirstMessage(event);
     if (this.#mayChangeFollowing(event)) void this.refetcher.request(event.position);
   }
 
   protected override async prepareReload(): Promise<void> {
-    const { data, position } = await this.#loadState();
-    if (position >= this.stateAsOf || this.context.feed.hasAllSince(position)) this.#setState(data, position);
-    if (!this.refetcher.isCurrent(position)) void this.refetcher.request();
+    const { data, ...source } = await this.#loadState();
+    const isAccepted = this.#accept(source);
+    if (isAccepted) this.#setState(data, source.position);
+    if (!isAccepted || !this.refetcher.isCurrent(source.position)) void this.refetcher.request();
   }
 
   // Returns the user's read position in the thread. Only followers have one, so in a room's thread nothing is
@@ -112,7 +125,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     return first ? [first, ...super.buildMessages()] : super.buildMessages();
   }
 
-  async #loadState(): Promise<{ data: ThreadState; position: bigint }> {
+  async #loadState(): Promise<Fetched<ThreadState>> {
     const { reader } = this.context;
     const { threadId } = this;
     if (this.isPreview) {
@@ -120,21 +133,25 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
         messageId: threadId,
         preview: true,
       });
-      return { data: { message, following: false, readUpTo: 0n }, position: kMaxPosition };
+      return { data: { message, following: false, readUpTo: 0n }, ...kNoSource };
     }
     try {
       const data = await reader.read(ActivityService.method.getThread, (stale) => ({ threadId, stale }));
-      return { data, position: positionAsOf(data.asOf) };
+      return { data, position: positionAsOf(data.asOf), clusterId: clusterIdOf(data.asOf) };
     } catch (error) {
       // In a direct conversation, MESSAGE_NOT_FOUND is not an error: the user may have deleted the thread's
       // first message, and can still see the replies.
       if (this.isInRoom || !(error instanceof CallError) || error.reason !== 'MESSAGE_NOT_FOUND') throw error;
-      return { data: { following: false, readUpTo: 0n }, position: kMaxPosition };
+      return { data: { following: false, readUpTo: 0n }, ...kNoSource };
     }
   }
 
+  #accept({ position, clusterId }: ResponseSource): boolean {
+    const isComplete = this.context.feed.hasAllSince(position) && this.refetcher.isCurrent(position);
+    return this.guard.accept({ position, clusterId, isComplete });
+  }
+
   #setState(state: ThreadState, position: bigint): void {
-    this.stateAsOf = position;
     batch(() => {
       this.state.value = state;
       if (state.message) this.conversationId.value = state.message.conversationId;

@@ -4,6 +4,7 @@ import { batch, computed, signal } from '@preact/signals';
 
 import * as api from '../../gen/parley/v1/api_pb';
 import {
+  clusterIdOf,
   dateOf,
   minPosition,
   kMaxPosition,
@@ -12,7 +13,8 @@ import {
   type ClusterReader,
 } from '../common/cluster_reader';
 import { isBeforeUpgrade } from '../common/outcomes';
-import type { EventFeed } from '../connection/event_feed';
+import type { EventHistory } from '../connection/event_feed';
+import { RollbackGuard } from '../connection/rollback_guard';
 import type { Room } from '../contract/team';
 import { countWaiting, lastLine, type BasicRow } from '../conversations/conversation_list';
 import { isThreadOnly, textOf } from '../outbox/outbox_states';
@@ -30,7 +32,7 @@ export interface RoomListContext {
   readonly reader: ClusterReader;
   readonly store: Store;
   readonly account: bigint;
-  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
+  readonly feed: EventHistory;
   readonly entries: () => readonly OutboxEntry[];
   // The read position of each room in this tab, which may be ahead of the cluster's.
   readonly localReadPositions: () => ReadonlyMap<bigint, bigint>;
@@ -66,11 +68,12 @@ export class RoomList {
   );
   private readonly memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
   private readonly cached;
-  private asOf = 0n; // The log position as of which the list was last loaded from a node.
+  private readonly guard: RollbackGuard;
   private loads = 0;
   private shownLoad = 0;
 
   constructor(private readonly context: RoomListContext) {
+    this.guard = new RollbackGuard(context.feed);
     const rooms = () => [...this.memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
     this.cached = new CachedList(
       context.store,
@@ -111,23 +114,23 @@ export class RoomList {
     let isComplete = feed.hasAllSince(position);
     for (const event of feed.since(position))
       if (applyRoomEvent(memberships, event, account)) isComplete = false;
-    batch(() => {
+    return batch(() => {
       this.isLoaded.value = true;
       // Keep the current list if the server returned no pages, or if the result of a later load is already
-      // shown. Also keep it if the loaded list is no newer than the current one and could not be brought up
-      // to date with the events that followed it (`isComplete` is false). Using the loaded list would then
-      // only undo changes.
-      if (pages.length === 0 || load < this.shownLoad || (!isComplete && position <= this.asOf)) return;
+      // shown.
+      if (!pages[0] || load < this.shownLoad) return { position, isComplete };
+      if (!this.guard.accept({ position, clusterId: clusterIdOf(pages[0].asOf), isComplete }))
+        return { position, isComplete: false };
       this.shownLoad = load;
-      this.asOf = position;
       this.memberships.value = memberships;
       this.cached.changed();
+      return { position, isComplete };
     });
-    return { position, isComplete };
   }
 
   // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: api.WatchResponse): boolean {
+    this.guard.recordEvent(event);
     if (roomIdOf(event) === 0n) return false;
     if (event.event.case === 'roomChanged' && event.event.value.roomDeleted)
       this.deletedIds.add(roomIdOf(event));

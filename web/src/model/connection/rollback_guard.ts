@@ -1,0 +1,63 @@
+// Decides whether a response may replace a list that is loaded from any node and then updated by events.
+//
+// Invariant: an accepted response, together with the buffered events after it, includes every change that the
+// list already shows. The guard accepts every complete response from an up-to-date node, so a list that is
+// reloaded after each rejection cannot stay outdated.
+import type { WatchResponse } from '../../gen/parley/v1/api_pb';
+import type { LoadResult, ResponseSource } from '../common/cluster_reader';
+import type { EventHistory } from './event_feed';
+
+export class RollbackGuard {
+  private clusterId: string | undefined; // The cluster whose log the positions below refer to.
+  private loadedAt = 0n; // The position of the last accepted response.
+  private currentTo = 0n; // The list was loaded at this position, or has received all events up to it.
+  // The highest position of any accepted response or confirmed write. It may be ahead of the feed.
+  private highestPosition = 0n;
+
+  constructor(private readonly feed: EventHistory) {}
+
+  get hasLoaded(): boolean {
+    return this.clusterId !== undefined;
+  }
+
+  // Returns whether the response may replace the list. If so, the caller must replace the list with the
+  // response and the buffered events after it. Otherwise the caller must load the list again.
+  accept({ position, clusterId, isComplete }: LoadResult & ResponseSource): boolean {
+    // A cluster that was restored from a backup has a new id, and its positions cannot be compared with the
+    // old ones.
+    const isSameCluster = clusterId === this.clusterId;
+    if (isSameCluster && this.#isRollback(position, isComplete)) return false;
+    if (!isSameCluster || position > this.highestPosition) this.highestPosition = position;
+    this.clusterId = clusterId;
+    this.loadedAt = this.currentTo = position;
+    for (const event of this.feed.since(position)) this.recordEvent(event);
+    return true;
+  }
+
+  // Must be called with every event that the feed delivers.
+  recordEvent({ position }: WatchResponse): void {
+    if (position > this.currentTo && this.feed.hasAllSince(this.currentTo)) this.currentTo = position;
+  }
+
+  // Records that the list shows the write at `position`, whose event may not have arrived yet.
+  recordWrite(position: bigint): void {
+    if (position > this.highestPosition) this.highestPosition = position;
+  }
+
+  // Whether the last accepted response already includes the event. This happens when the stream lags.
+  isLate({ position }: WatchResponse): boolean {
+    return position <= this.loadedAt;
+  }
+
+  // Whether the list may show changes after `position` whose events have not arrived yet.
+  hasUndeliveredChangesAfter(position: bigint): boolean {
+    return position < this.highestPosition && !this.feed.hasReached(this.highestPosition);
+  }
+
+  #isRollback(position: bigint, isComplete: boolean): boolean {
+    if (this.hasUndeliveredChangesAfter(position)) return true;
+    // An incomplete response is still an improvement if it fills part of a gap in the events, unless it would
+    // undo an event that is no longer buffered.
+    return !isComplete && (position <= this.currentTo || this.feed.hasDiscardedSince(position));
+  }
+}
