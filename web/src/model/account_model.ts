@@ -75,27 +75,27 @@ export class AccountModel implements FeedHandler {
   private readonly activity: ActivityModel;
   private readonly preferences: StoredPreferences;
   private readonly typing: TypingIndicators;
-  private readonly profiles: Profiles;
-  private readonly linked: LinkedMessages;
-  private readonly files: ClusterFiles;
-  private readonly tabs: TabGroup;
+  readonly #profiles: Profiles;
+  readonly #linked: LinkedMessages;
+  readonly #files: ClusterFiles;
+  readonly #tabs: TabGroup;
   private readonly reader: ClusterReader;
-  private readonly notifier: Notifier;
-  private readonly timelines = new Set<ConversationTimeline>();
-  private readonly lifetime = new AbortController();
-  private readonly timers = new Map<List | 'all', ReturnType<typeof setTimeout>>();
-  private readonly toRefresh = new Set<List>();
-  private reloads = 0;
+  readonly #notifier: Notifier;
+  readonly #timelines = new Set<ConversationTimeline>();
+  readonly #lifetime = new AbortController();
+  readonly #timers = new Map<List | 'all', ReturnType<typeof setTimeout>>();
+  readonly #toRefresh = new Set<List>();
+  #reloads = 0;
 
   constructor(private readonly context: AccountContext) {
     const { platform, caller, store, account } = context;
     // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
     // leader.
-    this.tabs = new TabGroup(
+    this.#tabs = new TabGroup(
       store.isShared ? platform : { ...platform, channel: disconnectedChannel },
       account.toString(),
     );
-    this.feed = new EventFeed(platform, caller, this.tabs, this, context.onStatus);
+    this.feed = new EventFeed(platform, caller, this.#tabs, this, context.onStatus);
     caller.onNodeFailed = (node) => {
       this.feed.onNodeFailed(node);
     };
@@ -108,7 +108,7 @@ export class AccountModel implements FeedHandler {
     this.conversations = this.#createConversations();
     this.readState = this.#createReadState();
     const { reader, feed, readState } = this;
-    const lifetime = this.lifetime.signal;
+    const lifetime = this.#lifetime.signal;
     const shared = { caller, reader, store, account, feed, lifetime, listed: messageLister(account) };
     this.rooms = new RoomList({
       ...shared,
@@ -124,9 +124,9 @@ export class AccountModel implements FeedHandler {
       caller,
       () => feed.mayWrite.peek() && this.activity.isAvailable.peek(),
     );
-    this.profiles = new Profiles(caller, reader, store, account, this.#onName.bind(this));
-    this.linked = new LinkedMessages(caller, account);
-    this.files = new ClusterFiles(
+    this.#profiles = new Profiles(caller, reader, store, account, this.#onName.bind(this));
+    this.#linked = new LinkedMessages(caller, account);
+    this.#files = new ClusterFiles(
       caller,
       reader,
       store,
@@ -145,7 +145,7 @@ export class AccountModel implements FeedHandler {
       drafts,
     });
     this.team = this.#createTeam();
-    this.notifier = this.#createNotifier();
+    this.#notifier = this.#createNotifier();
     platform.onLeave(() => void readState.flush(), lifetime);
     this.#keepImportantConversationsLoaded();
     void this.outbox.start();
@@ -171,9 +171,9 @@ export class AccountModel implements FeedHandler {
       caller: this.context.caller,
       isEnabled: this.context.settings.markRead,
       mayWrite: this.feed.mayWrite,
-      lifetime: this.lifetime.signal,
+      lifetime: this.#lifetime.signal,
       onDirectRead: (ids) => {
-        for (const timeline of this.timelines) timeline.markRead(ids);
+        for (const timeline of this.#timelines) timeline.markRead(ids);
       },
     });
   }
@@ -190,10 +190,10 @@ export class AccountModel implements FeedHandler {
     };
     return {
       me: account,
-      files: this.files,
-      people: this.profiles,
-      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, loadRooms),
-      messages: createMessages(caller, this.reader, account, isMember, this.linked),
+      files: this.#files,
+      people: this.#profiles,
+      rooms: createRooms(caller, this.reader, this.rooms, this.#profiles, loadRooms),
+      messages: createMessages(caller, this.reader, account, isMember, this.#linked),
       activity: this.activity,
       preferences: this.preferences,
       saved: this.preferences.saved,
@@ -204,7 +204,7 @@ export class AccountModel implements FeedHandler {
     const { platform, account, settings, plainText } = this.context;
     return new Notifier({
       notifications: platform.notifications,
-      tabs: this.tabs,
+      tabs: this.#tabs,
       feed: this.feed,
       account,
       settings,
@@ -214,13 +214,13 @@ export class AccountModel implements FeedHandler {
       isLoaded: () => this.unread.isLoaded.value && this.rooms.isLoaded.value,
       activity: this.activity,
       preferences: this.preferences,
-      people: this.profiles,
+      people: this.#profiles,
     });
   }
 
   // Loads more pages of direct conversations until the list has all unread and favorite ones.
   #keepImportantConversationsLoaded(): void {
-    const { signal } = this.lifetime;
+    const { signal } = this.#lifetime;
     const isIncomplete = computed(
       () =>
         this.rooms.isLoaded.value &&
@@ -248,7 +248,7 @@ export class AccountModel implements FeedHandler {
     return new Outbox({
       store,
       caller,
-      tabs: this.tabs,
+      tabs: this.#tabs,
       account: account.toString(),
       mayTry: computed(() => this.feed.mayWrite.value),
       onCommitted: (message) => this.onSent(message),
@@ -257,21 +257,21 @@ export class AccountModel implements FeedHandler {
   }
 
   close(): void {
-    this.lifetime.abort();
-    for (const timer of this.timers.values()) clearTimeout(timer);
-    for (const timeline of [...this.timelines]) timeline.close();
+    this.#lifetime.abort();
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+    for (const timeline of [...this.#timelines]) timeline.close();
     this.conversations.close();
     this.unread.close();
     this.rooms.close();
-    this.profiles.close();
-    this.files.close();
+    this.#profiles.close();
+    this.#files.close();
     this.feed.close();
     this.outbox.close();
     this.readState.close();
     this.typing.close();
-    this.notifier.close();
+    this.#notifier.close();
     this.drafts.close();
-    this.tabs.close();
+    this.#tabs.close();
     this.context.caller.onNodeFailed = () => undefined;
     this.context.caller.onNoResponse = () => undefined;
   }
@@ -285,7 +285,7 @@ export class AccountModel implements FeedHandler {
   }
 
   #start<T extends ConversationTimeline>(timeline: T): T {
-    this.timelines.add(timeline);
+    this.#timelines.add(timeline);
     void timeline.refresh();
     return timeline;
   }
@@ -307,8 +307,8 @@ export class AccountModel implements FeedHandler {
       drafts,
       typing,
       unread: () => this.unread.counts.peek(),
-      trayOf: (draftName) => this.files.trayOf(draftName),
-      onClose: (closed) => this.timelines.delete(closed),
+      trayOf: (draftName) => this.#files.trayOf(draftName),
+      onClose: (closed) => this.#timelines.delete(closed),
     };
   }
 
@@ -319,12 +319,12 @@ export class AccountModel implements FeedHandler {
       if (this.conversations.apply(event)) this.#refresh('conversations');
       if (this.unread.apply(event)) this.#refresh('unread');
       if (this.rooms.apply(event)) this.#refresh('rooms');
-      this.profiles.apply(event);
-      this.linked.apply(event);
+      this.#profiles.apply(event);
+      this.#linked.apply(event);
       this.readState.apply(event);
       this.activity.apply(event);
       this.preferences.apply(event);
-      for (const timeline of this.timelines) timeline.apply(event);
+      for (const timeline of this.#timelines) timeline.apply(event);
       const { case: kind, value } = event.event;
       if (kind === 'message') this.typing.onMessage(value);
       if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED) this.#reloadSoon();
@@ -332,16 +332,16 @@ export class AccountModel implements FeedHandler {
       if (kind === 'messageChanged' && value.message && changesText(value))
         this.drafts.onTextChanged(value.message);
     });
-    this.notifier.apply(event);
+    this.#notifier.apply(event);
     const { requestId } = event;
-    if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek())
+    if (event.event.case === 'message' && requestId !== '' && this.#tabs.isLeader.peek())
       void this.outbox.settle(requestId);
   }
 
   onSent(message: Message): void {
     batch(() => {
       this.conversations.addMessage(message);
-      for (const timeline of this.timelines) timeline.addMessage(message);
+      for (const timeline of this.#timelines) timeline.addMessage(message);
     });
   }
 
@@ -356,9 +356,9 @@ export class AccountModel implements FeedHandler {
   // Reloads all lists, and retries until they are current up to position `notBefore` or later. The first reload also
   // starts the EventFeed, which then delivers the events after the lowest position at which a list was read.
   reload(notBefore: bigint): void {
-    const reload = ++this.reloads;
+    const reload = ++this.#reloads;
     void (async () => {
-      for (let failures = 0; reload === this.reloads && !this.lifetime.signal.aborted; ++failures) {
+      for (let failures = 0; reload === this.#reloads && !this.#lifetime.signal.aborted; ++failures) {
         try {
           const [unread, conversations, rooms] = await Promise.all([
             this.unread.load(),
@@ -366,15 +366,15 @@ export class AccountModel implements FeedHandler {
             this.rooms.load(),
           ]);
           const asOf = minPosition(minPosition(unread.position, conversations.position), rooms.position);
-          if (reload !== this.reloads || this.lifetime.signal.aborted) return;
+          if (reload !== this.#reloads || this.#lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
             this.readState.forgetConfirmed();
             this.activity.restart(asOf);
             this.preferences.restart(asOf);
-            this.linked.clear();
+            this.#linked.clear();
             this.#expireMessageCache();
-            for (const timeline of this.timelines) {
+            for (const timeline of this.#timelines) {
               if (timeline instanceof OpenThread) timeline.restart(asOf);
               void timeline.refresh();
             }
@@ -387,20 +387,20 @@ export class AccountModel implements FeedHandler {
           if (!(error instanceof CallError)) throw error;
           this.feed.reportUnreachable();
         }
-        await pause(Math.min(kFirstPause_ms * 2 ** failures, kMaxPause_ms), this.lifetime.signal);
+        await pause(Math.min(kFirstPause_ms * 2 ** failures, kMaxPause_ms), this.#lifetime.signal);
       }
     })();
   }
 
   #onName({ accountId, name, gone }: Profile, oldName: string | undefined): void {
-    if (this.lifetime.signal.aborted) return;
+    if (this.#lifetime.signal.aborted) return;
     if (accountId === this.context.account) this.context.onOwnName(name);
     if (oldName === undefined) return;
     this.#discardCopies();
     // The old name of a deleted account may already belong to another account, whose drafts must stay.
     if (gone) return;
     this.drafts.onRenamed(oldName, name);
-    this.files.onRenamed(oldName, name);
+    this.#files.onRenamed(oldName, name);
   }
 
   #applyErasure({ event: { case: kind, value } }: WatchResponse): void {
@@ -443,22 +443,22 @@ export class AccountModel implements FeedHandler {
   // Reloads everything, for changes that their events do not describe in full, such as imported messages. The delay
   // combines the reloads for the many conversations that an import or an erasure can change within a second.
   #reloadSoon(): void {
-    if (this.timers.has('all')) return;
+    if (this.#timers.has('all')) return;
     const timer = setTimeout(() => {
-      this.timers.delete('all');
+      this.#timers.delete('all');
       this.reload(0n);
     }, kReloadDelay_ms);
-    this.timers.set('all', timer);
+    this.#timers.set('all', timer);
   }
 
   // Reloads a list after a short delay, so that a burst of events causes only one reload.
   #refresh(list: List): void {
-    if (this.timers.has(list)) return;
+    if (this.#timers.has(list)) return;
     const timer = setTimeout(() => {
-      this.timers.delete(list);
+      this.#timers.delete(list);
       void this.#loadList(list);
     }, kBatchDelay_ms);
-    this.timers.set(list, timer);
+    this.#timers.set(list, timer);
   }
 
   // Loads a list, and schedules a retry if the load fails or is incomplete.
@@ -472,11 +472,11 @@ export class AccountModel implements FeedHandler {
   }
 
   #refreshLater(list: List): void {
-    if (this.toRefresh.has(list)) return;
-    this.toRefresh.add(list);
-    void pause(kMaxPause_ms, this.lifetime.signal).then(() => {
-      this.toRefresh.delete(list);
-      if (!this.lifetime.signal.aborted) this.#refresh(list);
+    if (this.#toRefresh.has(list)) return;
+    this.#toRefresh.add(list);
+    void pause(kMaxPause_ms, this.#lifetime.signal).then(() => {
+      this.#toRefresh.delete(list);
+      if (!this.#lifetime.signal.aborted) this.#refresh(list);
     });
   }
 }

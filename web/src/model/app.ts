@@ -45,55 +45,55 @@ export function createApp(helpers: AppHelpers, platform: Platform = browserPlatf
 }
 
 class ParleyApp implements RunningApp {
-  private readonly nodes: Nodes;
+  readonly #nodes: Nodes;
   private readonly caller: FailoverCaller;
   private readonly sessionManager: SessionManager;
-  private readonly account = signal<AccountModel | undefined>(undefined);
+  readonly #account = signal<AccountModel | undefined>(undefined);
   private readonly lifetime = new AbortController();
-  private readonly stops: (() => void)[] = [];
-  private readonly store: Promise<Store>;
-  private loadedIntegrations: Integrations | undefined;
+  readonly #stops: (() => void)[] = [];
+  readonly #store: Promise<Store>;
+  #loadedIntegrations: Integrations | undefined;
   readonly settings;
   readonly notifications;
   readonly session;
   readonly access;
   readonly connection = computed(
-    (): Connection => this.account.value?.feed.connection.value ?? { kind: 'connecting' },
+    (): Connection => this.#account.value?.feed.connection.value ?? { kind: 'connecting' },
   );
-  readonly conversations = computed(() => this.account.value?.list.rows.value ?? []);
-  readonly conversationsLoaded = computed(() => this.account.value?.conversations.isLoaded.value ?? false);
-  readonly hasMoreConversations = computed(() => this.account.value?.conversations.hasMore.value ?? false);
-  readonly totalUnread = computed(() => this.account.value?.list.totalUnread.value ?? 0);
-  readonly team = computed(() => this.account.value?.team);
-  readonly queuedCount = computed(() => this.account.value?.outbox.waiting.value ?? 0);
+  readonly conversations = computed(() => this.#account.value?.list.rows.value ?? []);
+  readonly conversationsLoaded = computed(() => this.#account.value?.conversations.isLoaded.value ?? false);
+  readonly hasMoreConversations = computed(() => this.#account.value?.conversations.hasMore.value ?? false);
+  readonly totalUnread = computed(() => this.#account.value?.list.totalUnread.value ?? 0);
+  readonly team = computed(() => this.#account.value?.team);
+  readonly queuedCount = computed(() => this.#account.value?.outbox.waiting.value ?? 0);
 
   constructor(
     private readonly platform: Platform,
     private readonly helpers: AppHelpers,
   ) {
-    this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
-    this.caller = new FailoverCaller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
+    this.#nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
+    this.caller = new FailoverCaller(this.#nodes, (origin) => platform.transport(origin), new RequestIds());
     this.caller.isOnline = () => platform.isOnline();
-    this.store = openStore(platform.indexedDB);
+    this.#store = openStore(platform.indexedDB);
     this.settings = {
-      markRead: setting(platform.keyValue, 'parley.markRead', true, this.stops),
-      theme: setting<Theme>(platform.keyValue, 'parley.theme', 'system', this.stops),
-      notify: setting(platform.keyValue, 'parley.notify', true, this.stops),
-      pushAccount: setting(platform.keyValue, 'parley.pushAccount', '', this.stops),
-      hideText: setting(platform.keyValue, 'parley.hideText', false, this.stops),
-      sound: setting(platform.keyValue, 'parley.sound', true, this.stops),
+      markRead: setting(platform.keyValue, 'parley.markRead', true, this.#stops),
+      theme: setting<Theme>(platform.keyValue, 'parley.theme', 'system', this.#stops),
+      notify: setting(platform.keyValue, 'parley.notify', true, this.#stops),
+      pushAccount: setting(platform.keyValue, 'parley.pushAccount', '', this.#stops),
+      hideText: setting(platform.keyValue, 'parley.hideText', false, this.#stops),
+      sound: setting(platform.keyValue, 'parley.sound', true, this.#stops),
       collapsedSections: setting<readonly string[]>(
         platform.keyValue,
         'parley.collapsedSections',
         [],
-        this.stops,
+        this.#stops,
       ),
-      recentEmojis: setting<readonly string[]>(platform.keyValue, 'parley.recentEmojis', [], this.stops),
-      skinTone: setting(platform.keyValue, 'parley.skinTone', 0, this.stops),
+      recentEmojis: setting<readonly string[]>(platform.keyValue, 'parley.recentEmojis', [], this.#stops),
+      skinTone: setting(platform.keyValue, 'parley.skinTone', 0, this.#stops),
     };
     this.notifications = platform.notifications;
     this.sessionManager = new SessionManager(platform.keyValue, this.caller, async (account, scope) => {
-      const store = await this.store;
+      const store = await this.#store;
       await store.clearCache(account).catch(ignoreDatabaseError);
       forgetDrafts(platform.keyValue, account, scope === 'everything');
       for (const entry of await store.list(account)) {
@@ -105,27 +105,27 @@ class ParleyApp implements RunningApp {
     this.access = createAccess(this.caller, this.session, (chatName) =>
       adminOnDemand(async () => (await helpers.loadRarelyUsed())?.createAdmin(this.caller, chatName)),
     );
-    void this.store.then((store) => {
+    void this.#store.then((store) => {
       if (!this.lifetime.signal.aborted) this.#start(store);
     });
   }
 
   close(): void {
     this.lifetime.abort();
-    this.account.peek()?.close();
+    this.#account.peek()?.close();
     this.sessionManager.close();
-    for (const stop of this.stops) stop();
+    for (const stop of this.#stops) stop();
   }
 
   async loadMoreConversations(): Promise<void> {
-    await this.account
+    await this.#account
       .peek()
       ?.conversations.loadMore()
       .catch(() => undefined);
   }
 
   hasUnsaved(): boolean {
-    return this.account.value?.outbox.hasUnsaved() ?? false;
+    return this.#account.value?.outbox.hasUnsaved() ?? false;
   }
 
   register(name: string, password: string, invitation = ''): Promise<Outcome> {
@@ -135,7 +135,7 @@ class ParleyApp implements RunningApp {
     return this.sessionManager.logIn(name, password);
   }
   async logOut(): Promise<Outcome> {
-    const readState = this.account.peek()?.readState;
+    const readState = this.#account.peek()?.readState;
     if (readState?.isPending) await Promise.race([readState.flush(), pause(kFlushTimeout_ms)]);
     return this.sessionManager.logOut();
   }
@@ -147,7 +147,7 @@ class ParleyApp implements RunningApp {
   }
 
   searchPeople(typed: string): PeopleSearch {
-    const reader = new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false);
+    const reader = new ClusterReader(this.caller, () => this.#account.peek()?.feed.isReadOnly ?? false);
     return searchOnDemand(async () => {
       const parts = await this.helpers.loadRarelyUsed();
       return parts && new parts.UserSearch(reader, typed);
@@ -163,7 +163,7 @@ class ParleyApp implements RunningApp {
   }
 
   get #loggedIn(): AccountModel {
-    const account = this.account.peek();
+    const account = this.#account.peek();
     if (!account) throw new Error('no user is logged in');
     return account;
   }
@@ -179,13 +179,13 @@ class ParleyApp implements RunningApp {
     const parts = await this.helpers.loadRarelyUsed();
     const { platform, caller, lifetime } = this;
     if (!parts || lifetime.signal.aborted) return kNotLoaded;
-    this.loadedIntegrations ??= parts.createIntegrations({
+    this.#loadedIntegrations ??= parts.createIntegrations({
       app: this,
       platform,
       caller,
       lifetime: lifetime.signal,
     });
-    return { ok: true, value: this.loadedIntegrations };
+    return { ok: true, value: this.#loadedIntegrations };
   }
 
   async logins(): Promise<Outcome<Logins>> {
@@ -197,15 +197,15 @@ class ParleyApp implements RunningApp {
   #start(store: Store): void {
     // The account's model continues when the account gets a new session or a new name.
     const accountId = computed(() => accountIdOf(this.session.value));
-    this.stops.push(
+    this.#stops.push(
       effect(() => {
         const id = accountId.value;
         untracked(() => {
-          const previous = this.account.peek();
+          const previous = this.#account.peek();
           previous?.close();
           // Delete the cache, because a logged-out browser receives no events about erased content.
           if (previous) store.clearCache(previous.team.me.toString()).catch(ignoreDatabaseError);
-          this.account.value = id === undefined ? undefined : this.#signIn(store, id);
+          this.#account.value = id === undefined ? undefined : this.#signIn(store, id);
         });
       }),
       // Once an account has asked for pushes in this browser, load the integrations right away, because they
@@ -248,8 +248,8 @@ class ParleyApp implements RunningApp {
   }
 
   #saveNodes(status: GetStatusResponse): void {
-    this.nodes.update(status.nodes.map((node) => node.httpAddr));
-    const origins = JSON.stringify(this.nodes.origins());
+    this.#nodes.update(status.nodes.map((node) => node.httpAddr));
+    const origins = JSON.stringify(this.#nodes.origins());
     if (this.platform.keyValue.get(kNodesKey) !== origins) this.platform.keyValue.set(kNodesKey, origins);
   }
 }

@@ -50,41 +50,41 @@ interface Candidate {
 export class Notifier {
   // The messages that wait to be considered for a notification in the next batch. Keyed by message id, in
   // order of arrival.
-  private readonly waiting = new Map<bigint, Candidate>();
+  readonly #waiting = new Map<bigint, Candidate>();
   // The newest room messages that did not qualify for a notification when they were examined, by message id.
   // A busy cluster creates activity items late, so these messages are examined again when the cluster reports
   // such late items.
-  private readonly awaitingItem = new Map<bigint, Candidate>();
-  private readonly stopWatching: () => void;
-  private timer: ReturnType<typeof setTimeout> | undefined;
-  private sounded_ms = 0;
+  readonly #awaitingItem = new Map<bigint, Candidate>();
+  readonly #stopWatching: () => void;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #sounded_ms = 0;
 
   constructor(private readonly context: NotifierContext) {
     const { tabs, notifications } = context;
     tabs.listen((message) => {
       if (message.kind !== 'in_front') return;
-      this.waiting.clear();
-      this.awaitingItem.clear();
+      this.#waiting.clear();
+      this.#awaitingItem.clear();
     });
     // The ids are joined into a string so that the effect below runs only when they change, and not for every
     // message in a busy room.
     const unreadKey = computed(() => (context.isLoaded() ? this.#unreadIds().join() : undefined));
-    this.stopWatching = effect(() => {
+    this.#stopWatching = effect(() => {
       if (tabs.isLeader.value && unreadKey.value !== undefined)
         notifications.close(({ conversationId }) => !this.#unreadIds().includes(conversationId));
     });
   }
 
   close(): void {
-    clearTimeout(this.timer);
-    this.waiting.clear();
-    this.stopWatching();
+    clearTimeout(this.#timer);
+    this.#waiting.clear();
+    this.#stopWatching();
     this.context.notifications.close(() => true);
   }
 
   apply(response: WatchResponse): void {
     const { event, position } = response;
-    if (isLateActivity(response)) for (const candidate of this.awaitingItem.values()) this.#add(candidate);
+    if (isLateActivity(response)) for (const candidate of this.#awaitingItem.values()) this.#add(candidate);
     if (event.case === 'message' && this.#mayNotify(event.value)) this.#add({ message: event.value });
     if (event.case === 'deleted') this.#withdraw(event.value.messageIds);
     const message = event.case === 'messageChanged' && changesText(event.value) && event.value.message;
@@ -95,9 +95,9 @@ export class Notifier {
 
   #onEdited(message: Message, position: bigint): void {
     const { account, tabs, notifications, plainText, settings } = this.context;
-    const awaiting = this.awaitingItem.get(message.id);
+    const awaiting = this.#awaitingItem.get(message.id);
     if (awaiting) awaiting.message = message;
-    const candidate = this.waiting.get(message.id);
+    const candidate = this.#waiting.get(message.id);
     if (candidate) candidate.message = message;
     else if (mentions(message, account)) this.#add({ message, editedAt: position });
     if (tabs.isLeader.peek() && !settings.hideText.peek())
@@ -107,8 +107,8 @@ export class Notifier {
   // Cancels the waiting notifications for deleted messages, and closes those that are already shown.
   #withdraw(ids: readonly bigint[]): void {
     for (const id of ids) {
-      this.waiting.delete(id);
-      this.awaitingItem.delete(id);
+      this.#waiting.delete(id);
+      this.#awaitingItem.delete(id);
     }
     if (this.context.tabs.isLeader.peek())
       this.context.notifications.close(({ messageId }) => ids.includes(messageId));
@@ -131,8 +131,8 @@ export class Notifier {
     if (notifications.isInForeground()) {
       tabs.post({ kind: 'in_front' });
     } else if (tabs.isLeader.peek() && !this.#isReplayed(candidate)) {
-      this.waiting.set(candidate.message.id, candidate);
-      this.timer ??= setTimeout(() => void this.#flush(), kBatchDelay_ms);
+      this.#waiting.set(candidate.message.id, candidate);
+      this.#timer ??= setTimeout(() => void this.#flush(), kBatchDelay_ms);
     }
   }
 
@@ -180,13 +180,13 @@ export class Notifier {
   }
 
   async #flush(): Promise<void> {
-    this.timer = undefined;
-    const due = [...this.waiting.values()];
+    this.#timer = undefined;
+    const due = [...this.#waiting.values()];
     await this.context.activity.settled();
     // Choose one message per conversation: the newest activity item, or else the newest message.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
-      if (!this.waiting.has(candidate.message.id)) continue;
+      if (!this.#waiting.has(candidate.message.id)) continue;
       const reason = this.#reasonFor(candidate);
       const id = candidate.message.conversationId;
       if (!reason && candidate.message.roomId !== 0n) this.#awaitItem(candidate);
@@ -195,17 +195,18 @@ export class Notifier {
     }
     // A notification also covers the earlier messages of its conversation, so those messages need not wait
     // for their activity items any longer.
-    for (const [id, { message }] of this.awaitingItem) {
+    for (const [id, { message }] of this.#awaitingItem) {
       const notified = chosen.get(message.conversationId);
-      if (notified && id <= notified.candidate.message.id) this.awaitingItem.delete(id);
+      if (notified && id <= notified.candidate.message.id) this.#awaitingItem.delete(id);
     }
     for (const { candidate, isActivity } of chosen.values()) await this.#notify(candidate, isActivity);
-    for (const { message } of due) this.waiting.delete(message.id);
+    for (const { message } of due) this.#waiting.delete(message.id);
   }
 
   #awaitItem(candidate: Candidate): void {
-    this.awaitingItem.set(candidate.message.id, candidate);
-    for (const id of [...this.awaitingItem.keys()].slice(0, -kMaxAwaitingItem)) this.awaitingItem.delete(id);
+    this.#awaitingItem.set(candidate.message.id, candidate);
+    for (const id of [...this.#awaitingItem.keys()].slice(0, -kMaxAwaitingItem))
+      this.#awaitingItem.delete(id);
   }
 
   async #notify(candidate: Candidate, isActivity: boolean): Promise<void> {
@@ -214,10 +215,10 @@ export class Notifier {
     const body = lastLine(await plainText(message.body));
     // The message may have been edited or deleted while its text was being converted.
     if (candidate.message !== message) return this.#notify(candidate, isActivity);
-    if (!this.waiting.delete(message.id) || notifications.isInForeground()) return;
+    if (!this.#waiting.delete(message.id) || notifications.isInForeground()) return;
     if (!this.#reasonFor(candidate) || isQuietAt(new Date(), preferences.quietHours.peek())) return;
-    const playsSound = settings.sound.peek() && Date.now() - this.sounded_ms > kMinSoundInterval_ms;
-    if (playsSound) this.sounded_ms = Date.now();
+    const playsSound = settings.sound.peek() && Date.now() - this.#sounded_ms > kMinSoundInterval_ms;
+    if (playsSound) this.#sounded_ms = Date.now();
     // `playSound` returns false if the browser does not allow this tab to play the sound. The notification is
     // then not silent, so that the system plays its own sound.
     const silent = !playsSound || notifications.playSound();

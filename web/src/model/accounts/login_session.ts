@@ -25,8 +25,8 @@ export const accountIdOf = (session: Session): bigint | undefined =>
   session.kind === 'signed_in' ? session.id : undefined;
 
 export class SessionManager {
-  private readonly current = signal<Session>({ kind: 'loading' });
-  private readonly stop: () => void;
+  readonly #current = signal<Session>({ kind: 'loading' });
+  readonly #stop: () => void;
 
   constructor(
     private readonly keyValue: KeyValueStore,
@@ -40,20 +40,20 @@ export class SessionManager {
       if (token !== undefined && token === caller.token)
         this.end('Your session has ended. Please log in again.');
     };
-    this.stop = keyValue.onChange((name) => {
+    this.#stop = keyValue.onChange((name) => {
       if (name === kSessionKey) this.loadStoredSession();
     });
   }
 
   get session(): ReadonlySignal<Session> {
-    return this.current;
+    return this.#current;
   }
 
   // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
   loadStoredSession(): void {
     const stored = this.#stored();
     if (stored) this.#signIn(stored);
-    else if (this.current.peek().kind !== 'signed_out') this.#signOut();
+    else if (this.#current.peek().kind !== 'signed_out') this.#signOut();
   }
 
   // Records the current name of the account that is logged in. An admin can change that name.
@@ -64,7 +64,7 @@ export class SessionManager {
   }
 
   close(): void {
-    this.stop();
+    this.#stop();
   }
 
   // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
@@ -166,20 +166,20 @@ export class SessionManager {
   }
 
   #signIn({ token, name, id }: StoredSession): void {
-    const now = this.current.peek();
+    const now = this.#current.peek();
     const isUnchanged = now.kind === 'signed_in' && now.name === name && this.caller.token === token;
     this.caller.token = token;
-    if (!isUnchanged) this.current.value = { kind: 'signed_in', name, id: BigInt(id) };
+    if (!isUnchanged) this.#current.value = { kind: 'signed_in', name, id: BigInt(id) };
   }
 
   #signOut(notice?: string): void {
     this.caller.token = undefined;
-    this.current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
+    this.#current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
   }
 
   // Returns the id of the account that is logged in.
   #account(): string | undefined {
-    return accountIdOf(this.current.peek())?.toString();
+    return accountIdOf(this.#current.peek())?.toString();
   }
 
   #stored(): StoredSession | undefined {

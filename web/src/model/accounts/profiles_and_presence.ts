@@ -26,10 +26,10 @@ interface ProfileEntry {
 export const profileOf = (profile: api.Profile): Profile => ({ ...profile, id: profile.accountId });
 
 export class Profiles implements People {
-  private readonly known = new Map<bigint, ProfileEntry>();
-  private clusterId: string | undefined; // The cluster whose log the entries' positions refer to.
-  private readonly cached;
-  private timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #known = new Map<bigint, ProfileEntry>();
+  #clusterId: string | undefined; // The cluster whose log the entries' positions refer to.
+  readonly #cached;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly caller: FailoverCaller,
@@ -41,24 +41,24 @@ export class Profiles implements People {
     private readonly onName: (profile: api.Profile, oldName: string | undefined) => void,
   ) {
     const profiles = () =>
-      [...this.known.values()]
+      [...this.#known.values()]
         .sort((a, b) => b.fetched_ms - a.fetched_ms)
         .slice(0, kMaxIds)
         .flatMap(({ profile }) => profile.peek() ?? []);
-    this.cached = new CachedList(
+    this.#cached = new CachedList(
       store,
       `${account.toString()}.profiles`,
       api.GetProfilesResponseSchema,
       () => ({ profiles: profiles() }),
     );
-    void this.cached.loadCached().then((cached) => {
+    void this.#cached.loadCached().then((cached) => {
       for (const each of cached?.profiles ?? []) this.#record(each, 0n);
     });
   }
 
   close(): void {
-    clearTimeout(this.timer);
-    this.cached.close();
+    clearTimeout(this.#timer);
+    this.#cached.close();
   }
 
   profile(id: bigint): Profile | undefined {
@@ -76,7 +76,7 @@ export class Profiles implements People {
   }
 
   refresh(): void {
-    this.timer ??= setTimeout(() => {
+    this.#timer ??= setTimeout(() => {
       void this.#fetchDue();
     }, kBatchDelay_ms);
   }
@@ -102,19 +102,19 @@ export class Profiles implements People {
   }
 
   apply({ event, position }: api.WatchResponse): void {
-    if (event.case === 'profileChanged' && this.known.has(event.value.accountId))
+    if (event.case === 'profileChanged' && this.#known.has(event.value.accountId))
       this.#record(event.value, position);
     // A user who has just sent a message is probably online now.
-    if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false)
+    if (event.case === 'message' && this.#known.get(event.value.senderId)?.profile.peek()?.online === false)
       this.refresh();
   }
 
   // Records the profiles that a response has included, whichever method returned it.
   recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
     // A cluster that was restored from a backup has a new id, and may have lower positions.
-    if (asOf && asOf.clusterId !== this.clusterId) {
-      if (this.clusterId !== undefined) for (const entry of this.known.values()) entry.asOf = 0n;
-      this.clusterId = asOf.clusterId;
+    if (asOf && asOf.clusterId !== this.#clusterId) {
+      if (this.#clusterId !== undefined) for (const entry of this.#known.values()) entry.asOf = 0n;
+      this.#clusterId = asOf.clusterId;
     }
     batch(() => {
       for (const each of profiles)
@@ -135,19 +135,19 @@ export class Profiles implements People {
     // Skip an unchanged profile, because setting the signal would render every avatar of this account again.
     if (isSameData(current, next)) return;
     entry.profile.value = next;
-    this.cached.changed();
+    this.#cached.changed();
     if (asOf > 0n && next.name !== current?.name) this.onName(next, current?.name);
   }
 
   #entry(id: bigint): ProfileEntry {
-    const entry = this.known.get(id) ?? { profile: signal(undefined), asOf: 0n, views: 0, fetched_ms: 0 };
-    this.known.set(id, entry);
+    const entry = this.#known.get(id) ?? { profile: signal(undefined), asOf: 0n, views: 0, fetched_ms: 0 };
+    this.#known.set(id, entry);
     return entry;
   }
 
   async #fetchDue(): Promise<void> {
-    this.timer = undefined;
-    const due = [...this.known]
+    this.#timer = undefined;
+    const due = [...this.#known]
       .filter(([, { views, fetched_ms }]) => views > 0 && Math.abs(Date.now() - fetched_ms) > kFresh_ms)
       .slice(0, kMaxIds);
     if (due.length === 0) return;

@@ -55,37 +55,41 @@ function globQueriesFor(typed: string): GlobQuery[] {
 }
 
 export class AccountNameSearch implements PeopleSearch {
-  private readonly queries: GlobQuery[];
-  private readonly found: Account[] = []; // Matches that have not been returned yet.
+  readonly #queries: GlobQuery[];
+  readonly #found: Account[] = []; // Matches that have not been returned yet.
   private pageToken = '';
-  private isStopped = false;
+  #isStopped = false;
 
   constructor(
     private readonly reader: ClusterReader,
     typed: string,
   ) {
-    this.queries = globQueriesFor(typed);
+    this.#queries = globQueriesFor(typed);
   }
 
   get hasMore(): boolean {
-    return this.found.length > 0 || this.queries.length > 0;
+    return this.#found.length > 0 || this.#queries.length > 0;
   }
 
   async loadMore(): Promise<Outcome<readonly Person[]>> {
     try {
-      for (let page = 0; page < kMaxPages && this.found.length < kResultsPerPage && !this.isStopped; ++page) {
-        const [query] = this.queries;
+      for (
+        let page = 0;
+        page < kMaxPages && this.#found.length < kResultsPerPage && !this.#isStopped;
+        ++page
+      ) {
+        const [query] = this.#queries;
         if (!query) break;
         await this.#fetchPage(query);
       }
     } catch (error) {
       return toFailure(error);
     }
-    return { ok: true, value: this.found.splice(0, kResultsPerPage).map(({ name, id }) => ({ name, id })) };
+    return { ok: true, value: this.#found.splice(0, kResultsPerPage).map(({ name, id }) => ({ name, id })) };
   }
 
   stop(): void {
-    this.isStopped = true;
+    this.#isStopped = true;
   }
 
   async #fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
@@ -96,9 +100,9 @@ export class AccountNameSearch implements PeopleSearch {
       pageToken,
       stale,
     }));
-    this.found.push(...response.accounts.filter(({ name }) => matches(name)));
+    this.#found.push(...response.accounts.filter(({ name }) => matches(name)));
     this.pageToken = response.nextPageToken;
-    if (this.pageToken === '') this.queries.shift();
+    if (this.pageToken === '') this.#queries.shift();
   }
 }
 
@@ -106,34 +110,34 @@ export class AccountNameSearch implements PeopleSearch {
 // FindPeople. FindPeople alone is not enough: it supports neither globs nor other spellings, does not rank prefix
 // matches first, and is missing on older nodes.
 export class UserSearch implements PeopleSearch {
-  private readonly byAccount: AccountNameSearch;
-  private readonly returnedIds = new Set<bigint>();
+  readonly #byAccount: AccountNameSearch;
+  readonly #returnedIds = new Set<bigint>();
   private pageToken: string | undefined; // Undefined if there are no more pages.
 
   constructor(
     private readonly reader: ClusterReader,
     private readonly query: string,
   ) {
-    this.byAccount = new AccountNameSearch(reader, query);
+    this.#byAccount = new AccountNameSearch(reader, query);
     if (!isGlob(query) && /[\p{L}\p{N}]/u.test(query)) this.pageToken = '';
   }
 
   get hasMore(): boolean {
-    return this.byAccount.hasMore || this.pageToken !== undefined;
+    return this.#byAccount.hasMore || this.pageToken !== undefined;
   }
 
   async loadMore(): Promise<Outcome<readonly Person[]>> {
-    const [first, second] = await Promise.all([this.byAccount.loadMore(), this.#byDisplayName()]);
+    const [first, second] = await Promise.all([this.#byAccount.loadMore(), this.#byDisplayName()]);
     if (!first.ok) return first;
     if (!second.ok) return second;
     const found = [...first.value, ...second.value].filter(
-      ({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id),
+      ({ id }) => !this.#returnedIds.has(id) && this.#returnedIds.add(id),
     );
     return { ok: true, value: await this.#markBots(found) };
   }
 
   stop(): void {
-    this.byAccount.stop();
+    this.#byAccount.stop();
   }
 
   // Sets `bot` on the accounts that are bots. Every bot's name ends in "-bot", but so may a person's, so this

@@ -46,7 +46,7 @@ export const changesText = ({ change }: MessageChanged): boolean =>
 export class ActivityEvents {
   // Caches, by thread id, whether the user follows the thread. The API cannot list the followed threads, so
   // each thread is looked up when this tab first receives one of its replies.
-  private readonly follows = new Map<bigint, Promise<boolean>>();
+  readonly #follows = new Map<bigint, Promise<boolean>>();
 
   constructor(
     private readonly reader: ClusterReader,
@@ -55,7 +55,7 @@ export class ActivityEvents {
   ) {}
 
   reset(): void {
-    this.follows.clear();
+    this.#follows.clear();
   }
 
   // Returns whether the event may change the user's activity. Must be called with every event, in order.
@@ -68,12 +68,12 @@ export class ActivityEvents {
         if (!message?.roomId || !changesText(event.value)) return false;
         if (!mentions(message, this.account))
           return this.#isLoaded(({ id }) => id === message.id || id === threadIdOf(message));
-        this.follows.delete(threadIdOf(message));
+        this.#follows.delete(threadIdOf(message));
         return true;
       }
       case 'personalChange':
         if (kMayFollowAnyThread.includes(event.value.kind)) this.reset();
-        else this.follows.delete(event.value.messageId);
+        else this.#follows.delete(event.value.messageId);
         return kActivityChanges.includes(event.value.kind);
       case 'roomChanged': {
         const { change, accountIds, room } = event.value;
@@ -98,13 +98,13 @@ export class ActivityEvents {
     const threadId = threadIdOf(message);
     const isOwnReply = threadId !== 0n && message.senderId === this.account;
     if (isOwnReply || mentions(message, this.account) || repliesTo(message, this.account)) {
-      this.follows.delete(threadId);
+      this.#follows.delete(threadId);
       return true;
     }
     if (threadId === 0n) return false;
-    if (this.follows.size >= kMaxKnownThreads) this.reset();
-    const isFollowed = this.follows.get(threadId) ?? this.#lookUp(threadId, message.id);
-    this.follows.set(threadId, isFollowed);
+    if (this.#follows.size >= kMaxKnownThreads) this.reset();
+    const isFollowed = this.#follows.get(threadId) ?? this.#lookUp(threadId, message.id);
+    this.#follows.set(threadId, isFollowed);
     return isFollowed;
   }
 
@@ -116,7 +116,7 @@ export class ActivityEvents {
       .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))
       .catch(() => undefined);
     if (response && positionAsOf(response.asOf) >= notBefore) return response.following;
-    this.follows.delete(threadId);
+    this.#follows.delete(threadId);
     return true;
   }
 }

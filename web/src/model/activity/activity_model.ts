@@ -46,19 +46,19 @@ export interface ActivityContext extends DirectRepliesContext {
 
 export class ActivityModel implements Activity {
   readonly isAvailable;
-  readonly isLoaded = computed(() => this.unreadPages.loaded.value !== undefined);
-  readonly unreadCount = computed(() => this.unread.value.length);
+  readonly isLoaded = computed(() => this.#unreadPages.loaded.value !== undefined);
+  readonly unreadCount = computed(() => this.#unread.value.length);
   // The unread mentions and replies, by message id.
-  readonly unreadMessages = computed(() => byMessageId(this.unread.value.filter((item) => !isThread(item))));
+  readonly unreadMessages = computed(() => byMessageId(this.#unread.value.filter((item) => !isThread(item))));
   // The number of unread items, by room id.
   readonly countsByRoom = computed(() => {
     const counts = new Map<bigint, number>();
-    for (const { message } of this.unread.value)
+    for (const { message } of this.#unread.value)
       counts.set(message.roomId, (counts.get(message.roomId) ?? 0) + 1);
     return counts;
   });
   readonly directThreads = computed(() =>
-    [...this.directReplies.byThread.value]
+    [...this.#directReplies.byThread.value]
       .flatMap(([threadId, replies]): DirectThread[] =>
         replies
           .slice(-1)
@@ -66,24 +66,24 @@ export class ActivityModel implements Activity {
       )
       .sort((a, b) => Number((b.message.id ?? 0n) - (a.message.id ?? 0n))),
   );
-  private readonly directReplies: DirectReplies;
-  private readonly unread = computed(() => itemsOf(this.unreadPages).filter((item) => this.#isUnread(item)));
-  private readonly unreadThreads = computed(() => byMessageId(this.unread.value.filter(isThread)));
-  private readonly unreadPages: ActivityPages;
-  private readonly allPages = new Set<ActivityPages>();
-  private readonly events: ActivityEvents;
-  private changedAt = 0n; // The log position of the last event that changed the activity.
-  private pending: Promise<void> = Promise.resolve();
+  readonly #directReplies: DirectReplies;
+  readonly #unread = computed(() => itemsOf(this.#unreadPages).filter((item) => this.#isUnread(item)));
+  readonly #unreadThreads = computed(() => byMessageId(this.#unread.value.filter(isThread)));
+  readonly #unreadPages: ActivityPages;
+  readonly #allPages = new Set<ActivityPages>();
+  readonly #events: ActivityEvents;
+  #changedAt = 0n; // The log position of the last event that changed the activity.
+  #pending: Promise<void> = Promise.resolve();
 
   constructor(private readonly context: ActivityContext) {
     const { reader, account, lifetime, readState } = context;
-    this.unreadPages = new ActivityPages({ reader, lifetime, unreadOnly: true, pageSize: Infinity });
-    this.allPages.add(this.unreadPages);
-    this.directReplies = new DirectReplies(context);
-    this.isAvailable = this.unreadPages.isAvailable;
-    this.events = new ActivityEvents(reader, account, () => [...this.allPages].flatMap(itemsOf));
+    this.#unreadPages = new ActivityPages({ reader, lifetime, unreadOnly: true, pageSize: Infinity });
+    this.#allPages.add(this.#unreadPages);
+    this.#directReplies = new DirectReplies(context);
+    this.isAvailable = this.#unreadPages.isAvailable;
+    this.#events = new ActivityEvents(reader, account, () => [...this.#allPages].flatMap(itemsOf));
     const stopPruning = effect(() => {
-      const unread = byMessageId([...this.allPages].flatMap(itemsOf).filter((item) => item.unread));
+      const unread = byMessageId([...this.#allPages].flatMap(itemsOf).filter((item) => item.unread));
       readState.pruneItems((id) => unread.has(id));
     });
     lifetime.addEventListener('abort', stopPruning);
@@ -92,27 +92,27 @@ export class ActivityModel implements Activity {
   // Reloads all activity lists from a state that is at least as new as `position`. Called by
   // AccountModel.reload(), for example at the start and after missed events.
   restart(position: bigint): void {
-    this.changedAt = position;
-    this.events.reset();
-    this.directReplies.restart(position);
-    for (const pages of this.allPages) this.#track(pages.refetcher.restart(position));
+    this.#changedAt = position;
+    this.#events.reset();
+    this.#directReplies.restart(position);
+    for (const pages of this.#allPages) this.#track(pages.refetcher.restart(position));
   }
 
   apply(event: api.WatchResponse): void {
-    this.directReplies.apply(event);
-    const changes = this.events.changesActivity(event);
+    this.#directReplies.apply(event);
+    const changes = this.#events.changesActivity(event);
     if (changes === false) return;
     this.#track(Promise.resolve(changes).then((yes) => (yes ? this.#reload(event.position) : undefined)));
   }
 
   // Resolves when all reloads that earlier events have caused have succeeded or failed.
   settled(): Promise<void> {
-    return this.pending;
+    return this.#pending;
   }
 
   unreadReplies(threadId: bigint): number {
-    const item = this.unreadThreads.value.get(threadId);
-    return item?.unreadReplies ?? this.directReplies.byThread.value.get(threadId)?.length ?? 0;
+    const item = this.#unreadThreads.value.get(threadId);
+    return item?.unreadReplies ?? this.#directReplies.byThread.value.get(threadId)?.length ?? 0;
   }
 
   unreadInDirectThreads(conversationId: bigint | undefined): number {
@@ -125,13 +125,13 @@ export class ActivityModel implements Activity {
     const closed = new AbortController();
     const close = (): void => {
       closed.abort();
-      this.allPages.delete(pages);
+      this.#allPages.delete(pages);
     };
     this.context.lifetime.addEventListener('abort', close, { signal: closed.signal });
     const { reader } = this.context;
     const pages = new ActivityPages({ reader, lifetime: closed.signal, unreadOnly, pageSize: kPageSize });
-    this.allPages.add(pages);
-    void pages.refetcher.request(this.changedAt);
+    this.#allPages.add(pages);
+    void pages.refetcher.request(this.#changedAt);
     return {
       items: stableList(
         () =>
@@ -167,7 +167,7 @@ export class ActivityModel implements Activity {
     const { token } = caller;
     // Mark only up to the position of the loaded lists. Newer items stay unread, because the user cannot have
     // seen them.
-    const upTo = [...this.allPages].reduce((last, { position }) => (position > last ? position : last), 1n);
+    const upTo = [...this.#allPages].reduce((last, { position }) => (position > last ? position : last), 1n);
     const markRest = async (): Promise<void> => {
       const { more, position } = await caller.write(
         methods.markActivityRead,
@@ -182,7 +182,7 @@ export class ActivityModel implements Activity {
   markConversationRead(id: bigint, isRoom: boolean): Promise<Outcome> {
     const { caller } = this.context;
     if (!isRoom) return toEmptyOutcome(markDirectRead(caller, id));
-    const items = this.unread.peek().filter(({ message }) => message.roomId === id);
+    const items = this.#unread.peek().filter(({ message }) => message.roomId === id);
     const messageIds = items.filter((item) => !isThread(item)).map(({ message }) => message.id);
     const threads = items
       .filter(isThread)
@@ -191,12 +191,12 @@ export class ActivityModel implements Activity {
   }
 
   #track(reload: Promise<void>): void {
-    this.pending = Promise.all([this.pending, reload]).then(() => undefined);
+    this.#pending = Promise.all([this.#pending, reload]).then(() => undefined);
   }
 
   async #reload(position: bigint): Promise<void> {
-    if (position > this.changedAt) this.changedAt = position;
-    await Promise.all([...this.allPages].map((pages) => pages.refetcher.request(position)));
+    if (position > this.#changedAt) this.#changedAt = position;
+    await Promise.all([...this.#allPages].map((pages) => pages.refetcher.request(position)));
   }
 
   // Whether to show the item as unread. An item that the user has seen in this tab counts as read at once,

@@ -35,11 +35,11 @@ export class ActivityPages {
   readonly isAvailable = signal(true);
   readonly refetcher: Refetcher<Loaded>;
   position = 0n; // The log position of the loaded items.
-  private wanted: number; // The number of items that a reload fetches.
-  private loadingMore: Promise<void> | undefined;
+  #wanted: number; // The number of items that a reload fetches.
+  #loadingMore: Promise<void> | undefined;
 
   constructor(private readonly context: ActivityPagesContext) {
-    this.wanted = context.pageSize;
+    this.#wanted = context.pageSize;
     this.refetcher = new Refetcher({
       lifetime: context.lifetime,
       load: () => this.#load({ items: [], token: '' }),
@@ -59,15 +59,15 @@ export class ActivityPages {
   }
 
   loadMore(): Promise<void> {
-    return (this.loadingMore ??= this.#loadMore().finally(() => {
-      this.loadingMore = undefined;
+    return (this.#loadingMore ??= this.#loadMore().finally(() => {
+      this.#loadingMore = undefined;
     }));
   }
 
   async #loadMore(): Promise<void> {
     const before = this.loaded.peek();
     if (!before?.token) return;
-    this.wanted = before.items.length + this.context.pageSize;
+    this.#wanted = before.items.length + this.context.pageSize;
     try {
       const { data, position } = await this.#load(before);
       // If a reload has finished meanwhile, discard this response. That reload has fetched the new page too.
@@ -83,14 +83,14 @@ export class ActivityPages {
     }
   }
 
-  // Fetches further pages and appends them to `start`, until it has `this.wanted` items or the list ends.
+  // Fetches further pages and appends them to `start`, until it has `this.#wanted` items or the list ends.
   async #load(start: Loaded): Promise<Fetched<Loaded>> {
     const { reader, unreadOnly } = this.context;
     let { items, token } = start;
     let position = kMaxPosition;
     let clusterId: string;
     do {
-      const pageSize = Math.min(this.wanted - items.length, kMaxPageSize);
+      const pageSize = Math.min(this.#wanted - items.length, kMaxPageSize);
       const page = await reader.read(ActivityService.method.listActivity, (stale) => ({
         unreadOnly,
         pageSize,
@@ -101,7 +101,7 @@ export class ActivityPages {
       token = page.nextPageToken;
       position = minPosition(position, positionAsOf(page.asOf));
       clusterId = clusterIdOf(page.asOf);
-    } while (token !== '' && items.length < this.wanted);
+    } while (token !== '' && items.length < this.#wanted);
     return { data: { items, token }, position, clusterId };
   }
 }

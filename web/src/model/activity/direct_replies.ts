@@ -30,27 +30,27 @@ export class DirectReplies {
   // The replies of each thread, oldest first, by the id of the thread's first message.
   readonly byThread = computed(() => {
     const threads = new Map<bigint, Message[]>();
-    for (const reply of this.replies.value) {
+    for (const reply of this.#replies.value) {
       const id = threadIdOf(reply);
       if (!threads.get(id)?.push(reply)) threads.set(id, [reply]);
     }
     return threads;
   });
-  private readonly replies = signal<readonly Message[]>([]); // Oldest first.
-  private readonly refetcher: Refetcher<readonly Message[]>;
-  private readonly guard: RollbackGuard;
+  readonly #replies = signal<readonly Message[]>([]); // Oldest first.
+  readonly #refetcher: Refetcher<readonly Message[]>;
+  readonly #guard: RollbackGuard;
 
   constructor(private readonly context: DirectRepliesContext) {
-    this.guard = new RollbackGuard(context.feed);
-    this.refetcher = new Refetcher({
+    this.#guard = new RollbackGuard(context.feed);
+    this.#refetcher = new Refetcher({
       lifetime: context.lifetime,
       load: () => this.#load(),
       accept: ({ position, clusterId }) => {
-        const isComplete = context.feed.hasAllSince(position) && this.refetcher.isCurrent(position);
-        return this.guard.accept({ position, clusterId, isComplete });
+        const isComplete = context.feed.hasAllSince(position) && this.#refetcher.isCurrent(position);
+        return this.#guard.accept({ position, clusterId, isComplete });
       },
       onLoaded: (loaded, position) => {
-        this.replies.value = context.feed
+        this.#replies.value = context.feed
           .since(position)
           .reduce((replies, event) => this.#withEvent(replies, event), loaded);
       },
@@ -58,14 +58,14 @@ export class DirectReplies {
   }
 
   restart(position: bigint): void {
-    void this.refetcher.restart(position);
+    void this.#refetcher.restart(position);
   }
 
   apply(event: WatchResponse): void {
-    this.guard.recordEvent(event);
-    if (this.guard.isLate(event)) return;
-    this.replies.value = this.#withEvent(this.replies.peek(), event);
-    if (markedUnreadBy(event)) void this.refetcher.request(event.position);
+    this.#guard.recordEvent(event);
+    if (this.#guard.isLate(event)) return;
+    this.#replies.value = this.#withEvent(this.#replies.peek(), event);
+    if (markedUnreadBy(event)) void this.#refetcher.request(event.position);
   }
 
   #withEvent(replies: readonly Message[], { event }: WatchResponse): readonly Message[] {

@@ -55,16 +55,16 @@ export interface PreferencesContext {
 }
 
 export class StoredPreferences implements Preferences {
-  readonly quietHours = computed((): QuietHours | undefined => this.loaded.value?.quietHours);
+  readonly quietHours = computed((): QuietHours | undefined => this.#loaded.value?.quietHours);
   readonly favorites = computed(() =>
-    [...this.byConversation.value.values()].flatMap((each) => (each.favorite ? each.conversationId : [])),
+    [...this.#byConversation.value.values()].flatMap((each) => (each.favorite ? each.conversationId : [])),
   );
   readonly saved: SavedMessages;
-  private readonly loaded = signal<api.GetPreferencesResponse | undefined>(undefined);
-  private readonly byConversation = computed(
-    () => new Map(this.loaded.value?.conversations.map((each) => [each.conversationId, each])),
+  readonly #loaded = signal<api.GetPreferencesResponse | undefined>(undefined);
+  readonly #byConversation = computed(
+    () => new Map(this.#loaded.value?.conversations.map((each) => [each.conversationId, each])),
   );
-  private readonly refetcher: Refetcher<api.GetPreferencesResponse>;
+  readonly #refetcher: Refetcher<api.GetPreferencesResponse>;
 
   constructor(private readonly context: PreferencesContext) {
     const { caller, reader, store, account, lifetime, listed } = context;
@@ -72,24 +72,24 @@ export class StoredPreferences implements Preferences {
       store,
       `${account.toString()}.preferences`,
       api.GetPreferencesResponseSchema,
-      () => this.loaded.peek() ?? {},
+      () => this.#loaded.peek() ?? {},
     );
     lifetime.addEventListener('abort', () => cached.close());
     void cached.loadCached().then((preferences) => {
-      this.loaded.value ??= preferences;
+      this.#loaded.value ??= preferences;
     });
-    this.refetcher = new Refetcher({
+    this.#refetcher = new Refetcher({
       lifetime,
       load: () =>
         reader
           .read(methods.getPreferences, (stale) => ({ stale }))
           .then((data) => ({ data, position: positionAsOf(data.asOf), clusterId: clusterIdOf(data.asOf) })),
       onLoaded: (preferences) => {
-        this.loaded.value = preferences;
+        this.#loaded.value = preferences;
         cached.changed();
       },
     });
-    const savedIds = stableList(() => this.loaded.value?.savedMessageIds ?? [], String);
+    const savedIds = stableList(() => this.#loaded.value?.savedMessageIds ?? [], String);
     this.saved = {
       ids: computed(() => new Set(savedIds.value)),
       set: (messageId, isSaved) =>
@@ -107,7 +107,7 @@ export class StoredPreferences implements Preferences {
   // Reloads the preferences from a state that is at least as new as `position`. Called by
   // AccountModel.reload(), for example at the start and after missed events.
   restart(position: bigint): void {
-    void this.refetcher.restart(position);
+    void this.#refetcher.restart(position);
   }
 
   apply({ event, position }: api.WatchResponse): void {
@@ -118,19 +118,19 @@ export class StoredPreferences implements Preferences {
       event.value.change === api.MemberChange.REMOVE &&
       event.value.accountIds.includes(this.context.account);
     if (hasLeft || (event.case === 'personalChange' && kChanges.includes(event.value.kind)))
-      void this.refetcher.request(position);
+      void this.#refetcher.request(position);
   }
 
   // Returns the conversation's notification level: the user's choice, or else the default. `room` is absent
   // for a direct conversation. Reactive: reads a signal.
   levelOf(conversationId: bigint, room?: { readonly group?: boolean; readonly muted: boolean }) {
-    const stored = this.byConversation.value.get(conversationId)?.level;
+    const stored = this.#byConversation.value.get(conversationId)?.level;
     const chosen = (Object.keys(kLevels) as NotificationLevel[]).find((name) => kLevels[name] === stored);
     return chosen ?? (!room || (room.group && !room.muted) ? 'all' : 'mentions');
   }
 
   isFavorite(conversationId: bigint): boolean {
-    return this.byConversation.value.get(conversationId)?.favorite ?? false;
+    return this.#byConversation.value.get(conversationId)?.favorite ?? false;
   }
 
   setQuietHours(quietHours: QuietHours | undefined): Promise<Outcome> {
@@ -167,6 +167,6 @@ export class StoredPreferences implements Preferences {
   }
 
   #afterReload(write: Promise<{ readonly position: bigint }>): Promise<Outcome> {
-    return toEmptyOutcome(write.then(({ position }) => this.refetcher.request(position)));
+    return toEmptyOutcome(write.then(({ position }) => this.#refetcher.request(position)));
   }
 }

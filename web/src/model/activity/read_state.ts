@@ -43,7 +43,7 @@ export class ReadState {
   // The ids of the messages whose activity items the user has seen in this tab. The loaded activity lists may
   // still report these items as unread.
   readonly seenItems = signal<ReadonlySet<bigint>>(new Set());
-  private readonly items: ReadMarks;
+  readonly #items: ReadMarks;
 
   constructor(private readonly context: ReadStateContext) {
     const { caller, isEnabled, mayWrite, lifetime } = context;
@@ -58,7 +58,7 @@ export class ReadState {
           .write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), options)
           .then(() => context.onDirectRead(messageIds)),
     });
-    this.items = new ReadMarks({
+    this.#items = new ReadMarks({
       isEnabled,
       mayWrite,
       maxIds: kMaxItemIds,
@@ -81,7 +81,7 @@ export class ReadState {
 
   close(): void {
     this.direct.close();
-    this.items.close();
+    this.#items.close();
   }
 
   get isPending(): boolean {
@@ -97,13 +97,13 @@ export class ReadState {
   addItems(ids: readonly bigint[]): void {
     if (ids.length === 0 || !this.isEnabled.peek()) return;
     this.seenItems.value = new Set([...this.seenItems.peek(), ...ids]);
-    this.items.add(ids);
+    this.#items.add(ids);
   }
 
   // Removes from `seenItems` the ids for which `isKept` returns false. An id stays while the cluster has not
   // confirmed its read mark.
   pruneItems(isKept: (id: bigint) => boolean): void {
-    const kept = [...this.seenItems.peek()].filter((id) => isKept(id) || this.items.isWaiting(id));
+    const kept = [...this.seenItems.peek()].filter((id) => isKept(id) || this.#items.isWaiting(id));
     if (kept.length < this.seenItems.peek().size) this.seenItems.value = new Set(kept);
   }
 
@@ -127,7 +127,7 @@ export class ReadState {
     const change = markedUnreadBy(event);
     if (!change) return;
     this.direct.forget([change.messageId]);
-    this.items.forget([change.messageId]);
+    this.#items.forget([change.messageId]);
     this.pruneItems((id) => id !== change.messageId);
     this.rooms.forget(change.conversationId);
     // The event does not say which thread the message is in, so drop the confirmed read positions of all
@@ -144,6 +144,6 @@ export class ReadState {
   }
 
   get #senders(): readonly (ReadMarks | ReadPositions)[] {
-    return [this.direct, this.items, this.rooms, this.threads];
+    return [this.direct, this.#items, this.rooms, this.threads];
   }
 }

@@ -26,61 +26,61 @@ export interface RefetcherContext<T> {
 }
 
 export class Refetcher<T> {
-  private notBefore = 0n; // The log position of the last known change. Responses from before it are outdated.
-  private lastUsed: ResponseSource | undefined;
-  private waiting: (() => void)[] = [];
-  private isRunning = false;
-  private retryPause: AbortController | undefined;
+  #notBefore = 0n; // The log position of the last known change. Responses from before it are outdated.
+  #lastUsed: ResponseSource | undefined;
+  #waiting: (() => void)[] = [];
+  #isRunning = false;
+  #retryPause: AbortController | undefined;
 
   constructor(private readonly context: RefetcherContext<T>) {
-    context.lifetime.addEventListener('abort', () => this.retryPause?.abort());
+    context.lifetime.addEventListener('abort', () => this.#retryPause?.abort());
   }
 
   // Whether a response from `position` includes all known changes.
   isCurrent(position: bigint): boolean {
-    return position >= this.notBefore;
+    return position >= this.#notBefore;
   }
 
   // Loads until the data includes the change at `position`. Resolves after the next attempt, even if that
   // attempt fails.
   request(position = 0n): Promise<void> {
-    if (position > this.notBefore) this.notBefore = position;
+    if (position > this.#notBefore) this.#notBefore = position;
     if (this.context.lifetime.aborted) return Promise.resolve();
     return new Promise((resolve) => {
-      this.waiting.push(resolve);
-      this.retryPause?.abort();
-      if (!this.isRunning) void this.#run();
+      this.#waiting.push(resolve);
+      this.#retryPause?.abort();
+      if (!this.#isRunning) void this.#run();
     });
   }
 
   // Like `request`, but `position` may be lower than in earlier calls. This is needed after missed events,
   // because the cluster may have been restored from a backup, which moves its log position back.
   restart(position: bigint): Promise<void> {
-    this.notBefore = position;
+    this.#notBefore = position;
     return this.request();
   }
 
   async #run(): Promise<void> {
     const { lifetime } = this.context;
-    this.isRunning = true;
-    if (this.lastUsed) await pause(kBatchDelay_ms, lifetime);
+    this.#isRunning = true;
+    if (this.#lastUsed) await pause(kBatchDelay_ms, lifetime);
     while (!lifetime.aborted) {
-      const served = this.waiting.splice(0);
+      const served = this.#waiting.splice(0);
       const retry_ms = await this.#load();
       for (const resolve of served) resolve();
       await pause(kMinInterval_ms, lifetime);
-      if (this.waiting.length > 0) continue;
+      if (this.#waiting.length > 0) continue;
       if (retry_ms === undefined || lifetime.aborted) break;
-      this.retryPause = new AbortController();
-      await pause(retry_ms, this.retryPause.signal);
+      this.#retryPause = new AbortController();
+      await pause(retry_ms, this.#retryPause.signal);
     }
-    for (const resolve of this.waiting.splice(0)) resolve();
-    this.isRunning = false;
+    for (const resolve of this.#waiting.splice(0)) resolve();
+    this.#isRunning = false;
   }
 
   // Whether a response is older than the loaded data. Positions from different clusters cannot be compared.
   #isOlder({ clusterId, position }: ResponseSource): boolean {
-    return clusterId === this.lastUsed?.clusterId && position < this.lastUsed.position;
+    return clusterId === this.#lastUsed?.clusterId && position < this.#lastUsed.position;
   }
 
   // Loads the data once. Returns how long to wait before loading again, or undefined if no further load is
@@ -90,7 +90,7 @@ export class Refetcher<T> {
       const { data, ...source } = await this.context.load();
       if (this.context.lifetime.aborted) return undefined;
       if (!(this.context.accept?.(source) ?? !this.#isOlder(source))) return kRetryDelay_ms;
-      this.lastUsed = source;
+      this.#lastUsed = source;
       this.context.onLoaded(data, source.position);
       return this.isCurrent(source.position) ? undefined : kRetryDelay_ms;
     } catch (error) {

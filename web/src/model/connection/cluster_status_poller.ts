@@ -25,10 +25,10 @@ const kRoles: Readonly<Record<Role, ClusterNode['role']>> = {
 };
 
 export class ClusterStatusPoller {
-  private readonly shown = signal<ClusterView | null>(null);
-  private readonly lifetime = new AbortController();
-  private readonly samples: number[] = [];
-  private lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
+  readonly #shown = signal<ClusterView | null>(null);
+  readonly #lifetime = new AbortController();
+  readonly #samples: number[] = [];
+  #lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
 
   constructor(
     private readonly caller: FailoverCaller,
@@ -38,11 +38,11 @@ export class ClusterStatusPoller {
   }
 
   get view(): ReadonlySignal<ClusterView | null> {
-    return this.shown;
+    return this.#shown;
   }
 
   stop(): void {
-    this.lifetime.abort();
+    this.#lifetime.abort();
   }
 
   // Polls instead of streaming, because a stream in every tab would use up the browser's few connections per
@@ -50,7 +50,7 @@ export class ClusterStatusPoller {
   async #run(): Promise<void> {
     const tried = new Set<string>();
     const { nodes } = this.caller;
-    for (let failures = 0; !this.lifetime.signal.aborted; ) {
+    for (let failures = 0; !this.#lifetime.signal.aborted; ) {
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
       const response = await this.caller.callOnce(
@@ -58,22 +58,22 @@ export class ClusterStatusPoller {
         {},
         node,
         kSilenceTimeout_ms,
-        this.lifetime.signal,
+        this.#lifetime.signal,
       );
-      if (this.lifetime.signal.aborted) return;
+      if (this.#lifetime.signal.aborted) return;
       if (response.ok) {
         failures = 0;
         tried.clear();
         this.#show(node, response.value);
-        await pause(kInterval_ms, this.lifetime.signal);
+        await pause(kInterval_ms, this.#lifetime.signal);
         continue;
       }
       tried.add(node);
       failures += 1;
-      const view = this.shown.peek();
-      if (view && failures >= 2) this.shown.value = { ...view, reachable: false };
+      const view = this.#shown.peek();
+      if (view && failures >= 2) this.#shown.value = { ...view, reachable: false };
       const rounds = Math.floor(failures / nodes.count);
-      if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kMaxPause_ms), this.lifetime.signal);
+      if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kMaxPause_ms), this.#lifetime.signal);
     }
   }
 
@@ -86,7 +86,7 @@ export class ClusterStatusPoller {
       at: dateOf(change.at) ?? new Date(0),
       ...(change.gapMs === undefined ? {} : { gapMs: change.gapMs }),
     }));
-    this.shown.value = {
+    this.#shown.value = {
       clusterId: status.clusterId,
       nodes: status.nodes.map((each) => toClusterNode(each, status)).sort((a, b) => a.id - b.id),
       leaderId: status.leaderId,
@@ -96,7 +96,7 @@ export class ClusterStatusPoller {
       writable: status.writable,
       disksFull: status.disksFull,
       ...(status.asOf?.ageMs === undefined ? {} : { ageMs: status.asOf.ageMs }),
-      writesPerSecond: [...this.samples],
+      writesPerSecond: [...this.#samples],
       leaderChanges: changes.sort((a, b) => (b.term > a.term ? 1 : -1)),
       reporterOrigin: node,
       reporterId: status.nodeId,
@@ -110,17 +110,17 @@ export class ClusterStatusPoller {
   // negative rate.
   #sample(commitIndex: bigint): void {
     const at_ms = performance.now();
-    const before = this.lastCommit;
+    const before = this.#lastCommit;
     if (before && commitIndex < before.index) return;
-    this.lastCommit = { index: commitIndex, at_ms };
+    this.#lastCommit = { index: commitIndex, at_ms };
     if (!before) return;
     const seconds = Math.max((at_ms - before.at_ms) / 1000, 0.001);
     const rate = Math.round((Number(commitIndex - before.index) / seconds) * 10) / 10;
     // The chart has one sample per second. If no node responded for a while, repeat this rate for each second
     // that has passed.
     const count = Math.min(Math.max(Math.round(seconds), 1), kSamples);
-    for (let sample = 0; sample < count; ++sample) this.samples.push(rate);
-    if (this.samples.length > kSamples) this.samples.splice(0, this.samples.length - kSamples);
+    for (let sample = 0; sample < count; ++sample) this.#samples.push(rate);
+    if (this.#samples.length > kSamples) this.#samples.splice(0, this.#samples.length - kSamples);
   }
 }
 

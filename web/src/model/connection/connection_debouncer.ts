@@ -7,16 +7,16 @@ import type { Connection } from '../contract/app';
 const kDebounce_ms = 2_500;
 
 export class ConnectionDebouncer {
-  private readonly reported = signal<Connection>({ kind: 'connecting' });
-  private readonly stopWatching: () => void;
-  private timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #reported = signal<Connection>({ kind: 'connecting' });
+  readonly #stopWatching: () => void;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(state: ReadonlySignal<Connection>, debounce_ms = kDebounce_ms) {
-    this.stopWatching = effect(() => {
+    this.#stopWatching = effect(() => {
       const now = state.value;
       const mayBeBrief = now.kind === 'reconnecting' || now.kind === 'read_only';
-      if (mayBeBrief && this.reported.peek().kind === 'live') {
-        this.timer ??= setTimeout(() => this.#report(state.peek()), debounce_ms);
+      if (mayBeBrief && this.#reported.peek().kind === 'live') {
+        this.#timer ??= setTimeout(() => this.#report(state.peek()), debounce_ms);
       } else {
         this.#report(now);
       }
@@ -24,17 +24,17 @@ export class ConnectionDebouncer {
   }
 
   get connection(): ReadonlySignal<Connection> {
-    return this.reported;
+    return this.#reported;
   }
 
   close(): void {
-    this.stopWatching();
-    clearTimeout(this.timer);
+    this.#stopWatching();
+    clearTimeout(this.#timer);
   }
 
   #report(connection: Connection): void {
-    clearTimeout(this.timer);
-    this.timer = undefined;
-    this.reported.value = connection;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#reported.value = connection;
   }
 }

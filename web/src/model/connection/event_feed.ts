@@ -38,23 +38,23 @@ export interface FeedHandler {
 export type EventHistory = Pick<EventFeed, 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'>;
 
 export class EventFeed implements WatchHandler {
-  private readonly state = signal<Connection>({ kind: 'connecting' });
-  private readonly debouncer = new ConnectionDebouncer(this.state);
+  readonly #state = signal<Connection>({ kind: 'connecting' });
+  readonly #debouncer = new ConnectionDebouncer(this.#state);
   // Every event up to this position has been received, or is reflected in the loaded lists.
-  private position: bigint | undefined;
-  private clusterId = '';
-  private watch: Watch | undefined;
-  private node = '';
-  private connected_ms = 0;
-  private readonly recent: WatchResponse[] = []; // All events after position `recentFrom`.
-  private recentFrom: bigint | undefined;
-  private lastDiscarded = 0n; // The position of the last event that was removed from `recent`.
-  private readonly lifetime = new AbortController();
-  private readonly stopWatching: (() => void)[] = [];
-  private probe: AbortController | undefined;
-  private readonly hasStart = signal(false);
-  private failoverTimer: ReturnType<typeof setTimeout> | undefined;
-  private readonly writable = signal(true);
+  #position: bigint | undefined;
+  #clusterId = '';
+  #watch: Watch | undefined;
+  #node = '';
+  #connected_ms = 0;
+  readonly #recent: WatchResponse[] = []; // All events after position `recentFrom`.
+  #recentFrom: bigint | undefined;
+  #lastDiscarded = 0n; // The position of the last event that was removed from `recent`.
+  readonly #lifetime = new AbortController();
+  readonly #stopWatching: (() => void)[] = [];
+  #probe: AbortController | undefined;
+  readonly #hasStart = signal(false);
+  #failoverTimer: ReturnType<typeof setTimeout> | undefined;
+  readonly #writable = signal(true);
 
   constructor(
     private readonly platform: Platform,
@@ -64,103 +64,103 @@ export class EventFeed implements WatchHandler {
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
     tabs.listen((message) => this.#onTabMessage(message));
-    this.stopWatching.push(
+    this.#stopWatching.push(
       platform.onOnlineChange(() => this.#onOnlineChange()),
       effect(() => {
         if (!tabs.isLeader.value) this.#endWatch();
-        else if (this.hasStart.value && !this.watch) this.#beginWatch();
+        else if (this.#hasStart.value && !this.#watch) this.#beginWatch();
       }),
     );
     if (!platform.isOnline()) this.#onOnlineChange();
-    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => this.onNoResponse());
+    void pause(kFirstStreamTimeout_ms, this.#lifetime.signal).then(() => this.onNoResponse());
   }
 
   get connection(): ReadonlySignal<Connection> {
-    return this.debouncer.connection;
+    return this.#debouncer.connection;
   }
 
   close(): void {
-    this.lifetime.abort();
+    this.#lifetime.abort();
     this.#endWatch();
-    this.debouncer.close();
-    for (const stop of this.stopWatching) stop();
+    this.#debouncer.close();
+    for (const stop of this.#stopWatching) stop();
   }
 
   // Whether writes are worth trying. False while the cluster is unreachable or read-only.
   get mayWrite(): ReadonlySignal<boolean> {
-    return this.writable;
+    return this.#writable;
   }
 
   get isReadOnly(): boolean {
-    return this.state.peek().kind === 'read_only';
+    return this.#state.peek().kind === 'read_only';
   }
 
   // Whether the stream started so recently that it may still be replaying missed events.
   get mayReplay(): boolean {
-    return Date.now() - this.connected_ms < kReplay_ms;
+    return Date.now() - this.#connected_ms < kReplay_ms;
   }
 
   // Starts the feed after `position`, up to which the loaded lists are current.
   startAt(position: bigint, clusterId: string): void {
-    if (this.position === undefined || position > this.position || clusterId !== this.clusterId) {
-      this.position = position;
-      this.recentFrom = position;
+    if (this.#position === undefined || position > this.#position || clusterId !== this.#clusterId) {
+      this.#position = position;
+      this.#recentFrom = position;
     }
-    this.clusterId = clusterId;
-    this.hasStart.value = true;
+    this.#clusterId = clusterId;
+    this.#hasStart.value = true;
   }
 
   // Returns the buffered events after `position`, to bring a response from that position up to date.
   since(position: bigint): readonly WatchResponse[] {
-    return this.recent.filter((event) => event.position > position);
+    return this.#recent.filter((event) => event.position > position);
   }
 
   // Whether `since(position)` returns every event after `position`. If not, a response from that position
   // cannot be brought up to date.
   hasAllSince(position: bigint): boolean {
-    return this.recentFrom === undefined || position >= this.recentFrom;
+    return this.#recentFrom === undefined || position >= this.#recentFrom;
   }
 
   // Whether an event after `position` was delivered but is no longer buffered. A response from that position
   // would undo the event, and `since(position)` could not restore it.
   hasDiscardedSince(position: bigint): boolean {
-    return position < this.lastDiscarded;
+    return position < this.#lastDiscarded;
   }
 
   // Whether the feed has advanced to `position`, so that it will deliver no more events up to that position.
   hasReached(position: bigint): boolean {
-    return this.position !== undefined && position <= this.position;
+    return this.#position !== undefined && position <= this.#position;
   }
 
   // Reports that a write failed because the cluster had no leader.
   reportNoLeader(): void {
     if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
-    else if (this.state.peek().kind === 'live') this.#markReadOnly();
+    else if (this.#state.peek().kind === 'live') this.#markReadOnly();
   }
 
   // ---- The watch and the connection state. Only the leader tab holds the watch and probes the nodes. ----
 
   #beginWatch(): void {
     const start = {
-      ...(this.position === undefined ? {} : { position: this.position }),
-      clusterId: this.clusterId,
+      ...(this.#position === undefined ? {} : { position: this.#position }),
+      clusterId: this.#clusterId,
     };
-    this.watch = new Watch(this.caller, start, this);
+    this.#watch = new Watch(this.caller, start, this);
   }
 
   // Called when this tab stops being the leader, or the feed is closed.
   #endWatch(): void {
-    clearTimeout(this.failoverTimer);
-    this.failoverTimer = undefined;
-    this.watch?.stop();
-    this.watch = undefined;
-    this.probe?.abort();
-    this.probe = undefined;
+    clearTimeout(this.#failoverTimer);
+    this.#failoverTimer = undefined;
+    this.#watch?.stop();
+    this.#watch = undefined;
+    this.#probe?.abort();
+    this.#probe = undefined;
   }
 
   onConnected(node: string): void {
-    this.node = node;
-    this.connected_ms = Date.now();
+    this.#node = node;
+    this.#connected_ms = Date.now();
   }
 
   onResponse(response: WatchResponse, after: bigint): void {
@@ -170,7 +170,7 @@ export class EventFeed implements WatchHandler {
       else this.#markReadOnly();
       // Send the state even if it is unchanged. Another tab may have changed its own state after failed
       // calls.
-      this.tabs.post({ kind: 'connection', connection: this.state.peek() });
+      this.tabs.post({ kind: 'connection', connection: this.#state.peek() });
     }
     this.tabs.post({
       kind: 'event',
@@ -187,14 +187,14 @@ export class EventFeed implements WatchHandler {
   }
 
   onResync(position: bigint, clusterId: string): void {
-    this.clusterId = clusterId;
+    this.#clusterId = clusterId;
     this.tabs.post({ kind: 'resync', position });
     this.#resync(position);
   }
 
   onStreamFailed(): void {
     // Wait before reporting trouble, because the stream usually resumes at another node right away.
-    this.failoverTimer ??= setTimeout(() => this.reportUnreachable(), kFailoverGrace_ms);
+    this.#failoverTimer ??= setTimeout(() => this.reportUnreachable(), kFailoverGrace_ms);
   }
 
   onEnd(): void {
@@ -204,9 +204,9 @@ export class EventFeed implements WatchHandler {
   // Reports that the cluster seems unreachable, because the stream has not started or resumed in time, or
   // calls have failed.
   reportUnreachable(): void {
-    const { kind } = this.state.peek();
+    const { kind } = this.#state.peek();
     if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
-      this.writable.value = false;
+      this.#writable.value = false;
       this.#setConnection({ kind: 'reconnecting' });
     }
     if (this.tabs.isLeader.peek()) this.#beginProbe();
@@ -215,41 +215,42 @@ export class EventFeed implements WatchHandler {
   // Called when a call got no response from any node. This matters only before the first stream starts. After
   // that, the stream determines the connection state.
   onNoResponse(): void {
-    if (this.state.peek().kind === 'connecting' && !this.lifetime.signal.aborted) this.reportUnreachable();
+    if (this.#state.peek().kind === 'connecting' && !this.#lifetime.signal.aborted) this.reportUnreachable();
   }
 
   // If a call finds that the node which serves the stream is down, move the stream now instead of waiting for
   // its timeout.
   onNodeFailed(node: string): void {
-    if (node === this.node) this.watch?.switchNode();
+    if (node === this.#node) this.#watch?.switchNode();
   }
 
   #markLive(): void {
-    clearTimeout(this.failoverTimer);
-    this.failoverTimer = undefined;
-    this.probe?.abort();
-    this.probe = undefined;
-    this.writable.value = true;
-    const now = this.state.peek();
-    if (now.kind !== 'live' || now.node !== this.node) this.#setConnection({ kind: 'live', node: this.node });
+    clearTimeout(this.#failoverTimer);
+    this.#failoverTimer = undefined;
+    this.#probe?.abort();
+    this.#probe = undefined;
+    this.#writable.value = true;
+    const now = this.#state.peek();
+    if (now.kind !== 'live' || now.node !== this.#node)
+      this.#setConnection({ kind: 'live', node: this.#node });
   }
 
   #markReadOnly(): void {
-    clearTimeout(this.failoverTimer);
-    this.failoverTimer = undefined;
-    this.writable.value = false;
-    if (this.state.peek().kind !== 'read_only') this.#setConnection({ kind: 'read_only' });
+    clearTimeout(this.#failoverTimer);
+    this.#failoverTimer = undefined;
+    this.#writable.value = false;
+    if (this.#state.peek().kind !== 'read_only') this.#setConnection({ kind: 'read_only' });
     this.#beginProbe();
   }
 
   // While writes are failing, polls the status of each node in turn. This notices a recovery sooner than the
   // heartbeats, which come every two seconds. It also finds a node on the majority's side of a partition.
   #beginProbe(): void {
-    if (this.probe) return;
+    if (this.#probe) return;
     const probe = new AbortController();
-    this.probe = probe;
+    this.#probe = probe;
     void (async () => {
-      for (let round = 0; !probe.signal.aborted && !this.lifetime.signal.aborted; ++round) {
+      for (let round = 0; !probe.signal.aborted && !this.#lifetime.signal.aborted; ++round) {
         await pause(kProbeEvery_ms, probe.signal);
         const origins = this.caller.nodes.origins();
         const node = origins[round % origins.length];
@@ -269,37 +270,37 @@ export class EventFeed implements WatchHandler {
   }
 
   #onProbed(node: string, status: GetStatusResponse): void {
-    const now = this.state.peek();
+    const now = this.#state.peek();
     if (!status.writable) {
       if (now.kind === 'reconnecting' || now.kind === 'read_only') this.#markReadOnly();
       return;
     }
-    if (now.kind === 'read_only' && node === this.node) {
+    if (now.kind === 'read_only' && node === this.#node) {
       this.#markLive();
       return;
     }
-    this.writable.value = true;
+    this.#writable.value = true;
     // The successful probe has made `node` the preferred node, so the stream moves there.
-    if (node !== this.node) this.watch?.switchNode();
+    if (node !== this.#node) this.#watch?.switchNode();
   }
 
   #setConnection(connection: Connection): void {
-    this.state.value = connection;
+    this.#state.value = connection;
     if (this.tabs.isLeader.peek()) this.tabs.post({ kind: 'connection', connection });
   }
 
   #onOnlineChange(): void {
     if (!this.platform.isOnline()) {
-      this.writable.value = false;
-      this.state.value = { kind: 'offline' };
+      this.#writable.value = false;
+      this.#state.value = { kind: 'offline' };
       // Restart the stream although the browser is offline, because a node on this machine is still
       // reachable. If the stream resumes there, its heartbeat replaces the state 'offline'.
-      this.watch?.switchNode();
+      this.#watch?.switchNode();
       return;
     }
     this.caller.nodes.clearFailures();
-    this.state.value = { kind: 'reconnecting' };
-    if (this.tabs.isLeader.peek()) this.watch?.switchNode();
+    this.#state.value = { kind: 'reconnecting' };
+    if (this.tabs.isLeader.peek()) this.#watch?.switchNode();
     else this.tabs.post({ kind: 'hello' });
   }
 
@@ -310,7 +311,7 @@ export class EventFeed implements WatchHandler {
     if (message.kind === 'hello' || message.kind === 'trouble') {
       if (!isLeader) return;
       if (message.kind === 'trouble') this.reportNoLeader();
-      this.tabs.post({ kind: 'connection', connection: this.state.peek() });
+      this.tabs.post({ kind: 'connection', connection: this.#state.peek() });
       return;
     }
     if (isLeader) {
@@ -322,8 +323,8 @@ export class EventFeed implements WatchHandler {
     }
     switch (message.kind) {
       case 'connection':
-        this.state.value = message.connection;
-        this.writable.value = message.connection.kind === 'live';
+        this.#state.value = message.connection;
+        this.#writable.value = message.connection.kind === 'live';
         return;
       case 'event':
         this.#onForwardedEvent(message.from, fromBinary(WatchResponseSchema, message.bytes));
@@ -348,37 +349,37 @@ export class EventFeed implements WatchHandler {
   #onForwardedEvent(from: bigint, response: WatchResponse): void {
     // Ignore events while the lists are still loading. If the lists miss this event, the next forwarded
     // response reveals the gap.
-    if (this.position === undefined) return;
+    if (this.#position === undefined) return;
     // This tab may have slept through a restore from a backup. A leader tab that was opened after the restore
     // forwards no resync, so only its heartbeats reveal the new cluster.
     const { event } = response;
     const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
-    const isNewCluster = !!clusterId && clusterId !== this.clusterId;
-    if (isNewCluster) this.clusterId = clusterId;
-    if (isNewCluster || from > this.position) this.#resync(response.position);
+    const isNewCluster = !!clusterId && clusterId !== this.#clusterId;
+    if (isNewCluster) this.#clusterId = clusterId;
+    if (isNewCluster || from > this.#position) this.#resync(response.position);
     else this.#deliver(response);
   }
 
   #deliver(response: WatchResponse): void {
-    if (this.position !== undefined && response.position <= this.position) return;
-    this.position = response.position;
+    if (this.#position !== undefined && response.position <= this.#position) return;
+    this.#position = response.position;
     if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
-    this.recent.push(response);
-    if (this.recent.length > kMaxBufferedEvents) {
+    this.#recent.push(response);
+    if (this.#recent.length > kMaxBufferedEvents) {
       this.#discardOldest(kMaxBufferedEvents / 2);
-      this.recentFrom = this.lastDiscarded;
+      this.#recentFrom = this.#lastDiscarded;
     }
     this.handler.onEvent(response);
   }
 
   #resync(position: bigint): void {
-    this.position = position;
-    this.recentFrom = position;
-    this.#discardOldest(this.recent.length);
+    this.#position = position;
+    this.#recentFrom = position;
+    this.#discardOldest(this.#recent.length);
     this.handler.reload(position);
   }
 
   #discardOldest(count: number): void {
-    this.lastDiscarded = this.recent.splice(0, count).at(-1)?.position ?? this.lastDiscarded;
+    this.#lastDiscarded = this.#recent.splice(0, count).at(-1)?.position ?? this.#lastDiscarded;
   }
 }

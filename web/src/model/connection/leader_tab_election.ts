@@ -98,21 +98,21 @@ const kTimeouts_ms: Readonly<Record<TabRole, number>> = {
 };
 
 export class TabGroup {
-  private readonly tabId = crypto.getRandomValues(new Uint32Array(2)).join('-');
-  private readonly leads = signal(false);
-  private readonly listeners = new Set<(message: TabMessage) => void>();
-  private readonly wakeListeners = new Set<() => void>();
-  private readonly stopWatching: () => void;
-  private role: TabRole = 'asleep';
-  private term = 0;
-  private channel: Channel | undefined;
-  private timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #tabId = crypto.getRandomValues(new Uint32Array(2)).join('-');
+  readonly #leads = signal(false);
+  readonly #listeners = new Set<(message: TabMessage) => void>();
+  readonly #wakeListeners = new Set<() => void>();
+  readonly #stopWatching: () => void;
+  #role: TabRole = 'asleep';
+  #term = 0;
+  #channel: Channel | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly platform: Pick<Platform, 'channel' | 'onSleep'>,
     private readonly account: string,
   ) {
-    this.stopWatching = platform.onSleep(
+    this.#stopWatching = platform.onSleep(
       () => this.#handle('sleep'),
       () => this.#handle('wake'),
     );
@@ -120,87 +120,87 @@ export class TabGroup {
   }
 
   get isLeader(): ReadonlySignal<boolean> {
-    return this.leads;
+    return this.#leads;
   }
 
   listen(listener: (message: TabMessage) => void): void {
-    this.listeners.add(listener);
+    this.#listeners.add(listener);
   }
 
   // Registers a callback that runs when this tab resumes after being suspended. A suspended tab misses
   // everything that the other tabs post.
   onWake(woke: () => void): void {
-    this.wakeListeners.add(woke);
+    this.#wakeListeners.add(woke);
   }
 
   // Sends a message to all other tabs.
   post(message: TabMessage): void {
-    this.channel?.post({
-      from: this.tabId,
-      term: this.term,
-      leads: this.role === 'leading',
+    this.#channel?.post({
+      from: this.#tabId,
+      term: this.#term,
+      leads: this.#role === 'leading',
       message,
     } satisfies Envelope);
   }
 
   close(): void {
-    this.listeners.clear();
-    this.wakeListeners.clear();
-    this.stopWatching();
+    this.#listeners.clear();
+    this.#wakeListeners.clear();
+    this.#stopWatching();
     this.#handle('sleep');
   }
 
   #handle(event: ElectionEvent): void {
-    const before = this.role;
+    const before = this.#role;
     if (event === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
     const next = kTransitions[before][event];
     if (next === 'asleep' && before !== 'asleep') this.#closeChannel(before);
-    this.role = next;
+    this.#role = next;
     if (before === 'asleep' && next !== 'asleep') this.#openChannel();
     if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
-    if (next === 'leading' && before !== 'leading') this.term += 1;
+    if (next === 'leading' && before !== 'leading') this.#term += 1;
     // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
     if (next === 'leading' && (before !== 'leading' || event === 'timeout' || event === 'rival'))
       this.post({ kind: 'beat' });
     this.#restartTimer();
-    this.leads.value = next === 'leading';
+    this.#leads.value = next === 'leading';
   }
 
   // The timeout is randomized, so that tabs rarely take over at the same time.
   #restartTimer(): void {
-    clearTimeout(this.timer);
-    const wait_ms = kTimeouts_ms[this.role];
-    if (this.role !== 'asleep')
-      this.timer = setTimeout(() => this.#handle('timeout'), wait_ms * (1 + Math.random() / 2));
+    clearTimeout(this.#timer);
+    const wait_ms = kTimeouts_ms[this.#role];
+    if (this.#role !== 'asleep')
+      this.#timer = setTimeout(() => this.#handle('timeout'), wait_ms * (1 + Math.random() / 2));
   }
 
   #openChannel(): void {
     // The channel's name contains "threads", so that tabs which run a release without threads use a different
     // channel. Those tabs cannot send replies in threads, so they must not become this tab's leader tab.
-    this.channel = this.platform.channel(`parley.tabs.threads.${this.account}`);
-    this.channel.onMessage = (envelope) => {
+    this.#channel = this.platform.channel(`parley.tabs.threads.${this.account}`);
+    this.#channel.onMessage = (envelope) => {
       this.#receive(envelope as Envelope);
     };
-    for (const woke of this.wakeListeners) woke();
+    for (const woke of this.#wakeListeners) woke();
   }
 
   // Closes the channel, so that messages do not pile up during suspension. It is reopened when the tab
   // resumes.
   #closeChannel(before: TabRole): void {
     if (before === 'leading') this.post({ kind: 'left' });
-    this.channel?.close();
-    this.channel = undefined;
+    this.#channel?.close();
+    this.#channel = undefined;
   }
 
   #receive({ from, term, leads, message }: Envelope): void {
     if (message.kind === 'left') this.#handle('left');
     else if (leads) this.#handle(this.#outranks(from, term) ? 'rival' : 'leader');
-    else if (message.kind === 'hello' && this.role === 'leading') this.post({ kind: 'beat' });
-    this.term = Math.max(this.term, term);
-    for (const listener of this.listeners) listener(message);
+    else if (message.kind === 'hello' && this.#role === 'leading') this.post({ kind: 'beat' });
+    this.#term = Math.max(this.#term, term);
+    for (const listener of this.#listeners) listener(message);
   }
 
   #outranks(from: string, term: number): boolean {
-    return this.role === 'leading' && (this.term > term || (this.term === term && this.tabId > from));
+    return this.#role === 'leading' && (this.#term > term || (this.#term === term && this.#tabId > from));
   }
 }

@@ -8,16 +8,16 @@ import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
 
 export class RollbackGuard {
-  private clusterId: string | undefined; // The cluster whose log the positions below refer to.
-  private loadedAt = 0n; // The position of the last accepted response.
-  private currentTo = 0n; // The list was loaded at this position, or has received all events up to it.
+  #clusterId: string | undefined; // The cluster whose log the positions below refer to.
+  #loadedAt = 0n; // The position of the last accepted response.
+  #currentTo = 0n; // The list was loaded at this position, or has received all events up to it.
   // The highest position of any accepted response or confirmed write. It may be ahead of the feed.
-  private highestPosition = 0n;
+  #highestPosition = 0n;
 
   constructor(private readonly feed: EventHistory) {}
 
   get hasLoaded(): boolean {
-    return this.clusterId !== undefined;
+    return this.#clusterId !== undefined;
   }
 
   // Returns whether the response may replace the list. If so, the caller must replace the list with the
@@ -25,39 +25,39 @@ export class RollbackGuard {
   accept({ position, clusterId, isComplete }: LoadResult & ResponseSource): boolean {
     // A cluster that was restored from a backup has a new id, and its positions cannot be compared with the
     // old ones.
-    const isSameCluster = clusterId === this.clusterId;
+    const isSameCluster = clusterId === this.#clusterId;
     if (isSameCluster && this.#isRollback(position, isComplete)) return false;
-    if (!isSameCluster || position > this.highestPosition) this.highestPosition = position;
-    this.clusterId = clusterId;
-    this.loadedAt = this.currentTo = position;
+    if (!isSameCluster || position > this.#highestPosition) this.#highestPosition = position;
+    this.#clusterId = clusterId;
+    this.#loadedAt = this.#currentTo = position;
     for (const event of this.feed.since(position)) this.recordEvent(event);
     return true;
   }
 
   // Must be called with every event that the feed delivers.
   recordEvent({ position }: WatchResponse): void {
-    if (position > this.currentTo && this.feed.hasAllSince(this.currentTo)) this.currentTo = position;
+    if (position > this.#currentTo && this.feed.hasAllSince(this.#currentTo)) this.#currentTo = position;
   }
 
   // Records that the list shows the write at `position`, whose event may not have arrived yet.
   recordWrite(position: bigint): void {
-    if (position > this.highestPosition) this.highestPosition = position;
+    if (position > this.#highestPosition) this.#highestPosition = position;
   }
 
   // Whether the last accepted response already includes the event. This happens when the stream lags.
   isLate({ position }: WatchResponse): boolean {
-    return position <= this.loadedAt;
+    return position <= this.#loadedAt;
   }
 
   // Whether the list may show changes after `position` whose events have not arrived yet.
   hasUndeliveredChangesAfter(position: bigint): boolean {
-    return position < this.highestPosition && !this.feed.hasReached(this.highestPosition);
+    return position < this.#highestPosition && !this.feed.hasReached(this.#highestPosition);
   }
 
   #isRollback(position: bigint, isComplete: boolean): boolean {
     if (this.hasUndeliveredChangesAfter(position)) return true;
     // An incomplete response is still an improvement if it fills part of a gap in the events, unless it would
     // undo an event that is no longer buffered.
-    return !isComplete && (position <= this.currentTo || this.feed.hasDiscardedSince(position));
+    return !isComplete && (position <= this.#currentTo || this.feed.hasDiscardedSince(position));
   }
 }

@@ -72,24 +72,24 @@ export class Conversations {
   readonly hasMore = signal(false);
   readonly isLoaded = signal(false);
   readonly rows = computed(() => this.#buildRows());
-  private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
-  private token = '';
-  private readonly guard: RollbackGuard;
-  private loads = 0;
-  private readonly stopCaching: () => void;
-  private cacheTimer: ReturnType<typeof setTimeout> | undefined;
+  readonly #known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
+  #token = '';
+  readonly #guard: RollbackGuard;
+  #loads = 0;
+  readonly #stopCaching: () => void;
+  #cacheTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly context: ConversationsContext) {
-    this.guard = new RollbackGuard(context.feed);
-    this.stopCaching = effect(() => {
-      if (this.known.value.size > 0 || this.isLoaded.peek())
-        this.cacheTimer ??= setTimeout(() => this.#saveToCache(), kCacheDelay_ms);
+    this.#guard = new RollbackGuard(context.feed);
+    this.#stopCaching = effect(() => {
+      if (this.#known.value.size > 0 || this.isLoaded.peek())
+        this.#cacheTimer ??= setTimeout(() => this.#saveToCache(), kCacheDelay_ms);
     });
   }
 
   close(): void {
-    this.stopCaching();
-    if (this.cacheTimer !== undefined) this.#saveToCache();
+    this.#stopCaching();
+    if (this.#cacheTimer !== undefined) this.#saveToCache();
   }
 
   // Shows the list that was cached when the web app was last used.
@@ -97,14 +97,14 @@ export class Conversations {
     const bytes = await this.context.store.getCached(this.#cacheKey);
     if (!bytes || this.isLoaded.peek()) return;
     const { conversations } = fromBinary(ListConversationsResponseSchema, bytes);
-    this.known.value = new Map(conversations.map((each) => [each.id, each]));
+    this.#known.value = new Map(conversations.map((each) => [each.id, each]));
     this.isLoaded.value = true;
   }
 
   // Reloads as many conversations as are already loaded, but at least kPageSize and at most kMaxPageSize.
   async load(): Promise<LoadResult> {
-    const load = ++this.loads;
-    const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMaxPageSize);
+    const load = ++this.#loads;
+    const pageSize = Math.min(Math.max(kPageSize, this.#known.peek().size), kMaxPageSize);
     const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
       pageSize,
       stale,
@@ -112,12 +112,12 @@ export class Conversations {
     const { known, position, isComplete } = this.#applyLaterEvents(response);
     // Discard the response if another load has started since. That load may be `loadMore`, which fetches only
     // the next page and leaves the existing rows outdated, so report the result as incomplete.
-    if (load !== this.loads) return { position, isComplete: false };
-    if (!this.guard.accept({ position, clusterId: clusterIdOf(response.asOf), isComplete }))
+    if (load !== this.#loads) return { position, isComplete: false };
+    if (!this.#guard.accept({ position, clusterId: clusterIdOf(response.asOf), isComplete }))
       return { position, isComplete: false };
-    this.token = response.nextPageToken;
-    this.known.value = known;
-    this.hasMore.value = this.token !== '';
+    this.#token = response.nextPageToken;
+    this.#known.value = known;
+    this.hasMore.value = this.#token !== '';
     this.isLoaded.value = true;
     return { position, isComplete };
   }
@@ -125,29 +125,30 @@ export class Conversations {
   // Whether conversation `id` is not loaded and may be on a later page. Returns false once the list has
   // kMaxPageSize conversations, because a reload fetches no more than that. Reactive: reads signals.
   mayLoadLater(id: bigint): boolean {
-    return this.hasMore.value && this.known.value.size < kMaxPageSize && !this.known.value.has(id);
+    return this.hasMore.value && this.#known.value.size < kMaxPageSize && !this.#known.value.has(id);
   }
 
   async loadMore(): Promise<void> {
-    if (this.token === '') return;
-    const load = ++this.loads;
-    const pageToken = this.token;
+    if (this.#token === '') return;
+    const load = ++this.#loads;
+    const pageToken = this.#token;
     const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
       pageSize: kPageSize,
       pageToken,
       stale,
     }));
-    if (load !== this.loads) return;
+    if (load !== this.#loads) return;
     const page = this.#applyLaterEvents(response);
-    const known = new Map(this.known.peek());
+    const known = new Map(this.#known.peek());
     // Add only the conversations that are not listed yet. One that is already listed has received a message
     // meanwhile, so the listed copy is newer than the page's.
     for (const each of response.conversations)
       if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
-    this.token = response.nextPageToken;
-    if (!page.isComplete || this.guard.hasUndeliveredChangesAfter(page.position)) this.context.onIncomplete();
-    this.known.value = known;
-    this.hasMore.value = this.token !== '';
+    this.#token = response.nextPageToken;
+    if (!page.isComplete || this.#guard.hasUndeliveredChangesAfter(page.position))
+      this.context.onIncomplete();
+    this.#known.value = known;
+    this.hasMore.value = this.#token !== '';
   }
 
   // Returns the conversations of a response, updated with the events that came after it.
@@ -165,24 +166,24 @@ export class Conversations {
   // Updates the list with an event. Returns true if the event's effect cannot be computed locally, so that the list
   // must be reloaded.
   apply(event: WatchResponse): boolean {
-    this.guard.recordEvent(event);
+    this.#guard.recordEvent(event);
     if (event.event.case === 'message') {
       // A late event could bring back a message that has since been deleted.
-      if (!this.guard.isLate(event)) this.addMessage(event.event.value);
+      if (!this.#guard.isLate(event)) this.addMessage(event.event.value);
       return false;
     }
-    const known = new Map(this.known.peek());
+    const known = new Map(this.#known.peek());
     if (event.event.case === 'messageChanged' && this.#updateLastMessage(known, event.event.value.message))
-      this.known.value = known;
+      this.#known.value = known;
     return this.#applyEvent(known, event);
   }
 
   // Records a committed message, from an event or from the response to a send.
   addMessage(message: Message): void {
-    const known = new Map(this.known.peek());
+    const known = new Map(this.#known.peek());
     if (!this.#putMessage(known, message)) return;
-    this.guard.recordWrite(message.id);
-    this.known.value = known;
+    this.#guard.recordWrite(message.id);
+    this.#known.value = known;
   }
 
   // Applies the event to `known`. Returns true if its effect cannot be computed locally.
@@ -248,9 +249,9 @@ export class Conversations {
   }
 
   #saveToCache(): void {
-    clearTimeout(this.cacheTimer);
-    this.cacheTimer = undefined;
-    const conversations = newestFirst(this.known.peek()).slice(0, kPageSize);
+    clearTimeout(this.#cacheTimer);
+    this.#cacheTimer = undefined;
+    const conversations = newestFirst(this.#known.peek()).slice(0, kPageSize);
     const bytes = toBinary(
       ListConversationsResponseSchema,
       create(ListConversationsResponseSchema, { conversations }),
@@ -271,7 +272,7 @@ export class Conversations {
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
     for (const entry of this.context.entries())
       waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
-    const rows = newestFirst(this.known.value).map((each): BasicRow => {
+    const rows = newestFirst(this.#known.value).map((each): BasicRow => {
       const peerId = this.#peerIdOf(each);
       const lastAt = dateOf(each.lastMessage?.sentAt);
       const queued = waiting.get(each.peer);

@@ -18,38 +18,38 @@ export interface ReadMarksContext {
 export class ReadMarks {
   readonly isEnabled: ReadonlySignal<boolean>;
   // The ids of the messages that the user has seen, until the cluster confirms that they are marked as read.
-  private readonly seen = new Set<bigint>();
-  private readonly inFlight = new Map<bigint, Promise<void>>(); // The write that carries each id.
-  private readonly lifetime = new AbortController();
-  private timer: ReturnType<typeof setTimeout> | undefined;
-  private readonly stopWatching: () => void;
+  readonly #seen = new Set<bigint>();
+  readonly #inFlight = new Map<bigint, Promise<void>>(); // The write that carries each id.
+  readonly #lifetime = new AbortController();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #stopWatching: () => void;
 
   constructor(private readonly context: ReadMarksContext) {
     this.isEnabled = context.isEnabled;
-    this.stopWatching = effect(() => {
-      if (!context.isEnabled.value) this.seen.clear();
-      else if (context.mayWrite.value && this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
+    this.#stopWatching = effect(() => {
+      if (!context.isEnabled.value) this.#seen.clear();
+      else if (context.mayWrite.value && this.#seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
     });
   }
 
   get isPending(): boolean {
-    return this.seen.size > 0;
+    return this.#seen.size > 0;
   }
 
   isWaiting(id: bigint): boolean {
-    return this.seen.has(id);
+    return this.#seen.has(id);
   }
 
   add(ids: readonly bigint[]): void {
     if (!this.isEnabled.peek()) return;
-    for (const id of ids) this.seen.add(id);
-    if (this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
+    for (const id of ids) this.#seen.add(id);
+    if (this.#seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
   }
 
   // Calls `more` until it returns undefined, and marks the ids that it returns as read. This continues after
   // the user leaves the conversation. A failed call is retried, unless it was refused.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
-    while (!this.lifetime.signal.aborted) {
+    while (!this.#lifetime.signal.aborted) {
       try {
         const ids = await more();
         if (!ids) return;
@@ -57,7 +57,7 @@ export class ReadMarks {
       } catch (error) {
         if (!(error instanceof CallError)) throw error;
         if (error.kind === 'refused') return;
-        await pause(kRetryDelay_ms, this.lifetime.signal);
+        await pause(kRetryDelay_ms, this.#lifetime.signal);
       }
     }
   }
@@ -65,31 +65,31 @@ export class ReadMarks {
   // Removes these message ids from the read marks that are waiting to be sent, for example because the messages are
   // about to be deleted or have been marked as unread.
   forget(ids: readonly bigint[]): void {
-    for (const id of ids) this.seen.delete(id);
+    for (const id of ids) this.#seen.delete(id);
   }
 
   // Sends a batch now. Resolves when all writes in flight have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
-    const messageIds = [...this.seen].filter((id) => !this.inFlight.has(id)).slice(0, this.context.maxIds);
+    const messageIds = [...this.#seen].filter((id) => !this.#inFlight.has(id)).slice(0, this.context.maxIds);
     const mayWrite = evenIfReadOnly || this.context.mayWrite.peek();
-    if (messageIds.length > 0 && !this.lifetime.signal.aborted && mayWrite) {
+    if (messageIds.length > 0 && !this.#lifetime.signal.aborted && mayWrite) {
       const writing = this.#send(messageIds);
-      for (const id of messageIds) this.inFlight.set(id, writing);
+      for (const id of messageIds) this.#inFlight.set(id, writing);
     }
-    await Promise.all(new Set(this.inFlight.values()));
+    await Promise.all(new Set(this.#inFlight.values()));
   }
 
   close(): void {
-    this.lifetime.abort();
-    this.stopWatching();
-    clearTimeout(this.timer);
+    this.#lifetime.abort();
+    this.#stopWatching();
+    clearTimeout(this.#timer);
   }
 
   #scheduleSend(wait_ms: number): void {
-    if (this.lifetime.signal.aborted) return;
-    this.timer ??= setTimeout(() => {
-      this.timer = undefined;
-      if (this.inFlight.size === 0) void this.flush();
+    if (this.#lifetime.signal.aborted) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      if (this.#inFlight.size === 0) void this.flush();
     }, wait_ms);
   }
 
@@ -102,9 +102,9 @@ export class ReadMarks {
       // If none of the messages exists any more, drop the ids. After any other error, a retry is harmless.
       isDone = error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND';
     } finally {
-      for (const id of messageIds) this.inFlight.delete(id);
+      for (const id of messageIds) this.#inFlight.delete(id);
     }
     if (isDone) this.forget(messageIds);
-    if (this.seen.size > 0) this.#scheduleSend(isDone ? kBatchDelay_ms : kRetryDelay_ms);
+    if (this.#seen.size > 0) this.#scheduleSend(isDone ? kBatchDelay_ms : kRetryDelay_ms);
   }
 }

@@ -33,9 +33,9 @@ const needsReload = (event: WatchResponse['event']): boolean =>
 export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly isLoaded = signal(false);
-  private readonly guard: RollbackGuard;
-  private loads = 0;
-  private readonly cached;
+  readonly #guard: RollbackGuard;
+  #loads = 0;
+  readonly #cached;
 
   constructor(
     private readonly reader: ClusterReader,
@@ -43,10 +43,10 @@ export class UnreadCounts {
     private readonly feed: EventHistory,
     store: Store,
   ) {
-    this.guard = new RollbackGuard(feed);
+    this.#guard = new RollbackGuard(feed);
     const counts = () =>
       [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
-    this.cached = new CachedList(
+    this.#cached = new CachedList(
       store,
       `${account.toString()}.unread`,
       GetUnreadCountsResponseSchema,
@@ -55,24 +55,24 @@ export class UnreadCounts {
   }
 
   close(): void {
-    this.cached.close();
+    this.#cached.close();
   }
 
   // Shows the counts that were cached when the web app was last used.
   async loadCached(): Promise<void> {
-    const cached = await this.cached.loadCached();
-    if (cached && !this.guard.hasLoaded)
+    const cached = await this.#cached.loadCached();
+    if (cached && !this.#guard.hasLoaded)
       this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
   #setCounts(counts: ReadonlyMap<bigint, number>): void {
     this.counts.value = counts;
-    this.cached.changed();
+    this.#cached.changed();
   }
 
   // Loads the counts, in at most kMaxPages pages. The result includes the id of the cluster that served them.
   async load(): Promise<LoadResult & ResponseSource> {
-    const load = ++this.loads;
+    const load = ++this.#loads;
     const counts = new Map<bigint, number>();
     let token = '';
     let asOf: bigint | undefined;
@@ -97,8 +97,8 @@ export class UnreadCounts {
       else if (needsReload(event)) isComplete = false;
     }
     const result = { position, clusterId, isComplete };
-    if (load !== this.loads) return result;
-    if (!this.guard.accept(result)) return { ...result, isComplete: false };
+    if (load !== this.#loads) return result;
+    if (!this.#guard.accept(result)) return { ...result, isComplete: false };
     this.#setCounts(counts);
     this.isLoaded.value = true;
     return result;
@@ -107,8 +107,8 @@ export class UnreadCounts {
   // Updates the counts for one event. Returns true if the event's effect cannot be computed locally, so that
   // the counts must be reloaded.
   apply(event: WatchResponse): boolean {
-    this.guard.recordEvent(event);
-    if (this.guard.isLate(event)) return false;
+    this.#guard.recordEvent(event);
+    if (this.#guard.isLate(event)) return false;
     if (event.event.case !== 'message') return needsReload(event.event);
     const counts = new Map(this.counts.peek());
     if (this.#count(counts, event.event.value)) this.#setCounts(counts);

@@ -13,7 +13,7 @@ const kFastChunk_ms = 1_500;
 export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
 
 export class ChunkUploader {
-  private readonly limiter = new ConcurrencyLimiter(1);
+  readonly #limiter = new ConcurrencyLimiter(1);
 
   constructor(private readonly caller: FailoverCaller) {}
 
@@ -49,11 +49,11 @@ export class ChunkUploader {
     chunk: Blob,
     signal: AbortSignal,
   ): Promise<void> {
-    return this.limiter.run(async () => {
+    return this.#limiter.run(async () => {
       const data = new Uint8Array(await chunk.arrayBuffer());
       signal.throwIfAborted();
       const started_ms = Date.now();
-      let { limit } = this.limiter;
+      let { limit } = this.#limiter;
       try {
         // Writing a chunk is idempotent, so it is retried like a read.
         await this.caller.read(
@@ -65,7 +65,7 @@ export class ChunkUploader {
       } finally {
         // If this chunk was slow, send the next ones one at a time. On a slow connection, parallel chunks
         // would only delay each other and the messages.
-        this.limiter.limit = Date.now() - started_ms < kFastChunk_ms ? limit : 1;
+        this.#limiter.limit = Date.now() - started_ms < kFastChunk_ms ? limit : 1;
       }
     });
   }

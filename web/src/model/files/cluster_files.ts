@@ -37,13 +37,13 @@ interface DownloadLink {
 }
 
 export class ClusterFiles implements Files {
-  private readonly links = signal<ReadonlyMap<bigint, DownloadLink>>(new Map());
+  readonly #links = signal<ReadonlyMap<bigint, DownloadLink>>(new Map());
   // The files that this tab's own calls have shown to be deleted. A message that is already loaded may not
   // mark such a file as gone.
-  private readonly gone = signal<ReadonlySet<bigint>>(new Set());
-  private readonly cache = new PictureCache();
-  private readonly reads = new ConcurrencyLimiter(kMaxConcurrentReads);
-  private readonly trays = new Map<string, DraftTray>();
+  readonly #gone = signal<ReadonlySet<bigint>>(new Set());
+  readonly #cache = new PictureCache();
+  readonly #reads = new ConcurrencyLimiter(kMaxConcurrentReads);
+  readonly #trays = new Map<string, DraftTray>();
 
   constructor(
     private readonly caller: FailoverCaller,
@@ -53,34 +53,34 @@ export class ClusterFiles implements Files {
   ) {}
 
   close(): void {
-    this.cache.close();
-    for (const tray of this.trays.values()) for (const { file } of tray.items.peek()) tray.remove(file);
+    this.#cache.close();
+    for (const tray of this.#trays.values()) for (const { file } of tray.items.peek()) tray.remove(file);
   }
 
   trayOf(draftName: string): DraftTray {
-    const tray = this.trays.get(draftName) ?? new DraftTray(() => this.storageUsage());
-    this.trays.set(draftName, tray);
+    const tray = this.#trays.get(draftName) ?? new DraftTray(() => this.storageUsage());
+    this.#trays.set(draftName, tray);
     return tray;
   }
 
   onRenamed(oldName: string, newName: string): void {
-    renameKeys(this.trays, oldName, newName);
+    renameKeys(this.#trays, oldName, newName);
   }
 
   hasStaged(): boolean {
-    return [...this.trays.values()].some(({ items }) => items.peek().length > 0);
+    return [...this.#trays.values()].some(({ items }) => items.peek().length > 0);
   }
 
   picture(source: PictureSource, show: (url: string | null) => void): () => void {
     // Labelling every avatar as JPEG is harmless, because browsers detect raster formats from the content.
     if (typeof source === 'bigint')
-      return this.cache.use(
+      return this.#cache.use(
         String(source),
         async (stop) => new Blob([await this.#readChunk(source, 0, false, stop)], { type: kJpeg }),
         show,
       );
     const { file, isPreview } = source;
-    return this.cache.use(
+    return this.#cache.use(
       [file.id, file.outboxRef?.key, file.outboxRef?.index, isPreview].join(),
       (stop) => this.#readPicture(file, isPreview, stop),
       show,
@@ -88,21 +88,21 @@ export class ClusterFiles implements Files {
   }
 
   isGone({ id, gone }: ShownFile): boolean {
-    return gone === true || this.gone.value.has(id);
+    return gone === true || this.#gone.value.has(id);
   }
 
   fetchUrl(fileId: bigint) {
     const { token } = this.caller;
     const expires_ms = Date.now() + kLinkLifetime_ms;
     return toOutcome(this.#read(methods.getFile, { fileId, roomPreview: true }), ({ path }) => {
-      const unexpired = [...this.links.peek()].filter(([, link]) => link.expires_ms > Date.now());
-      this.links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
+      const unexpired = [...this.#links.peek()].filter(([, link]) => link.expires_ms > Date.now());
+      this.#links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
       return `${this.caller.nodes.pick()}/${path}`;
     });
   }
 
   cachedUrl(fileId: bigint): string | undefined {
-    const link = this.links.value.get(fileId);
+    const link = this.#links.value.get(fileId);
     return link && link.expires_ms > Date.now() && link.token === this.caller.token
       ? `${this.caller.nodes.pick()}/${link.path}`
       : undefined;
@@ -203,7 +203,7 @@ export class ClusterFiles implements Files {
   }
 
   #readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
-    return this.reads.run(async () => {
+    return this.#reads.run(async () => {
       stop.throwIfAborted();
       return (
         await this.#read(
@@ -242,6 +242,6 @@ export class ClusterFiles implements Files {
   }
 
   #markDeleted(fileId: bigint): void {
-    this.gone.value = new Set(this.gone.peek()).add(fileId);
+    this.#gone.value = new Set(this.#gone.peek()).add(fileId);
   }
 }

@@ -83,7 +83,7 @@ export class DraftTray implements Tray {
   readonly keepsLocation = signal(false);
   // The end of the chain of promises that prepare the files. Files are prepared one at a time, because ten
   // decoded photos would exceed a phone's memory.
-  private prepared = Promise.resolve();
+  #prepared = Promise.resolve();
 
   constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
 
@@ -103,7 +103,7 @@ export class DraftTray implements Tray {
         : [];
     this.items.value = [...this.items.peek(), ...accepted.map((file) => ({ file }))];
     for (const file of accepted)
-      this.prepared = this.prepared.then(async () => this.#checkAndPrepare(file, await limits));
+      this.#prepared = this.#prepared.then(async () => this.#checkAndPrepare(file, await limits));
   }
 
   remove(file: File): void {
@@ -120,7 +120,7 @@ export class DraftTray implements Tray {
     const keepsLocation = this.keepsLocation.peek();
     this.problems.value = [];
     this.#change(files, () => ({ isSubmitting: true }));
-    await this.prepared;
+    await this.#prepared;
     const items = this.items.peek().filter(({ file }) => files.includes(file));
     try {
       if (items.length < files.length) return false;

@@ -20,26 +20,26 @@ interface CacheEntry {
 }
 
 export class PictureCache {
-  private readonly entries = new Map<string, CacheEntry>(); // Least recently used first.
+  readonly #entries = new Map<string, CacheEntry>(); // Least recently used first.
 
   use(key: string, load: Load, show: Show): () => void {
-    const known = this.entries.get(key);
+    const known = this.#entries.get(key);
     const entry: CacheEntry = known ?? { views: new Set(), stop: new AbortController(), bytes: 0 };
-    this.entries.set(key, entry);
+    this.#entries.set(key, entry);
     entry.views.add(show);
     if (!known) void this.#fill(entry, load);
     else if (entry.url !== undefined) show(entry.url);
     return () => {
       entry.views.delete(show);
-      if (entry.views.size > 0 || !this.entries.delete(key)) return;
+      if (entry.views.size > 0 || !this.#entries.delete(key)) return;
       entry.stop.abort();
-      if (entry.url) this.entries.set(key, entry);
+      if (entry.url) this.#entries.set(key, entry);
       this.#trim();
     };
   }
 
   close(): void {
-    for (const [key, entry] of this.entries) this.#drop(key, entry);
+    for (const [key, entry] of this.#entries) this.#drop(key, entry);
   }
 
   async #fill(entries: CacheEntry, load: Load): Promise<void> {
@@ -60,7 +60,7 @@ export class PictureCache {
 
   #trim(): void {
     let unused = 0;
-    for (const [key, entry] of [...this.entries].reverse()) {
+    for (const [key, entry] of [...this.#entries].reverse()) {
       if (entry.views.size === 0 && (unused += entry.bytes) > kMaxUnused_bytes) this.#drop(key, entry);
     }
   }
@@ -68,6 +68,6 @@ export class PictureCache {
   #drop(key: string, { stop, url }: CacheEntry): void {
     stop.abort();
     if (url) URL.revokeObjectURL(url);
-    this.entries.delete(key);
+    this.#entries.delete(key);
   }
 }

@@ -48,18 +48,18 @@ function wantedBy({ session, settings, notifications }: PushContext['app']): Wan
 
 export class PushSubscriber implements Push {
   readonly state = signal<PushState>({ kind: 'off' });
-  private readonly wanted = computed(() => wantedBy(this.context.app));
-  private readonly browser: BrowserSubscription;
-  private updates = 0; // Counts the calls of #update, so that an outdated call can stop.
-  private registeredAt_ms: number | undefined; // Undefined unless this tab has registered a subscription.
+  readonly #wanted = computed(() => wantedBy(this.context.app));
+  readonly #browser: BrowserSubscription;
+  #updates = 0; // Counts the calls of #update, so that an outdated call can stop.
+  #registeredAt_ms: number | undefined; // Undefined unless this tab has registered a subscription.
 
   constructor(private readonly context: PushContext) {
-    this.browser = new BrowserSubscription(context.platform);
+    this.#browser = new BrowserSubscription(context.platform);
     const isLive = computed(() => context.app.connection.value.kind === 'live');
     const stops = [
       effect(() => {
         // The cluster stores a subscription with its session, so this effect must also run for each new session.
-        const wanted = context.app.session.value.kind === 'loading' ? 'unknown' : this.wanted.value;
+        const wanted = context.app.session.value.kind === 'loading' ? 'unknown' : this.#wanted.value;
         untracked(() => void this.#update(wanted));
       }),
       effect(() => {
@@ -94,14 +94,14 @@ export class PushSubscriber implements Push {
 
   #needsRenewal(): boolean {
     const { kind } = this.state.peek();
-    const age_ms = Date.now() - (this.registeredAt_ms ?? 0);
+    const age_ms = Date.now() - (this.#registeredAt_ms ?? 0);
     return kind === 'failed' || (kind === 'on' && age_ms > kRegistrationLifetime_ms);
   }
 
-  async #update(wanted = this.wanted.peek()): Promise<void> {
+  async #update(wanted = this.#wanted.peek()): Promise<void> {
     const { platform, lifetime } = this.context;
-    const update = ++this.updates;
-    const isLatest = (): boolean => update === this.updates && !lifetime.aborted;
+    const update = ++this.#updates;
+    const isLatest = (): boolean => update === this.#updates && !lifetime.aborted;
     this.state.value = { kind: wanted === 'unknown' || wanted === 'no_pushes' ? 'off' : 'subscribing' };
     if (wanted === 'unknown') return;
     await platform.withLock(`parley.push ${platform.origin}`, async () => {
@@ -124,14 +124,14 @@ export class PushSubscriber implements Push {
       // So a subscription that the cluster does not list is replaced instead of being registered again.
       const isListed = devices.some(({ current }) => current);
       const request = {
-        ...(await this.browser.subscribe(serverKey, isListed)),
+        ...(await this.#browser.subscribe(serverKey, isListed)),
         serverKey,
         hideText,
         appUrl: `${platform.origin}/`,
         timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
       };
       await caller.write(methods.subscribePush, (requestId) => ({ ...request, requestId }), options);
-      this.registeredAt_ms = Date.now();
+      this.#registeredAt_ms = Date.now();
       return { kind: 'on' };
     } catch (error) {
       if (error instanceof CallError) return { kind: 'failed', problem: errorMessage(error) };
@@ -146,9 +146,9 @@ export class PushSubscriber implements Push {
   async #unsubscribe(): Promise<void> {
     const { caller } = this.context;
     const { token } = caller;
-    const wasRegistered = this.registeredAt_ms !== undefined;
-    this.registeredAt_ms = undefined;
-    const wasSubscribed = await this.browser.unsubscribe().catch(() => false);
+    const wasRegistered = this.#registeredAt_ms !== undefined;
+    this.#registeredAt_ms = undefined;
+    const wasSubscribed = await this.#browser.unsubscribe().catch(() => false);
     if (token === undefined || !(wasSubscribed || wasRegistered)) return;
     await caller.write(methods.unsubscribePush, (requestId) => ({ requestId }), { token }).catch(toFailure);
     // The state is 'off' already, but the cluster has only now removed this device. Assign a new object, so

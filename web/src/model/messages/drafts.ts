@@ -36,7 +36,7 @@ const toJson = (value: unknown): string =>
 // object.
 class SavedValues<T> {
   readonly all = signal<ReadonlyMap<string, T>>(new Map());
-  private readonly open = new Map<string, Signal<T>>();
+  readonly #open = new Map<string, Signal<T>>();
 
   constructor(
     private readonly keyValue: KeyValueStore,
@@ -50,7 +50,7 @@ class SavedValues<T> {
     const all = this.#read();
     batch(() => {
       this.all.value = all;
-      for (const [name, value] of this.open) {
+      for (const [name, value] of this.#open) {
         const saved = all.get(name) ?? this.empty;
         if (toJson(saved) !== toJson(value.peek())) value.value = saved;
       }
@@ -58,12 +58,12 @@ class SavedValues<T> {
   }
 
   of(name: string): Signal<T> {
-    const value = this.open.get(name) ?? signal(this.#read().get(name) ?? this.empty);
-    if (!this.open.has(name)) {
-      this.open.set(name, value);
+    const value = this.#open.get(name) ?? signal(this.#read().get(name) ?? this.empty);
+    if (!this.#open.has(name)) {
+      this.#open.set(name, value);
       // The effect looks up the name each time, because rename() can change it.
       effect(() => {
-        for (const [current, each] of this.open) if (each === value) this.#save(current, value.value);
+        for (const [current, each] of this.#open) if (each === value) this.#save(current, value.value);
       });
     }
     return value;
@@ -72,7 +72,7 @@ class SavedValues<T> {
   rename(oldName: string, newName: string): void {
     const all = this.#read();
     renameKeys(all, oldName, newName);
-    renameKeys(this.open, oldName, newName);
+    renameKeys(this.#open, oldName, newName);
     this.#write(all);
     this.reload();
   }
@@ -110,9 +110,9 @@ export class Drafts {
   readonly anchors = new Map<string, ScrollAnchor>();
   // The conversations and threads that have a draft which is not blank, each named by `draftNameOf`. The set
   // changes only when a name is added or removed, not at every keystroke.
-  readonly names = computed(() => new Set(this.nameList.value));
+  readonly names = computed(() => new Set(this.#nameList.value));
   readonly close: () => void;
-  private readonly nameList = stableList(
+  readonly #nameList = stableList(
     () => [...this.texts.all.value].flatMap(([name, text]) => (text.trim() === '' ? [] : name)),
     String,
   );

@@ -19,23 +19,23 @@ export interface ExcerptContext {
 }
 
 export class Excerpt {
-  private readonly window;
-  private generation = 0;
+  readonly #window;
+  #generation = 0;
 
   constructor(private readonly context: ExcerptContext) {
-    this.window = context.window;
+    this.#window = context.window;
   }
 
   close(): void {
-    this.generation += 1;
-    this.window.value = undefined;
+    this.#generation += 1;
+    this.#window.value = undefined;
   }
 
   // Opens the excerpt around message `id`. With `mustExist`, does nothing if that message is not found.
   async open(id: bigint, mustExist: boolean): Promise<void> {
-    const startedIn = ++this.generation;
+    const startedIn = ++this.#generation;
     const pages = await this.fetch(id);
-    if (startedIn === this.generation && (!mustExist || pages[0].messages[0]?.id === id)) this.show(pages);
+    if (startedIn === this.#generation && (!mustExist || pages[0].messages[0]?.id === id)) this.show(pages);
   }
 
   fetch(id: bigint): Promise<PagesAround> {
@@ -48,20 +48,20 @@ export class Excerpt {
   show(pages: PagesAround): void {
     const [older, newer] = pages;
     const messages = [...older.messages.reverse(), ...newer.messages];
-    this.#applyPages(++this.generation, pages, MessageWindow.of(messages, older.nextPageToken !== ''));
+    this.#applyPages(++this.#generation, pages, MessageWindow.of(messages, older.nextPageToken !== ''));
   }
 
   async older(): Promise<void> {
-    const [startedIn, before] = [this.generation, this.window.peek()];
+    const [startedIn, before] = [this.#generation, this.#window.peek()];
     if (!before?.needsOlderPage) {
-      this.window.value = before?.older();
+      this.#window.value = before?.older();
       return;
     }
     const page = await this.context.page(before.all[0]?.id ?? 0n, true, kPageSize);
     this.#applyPages(
       startedIn,
       [page],
-      this.window
+      this.#window
         .peek()
         ?.withOlderPage(page.messages.reverse(), page.nextPageToken !== '')
         .older(),
@@ -69,16 +69,16 @@ export class Excerpt {
   }
 
   async newer(): Promise<void> {
-    const [startedIn, before] = [this.generation, this.window.peek()];
+    const [startedIn, before] = [this.#generation, this.#window.peek()];
     if (!before || before.hasNewer) {
-      this.window.value = before?.newer();
+      this.#window.value = before?.newer();
       return;
     }
     const page = await this.context.page(before.all.at(-1)?.id ?? 0n, false, kPageSize);
     this.#applyPages(
       startedIn,
       [page],
-      this.window.peek()?.followedBy(page.messages).newer(),
+      this.#window.peek()?.followedBy(page.messages).newer(),
       page.nextPageToken === '',
     );
   }
@@ -86,12 +86,12 @@ export class Excerpt {
   // Reloads the shown messages and drops the others. Called after events were missed. If `mayUse` rejects the
   // response, the excerpt stays as it is.
   async reload(mayUse: (page: ListMessagesResponse) => boolean): Promise<void> {
-    const [startedIn, before] = [this.generation, this.window.peek()];
+    const [startedIn, before] = [this.#generation, this.#window.peek()];
     const first = before?.shown[0];
     if (!before || !first) return;
     const page = await this.context.page(first.id - 1n, false, before.shown.length);
-    if (startedIn === this.generation && mayUse(page))
-      this.#applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
+    if (startedIn === this.#generation && mayUse(page))
+      this.#applyPages(++this.#generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
 
   #applyPages(
@@ -100,10 +100,10 @@ export class Excerpt {
     window: MessageWindow | undefined,
     isAtEnd = false,
   ): void {
-    if (startedIn !== this.generation || !window) return;
+    if (startedIn !== this.#generation || !window) return;
     const { end, onRead, onMerged } = this.context;
     batch(() => {
-      this.window.value = window;
+      this.#window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {
         // Keep the main window's messages where the two overlap, because the page that reached them may come
         // from a lagging node. This cannot roll back the excerpt: while an excerpt is open, only a reload

@@ -16,18 +16,18 @@ const kMaxEntries = 4_000;
 export class LinkedMessages {
   // An entry is undefined while it loads or if the message is unavailable. It becomes null when it is dropped,
   // which makes the views that show it request the message again.
-  private readonly entries = new Map<bigint, Signal<ListedMessage | undefined | null>>();
-  private readonly listed: (message: Message) => ListedMessage;
+  readonly #entries = new Map<bigint, Signal<ListedMessage | undefined | null>>();
+  readonly #listed: (message: Message) => ListedMessage;
 
   constructor(
     private readonly caller: FailoverCaller,
     private readonly account: bigint,
   ) {
-    this.listed = messageLister(account);
+    this.#listed = messageLister(account);
   }
 
   get(messageId: bigint): ListedMessage | undefined {
-    return (this.entries.get(messageId) ?? this.#load(messageId)).value ?? undefined;
+    return (this.#entries.get(messageId) ?? this.#load(messageId)).value ?? undefined;
   }
 
   apply({ event }: WatchResponse): void {
@@ -39,27 +39,27 @@ export class LinkedMessages {
   }
 
   clear(): void {
-    this.#drop([...this.entries.keys()]);
+    this.#drop([...this.#entries.keys()]);
   }
 
   #load(messageId: bigint) {
-    if (this.entries.size >= kMaxEntries) this.#drop([...this.entries.keys()].slice(0, 1));
+    if (this.#entries.size >= kMaxEntries) this.#drop([...this.#entries.keys()].slice(0, 1));
     const entry = signal<ListedMessage | undefined | null>(undefined);
-    this.entries.set(messageId, entry);
+    this.#entries.set(messageId, entry);
     const reading = this.caller.read(MessageService.method.getMessage, { messageId });
     void toOutcome(reading, ({ message }) => message).then((found) => {
-      if (this.entries.get(messageId) !== entry) return;
-      if (found.ok && found.value && !found.value.details?.retracted) entry.value = this.listed(found.value);
+      if (this.#entries.get(messageId) !== entry) return;
+      if (found.ok && found.value && !found.value.details?.retracted) entry.value = this.#listed(found.value);
       // After a temporary failure, try again when the link is next rendered.
-      if (!found.ok && found.reason !== 'MESSAGE_NOT_FOUND') this.entries.delete(messageId);
+      if (!found.ok && found.reason !== 'MESSAGE_NOT_FOUND') this.#entries.delete(messageId);
     });
     return entry;
   }
 
   #drop(ids: readonly bigint[]): void {
     for (const id of ids) {
-      const entry = this.entries.get(id);
-      this.entries.delete(id);
+      const entry = this.#entries.get(id);
+      this.#entries.delete(id);
       if (entry) entry.value = null;
     }
   }

@@ -27,7 +27,7 @@ export class LoadedMessages {
   // The lowest log position of the pages that were loaded in or after the last reload. Those pages reflect
   // every message up to this position.
   lowestPagePosition = 0n;
-  private readonly joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
+  readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
 
   constructor(
     private readonly account: bigint,
@@ -96,10 +96,10 @@ export class LoadedMessages {
 
   addJoins(joins: readonly Join[]): void {
     if (joins.length === 0) return;
-    const all = new Map(this.joins.peek());
+    const all = new Map(this.#joins.peek());
     for (const { position, at, accountIds, count } of joins)
       all.set(position, { position, at: dateOf(at), accountIds, count });
-    this.joins.value = all;
+    this.#joins.value = all;
   }
 
   markRead(ids: readonly bigint[]): void {
@@ -121,16 +121,16 @@ export class LoadedMessages {
   // Adds a join notice for an event. The event has no time, so the notice shows the browser's current time
   // until the next reload.
   #addLiveJoin(position: bigint, ids: readonly bigint[]): void {
-    if (this.threadId !== undefined || ids.length === 0 || this.joins.peek().has(position)) return;
+    if (this.threadId !== undefined || ids.length === 0 || this.#joins.peek().has(position)) return;
     const notice = { position, at: new Date(), accountIds: ids.slice(0, kMaxJoinedIds), count: ids.length };
-    this.joins.value = new Map(this.joins.peek()).set(position, notice);
+    this.#joins.value = new Map(this.#joins.peek()).set(position, notice);
   }
 
   #joinsInRange(): readonly JoinNotice[] {
     const { shown } = this.shown.value;
     const from = this.hasOlder.value ? (shown[0]?.id ?? kMaxPosition) : 0n;
     const to = this.hasNewer.value ? (shown.at(-1)?.id ?? 0n) : kMaxPosition;
-    return [...this.joins.value.values()]
+    return [...this.#joins.value.values()]
       .filter(({ position }) => position > from && position < to)
       .sort((a, b) => Number(a.position - b.position));
   }

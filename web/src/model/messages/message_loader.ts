@@ -64,18 +64,18 @@ export class MessageLoader {
   readonly loading = signal<'older' | 'newer' | 'first' | null>('first');
   readonly error = signal<string | null>(null);
   readonly excerpt: Excerpt;
-  private olderToken = '';
-  private loads = 0;
+  #olderToken = '';
+  #loads = 0;
   // The highest log position of any page that was loaded into the main window or an excerpt. Other pages may
   // be older, and events do not change this value. It is undefined until the first load is complete.
-  private highestPagePosition: bigint | undefined;
-  private clusterId: string | undefined; // The cluster whose log `highestPagePosition` refers to.
+  #highestPagePosition: bigint | undefined;
+  #clusterId: string | undefined; // The cluster whose log `highestPagePosition` refers to.
   // True if events were missed, so that only a reload can bring the messages up to date.
-  private isBehind = false;
-  private isCatchingUp = false;
-  private cached: CachedList<typeof ListMessagesResponseSchema> | undefined;
-  private readonly lifetime = new AbortController();
-  private readonly stopCaching: () => void;
+  #isBehind = false;
+  #isCatchingUp = false;
+  #cached: CachedList<typeof ListMessagesResponseSchema> | undefined;
+  readonly #lifetime = new AbortController();
+  readonly #stopCaching: () => void;
 
   constructor(
     private readonly context: LoaderContext,
@@ -89,19 +89,19 @@ export class MessageLoader {
       page: (beyondId, newestFirst, pageSize) => this.page({ beyondId, newestFirst, pageSize }),
       onRead: (page) => this.#onPage(page),
       onMerged: () => {
-        this.olderToken = '';
+        this.#olderToken = '';
       },
     });
-    this.stopCaching = effect(() => {
-      if (messages.end.value !== MessageWindow.empty && this.highestPagePosition !== undefined)
+    this.#stopCaching = effect(() => {
+      if (messages.end.value !== MessageWindow.empty && this.#highestPagePosition !== undefined)
         this.#cache?.changed();
     });
   }
 
   close(): void {
-    this.lifetime.abort();
-    this.stopCaching();
-    this.cached?.close();
+    this.#lifetime.abort();
+    this.#stopCaching();
+    this.#cached?.close();
   }
 
   page(request: MessageInitShape<typeof ListMessagesRequestSchema>): Promise<ListMessagesResponse> {
@@ -135,9 +135,9 @@ export class MessageLoader {
   // Reloads all loaded messages, and retries until a node responds.
   async refresh(): Promise<void> {
     const timer = setTimeout(() => void this.#showCached(), kCacheFallback_ms);
-    while (!this.lifetime.signal.aborted && !(await this.reload())) {
+    while (!this.#lifetime.signal.aborted && !(await this.reload())) {
       await this.#showCached();
-      await pause(kRetryDelay_ms, this.lifetime.signal);
+      await pause(kRetryDelay_ms, this.#lifetime.signal);
     }
     clearTimeout(timer);
   }
@@ -145,13 +145,13 @@ export class MessageLoader {
   // Reloads from the newest message back to the oldest loaded one. Returns false if no node could serve the
   // read, with the reason in `error`.
   async reload(): Promise<boolean> {
-    const load = ++this.loads;
-    const isSuperseded = (): boolean => load !== this.loads || this.lifetime.signal.aborted;
+    const load = ++this.#loads;
+    const isSuperseded = (): boolean => load !== this.#loads || this.#lifetime.signal.aborted;
     // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
     // cached messages are shown, because fetching back to those could mean fetching the many messages that
     // were sent since they were cached.
     const loaded = (): readonly Message[] =>
-      this.highestPagePosition === undefined ? [] : this.messages.end.peek().all;
+      this.#highestPagePosition === undefined ? [] : this.messages.end.peek().all;
     try {
       await this.peer.resolve();
       await this.options.prepare();
@@ -171,7 +171,7 @@ export class MessageLoader {
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
         wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
-      const isFirst = this.highestPagePosition === undefined;
+      const isFirst = this.#highestPagePosition === undefined;
       const { startId = kMaxPosition } = this.options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
@@ -207,18 +207,18 @@ export class MessageLoader {
     this.loading.value = direction;
     const outcome = await toEmptyOutcome(this.excerpt[direction]());
     this.error.value = outcome.ok ? null : outcome.message;
-    if (!outcome.ok) await pause(kRetryDelay_ms, this.lifetime.signal);
+    if (!outcome.ok) await pause(kRetryDelay_ms, this.#lifetime.signal);
     this.loading.value = null;
   }
 
   async #loadOlderPage(): Promise<void> {
-    const load = ++this.loads;
+    const load = ++this.#loads;
     const { end } = this.messages;
     this.loading.value = 'older';
     try {
-      const beyondId = this.olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
-      const page = await this.page({ pageToken: this.olderToken, pageSize: kPageSize, beyondId });
-      if (load !== this.loads || this.lifetime.signal.aborted) return;
+      const beyondId = this.#olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
+      const page = await this.page({ pageToken: this.#olderToken, pageSize: kPageSize, beyondId });
+      if (load !== this.#loads || this.#lifetime.signal.aborted) return;
       // Drop the page if the user has jumped meanwhile. It may overlap the excerpt with older versions, which
       // would replace the excerpt's messages in a merge.
       if (this.messages.excerpt.peek()) {
@@ -231,7 +231,7 @@ export class MessageLoader {
           .peek()
           .withOlderPage(older, page.nextPageToken !== '')
           .older();
-        this.olderToken = page.nextPageToken;
+        this.#olderToken = page.nextPageToken;
         this.error.value = null;
         this.loading.value = null;
         this.options.onOlderPage(older);
@@ -239,11 +239,11 @@ export class MessageLoader {
       });
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      if (load === this.loads) this.error.value = errorMessage(error);
+      if (load === this.#loads) this.error.value = errorMessage(error);
       // Wait before allowing another load, because the view retries immediately while the top of the list is
       // visible.
-      await pause(kRetryDelay_ms, this.lifetime.signal);
-      if (load === this.loads) this.loading.value = null;
+      await pause(kRetryDelay_ms, this.#lifetime.signal);
+      if (load === this.#loads) this.loading.value = null;
     }
   }
 
@@ -256,9 +256,9 @@ export class MessageLoader {
     this.messages.addJoins(joins);
     const position = positionAsOf(asOf);
     this.messages.lowestPagePosition = minPosition(this.messages.lowestPagePosition, position);
-    if (clusterIdOf(asOf) !== this.clusterId) return;
-    if (this.highestPagePosition !== undefined && position > this.highestPagePosition)
-      this.highestPagePosition = position;
+    if (clusterIdOf(asOf) !== this.#clusterId) return;
+    if (this.#highestPagePosition !== undefined && position > this.#highestPagePosition)
+      this.#highestPagePosition = position;
   }
 
   #applyLaterEvents(asOf: bigint): void {
@@ -269,14 +269,14 @@ export class MessageLoader {
   // Keeps reloading, with growing pauses, until a node returns a response that is up to date. The outdated
   // messages stay on screen meanwhile.
   async #catchUp(): Promise<void> {
-    this.isBehind = true;
-    if (this.isCatchingUp) return;
-    this.isCatchingUp = true;
-    for (let round = 0; this.isBehind && !this.lifetime.signal.aborted; ++round) {
-      await pause(Math.min(kRetryDelay_ms * 2 ** round, kMaxRetryDelay_ms), this.lifetime.signal);
-      if (this.isBehind && this.loading.peek() !== 'older') await this.refresh();
+    this.#isBehind = true;
+    if (this.#isCatchingUp) return;
+    this.#isCatchingUp = true;
+    for (let round = 0; this.#isBehind && !this.#lifetime.signal.aborted; ++round) {
+      await pause(Math.min(kRetryDelay_ms * 2 ** round, kMaxRetryDelay_ms), this.#lifetime.signal);
+      if (this.#isBehind && this.loading.peek() !== 'older') await this.refresh();
     }
-    this.isCatchingUp = false;
+    this.#isCatchingUp = false;
   }
 
   // Called when a later load has superseded a reload. The later load may not cover the same messages, so
@@ -291,8 +291,8 @@ export class MessageLoader {
   // keeps rejecting an up-to-date node. The positions of a restored cluster cannot be compared with the old ones.
   #isRollback(asOf: bigint, clusterId: string): boolean {
     const { feed } = this.context;
-    const highest = this.highestPagePosition;
-    if (highest === undefined || clusterId !== this.clusterId) return false;
+    const highest = this.#highestPagePosition;
+    if (highest === undefined || clusterId !== this.#clusterId) return false;
     if (feed.hasAllSince(asOf)) return asOf < highest && !feed.hasReached(highest);
     return asOf <= highest || feed.hasDiscardedSince(asOf);
   }
@@ -320,22 +320,22 @@ export class MessageLoader {
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
     const clusterId = clusterIdOf(pages[0]?.asOf);
-    const isSameCluster = clusterId === this.clusterId;
+    const isSameCluster = clusterId === this.#clusterId;
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
-    const before = this.highestPagePosition === undefined ? MessageWindow.empty : end.peek();
-    if (!isSameCluster) this.highestPagePosition = asOf;
-    this.clusterId = clusterId;
+    const before = this.#highestPagePosition === undefined ? MessageWindow.empty : end.peek();
+    if (!isSameCluster) this.#highestPagePosition = asOf;
+    this.#clusterId = clusterId;
     this.messages.lowestPagePosition = asOf;
     for (const page of pages) this.#recordPage(page);
     end.value = before.replacedBy(all, olderToken !== '');
-    this.olderToken = olderToken;
+    this.#olderToken = olderToken;
     this.error.value = null;
     this.loading.value = null;
     const newest = all.at(-1);
     if (newest) this.peer.conversationId.value = newest.conversationId;
-    this.isBehind = false;
+    this.#isBehind = false;
     this.#applyLaterEvents(asOf);
   }
 
@@ -352,7 +352,7 @@ export class MessageLoader {
   get #cache(): CachedList<typeof ListMessagesResponseSchema> | undefined {
     const id = this.peer.conversationId.peek();
     if (id === undefined || this.options.threadId !== undefined || this.options.isPreview) return undefined;
-    return (this.cached ??= new CachedList(
+    return (this.#cached ??= new CachedList(
       this.context.store,
       `${this.context.account.toString()}.c${id.toString()}`,
       ListMessagesResponseSchema,

@@ -36,17 +36,17 @@ export interface ReadingOptions {
 export class Reading {
   readonly firstUnreadKey = signal<string | null>(null);
   readonly unseen = computed(() => this.#countUnseen());
-  readonly isPaused = computed(() => this.pause.value !== undefined);
+  readonly isPaused = computed(() => this.#pause.value !== undefined);
   readonly close: () => void;
   // Why reading is paused. Scrolling ends a 'jump' pause, but not a 'marked_unread' pause.
-  private readonly pause = signal<'jump' | 'marked_unread' | undefined>(undefined);
+  readonly #pause = signal<'jump' | 'marked_unread' | undefined>(undefined);
   // The messages that the user has seen since opening the conversation. They may still be unread, because
   // marking them takes a moment or is switched off.
-  private readonly seenHere = signal<ReadonlySet<bigint>>(new Set());
+  readonly #seenHere = signal<ReadonlySet<bigint>>(new Set());
   // The message that the user opened from Activity. Its activity item may be marked as read even while
   // reading is paused.
   private openedItem: bigint | undefined;
-  private openedAt: bigint | undefined; // The id of the newest message at the first load.
+  #openedAt: bigint | undefined; // The id of the newest message at the first load.
 
   constructor(
     private readonly context: ReadingContext,
@@ -56,22 +56,22 @@ export class Reading {
   ) {
     // When marking as read is switched on, the messages seen while it was off count as unseen again.
     this.close = effect(() => {
-      if (context.readState.isEnabled.value) this.seenHere.value = new Set();
+      if (context.readState.isEnabled.value) this.#seenHere.value = new Set();
     });
   }
 
   // Records which message is the newest when the conversation is opened. Called after the first load.
   begin(): void {
-    this.openedAt = this.messages.end.peek().all.at(-1)?.id ?? 0n;
+    this.#openedAt = this.messages.end.peek().all.at(-1)?.id ?? 0n;
   }
 
   pauseForJump(openedItem?: bigint): void {
     this.openedItem = openedItem;
-    if (!this.pause.peek()) this.pause.value = 'jump';
+    if (!this.#pause.peek()) this.#pause.value = 'jump';
   }
 
   resume(): void {
-    if (this.pause.peek() === 'jump') this.pause.value = undefined;
+    if (this.#pause.peek() === 'jump') this.#pause.value = undefined;
   }
 
   // Returns how many more messages must be loaded to reach the first unread one and a few before it. Returns
@@ -120,13 +120,13 @@ export class Reading {
   // Called when deleting these messages has failed. Their queued read marks were dropped when the deletion
   // began, so this queues them again.
   restoreMarks(ids: readonly bigint[]): void {
-    this.context.readState.direct.add(ids.filter((id) => this.seenHere.peek().has(id)));
+    this.context.readState.direct.add(ids.filter((id) => this.#seenHere.peek().has(id)));
   }
 
   // Marks all messages as read. Their activity items stay unread, because the user has not seen the messages.
   markAllSeen(): void {
     if (this.options.isPreview) return;
-    this.pause.value = undefined;
+    this.#pause.value = undefined;
     const { all, hasOlderPages } = this.messages.end.peek();
     const left = this.options.unreadCount() - this.#unreadIn(all).length;
     const isAbove = !this.options.advance && hasOlderPages && this.#mayBeUnreadAbove(all, left);
@@ -135,11 +135,11 @@ export class Reading {
   }
 
   async markUnread(id: bigint): Promise<Outcome> {
-    const before = this.pause.peek();
-    this.pause.value = 'marked_unread';
+    const before = this.#pause.peek();
+    this.#pause.value = 'marked_unread';
     this.openedItem = undefined;
     const outcome = await this.context.readState.markUnread(id);
-    if (!outcome.ok && !outcome.unknown) this.pause.value = before;
+    if (!outcome.ok && !outcome.unknown) this.#pause.value = before;
     return outcome;
   }
 
@@ -149,7 +149,7 @@ export class Reading {
     const message = this.messages.all.find((each) => each.id === id);
     batch(() => {
       this.pauseForJump();
-      this.seenHere.value = new Set([...this.seenHere.peek()].filter((seen) => seen < id));
+      this.#seenHere.value = new Set([...this.#seenHere.peek()].filter((seen) => seen < id));
       if (message) this.firstUnreadKey.value = this.shown.keyOf(message);
     });
   }
@@ -166,10 +166,10 @@ export class Reading {
     const { advance } = this.options;
     // Until the first load, only the newest cached messages may be on screen. Advancing the read position to
     // them would also mark all earlier messages as read, although the user has not seen those.
-    if (advance && this.openedAt === undefined) return;
+    if (advance && this.#openedAt === undefined) return;
     const unread = this.#unreadIn(messages);
-    if (unread.some((id) => !this.seenHere.peek().has(id)))
-      this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
+    if (unread.some((id) => !this.#seenHere.peek().has(id)))
+      this.#seenHere.value = new Set([...this.#seenHere.peek(), ...unread]);
     if (!advance) this.context.readState.direct.add(unread);
     else if (this.#isEnabled) advance(unread.at(-1) ?? 0n);
   }
@@ -177,8 +177,8 @@ export class Reading {
   // Whether the message is unread and has not been on screen yet. If marking as read is off, old messages
   // stay unread forever, so only those that arrived after the conversation was opened count as unseen.
   #isUnseen(message: Message): boolean {
-    const isNew = this.context.readState.isEnabled.value || message.id > (this.openedAt ?? kMaxPosition);
-    return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
+    const isNew = this.context.readState.isEnabled.value || message.id > (this.#openedAt ?? kMaxPosition);
+    return isNew && this.shown.isUnread(message) && !this.#seenHere.value.has(message.id);
   }
 
   #countUnseen(): UnseenMessages {

@@ -33,7 +33,7 @@ export function messageLister(account: bigint): (message: Message) => ListedMess
 
 export class ShownMessages {
   // An unchanged message maps to the same object, so that the views render only what has changed.
-  private readonly cache = new WeakMap<Message, ShownMessage>();
+  readonly #cache = new WeakMap<Message, ShownMessage>();
 
   constructor(
     private readonly account: bigint,
@@ -54,7 +54,7 @@ export class ShownMessages {
   }
 
   ofMessage(message: Message): ShownMessage {
-    const before = this.cache.get(message);
+    const before = this.#cache.get(message);
     const key = this.keyOf(message);
     const unread = this.isUnread(message);
     const unreadActivity = this.timeline?.hasUnreadActivity(message.id) ?? false;
@@ -87,7 +87,7 @@ export class ShownMessages {
       ...(threadId ? { threadId, threadOnly } : {}),
       ...(details && this.#ofDetails(message, details)),
     };
-    this.cache.set(message, shown);
+    this.#cache.set(message, shown);
     return shown;
   }
 

@@ -44,16 +44,16 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   declare readonly threadId: bigint;
   readonly isInRoom = this.identity.roomId !== undefined;
   readonly alsoToRoom = signal(false);
-  readonly isFollowing = computed(() => this.state.value.following);
+  readonly isFollowing = computed(() => this.#state.value.following);
   readonly firstMessage = computed(() => {
-    const { message } = this.state.value;
+    const { message } = this.#state.value;
     return message && this.shown.ofMessage(message);
   });
-  private readonly state = signal<ThreadState>({ following: false, readUpTo: 0n });
-  private readonly guard = new RollbackGuard(this.context.feed);
-  private readonly lifetime = new AbortController();
-  private readonly refetcher: Refetcher<ThreadState> = new Refetcher({
-    lifetime: this.lifetime.signal,
+  readonly #state = signal<ThreadState>({ following: false, readUpTo: 0n });
+  readonly #guard = new RollbackGuard(this.context.feed);
+  readonly #lifetime = new AbortController();
+  readonly #refetcher: Refetcher<ThreadState> = new Refetcher({
+    lifetime: this.#lifetime.signal,
     load: () => this.#loadState(),
     accept: (source) => this.#accept(source),
     onLoaded: (state, position) => this.#setState(state, position),
@@ -64,14 +64,14 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   }
 
   override close(): void {
-    this.lifetime.abort();
+    this.#lifetime.abort();
     super.close();
   }
 
   // Reloads the thread's state from `position` or later. Called by AccountModel.reload(), because a restore
   // from a backup may have moved the log position back.
   restart(position: bigint): void {
-    void this.refetcher.restart(position);
+    void this.#refetcher.restart(position);
   }
 
   setFollowing(isFollowing: boolean): Promise<Outcome> {
@@ -79,28 +79,28 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     return toEmptyOutcome(
       this.context.caller
         .write(ActivityService.method.followThread, request)
-        .then(({ position }) => this.refetcher.request(position)),
+        .then(({ position }) => this.#refetcher.request(position)),
     );
   }
 
   override apply(event: WatchResponse): void {
     super.apply(event);
-    this.guard.recordEvent(event);
+    this.#guard.recordEvent(event);
     this.#applyToFirstMessage(event);
-    if (this.#mayChangeFollowing(event)) void this.refetcher.request(event.position);
+    if (this.#mayChangeFollowing(event)) void this.#refetcher.request(event.position);
   }
 
   protected override async prepareReload(): Promise<void> {
     const { data, ...source } = await this.#loadState();
     const isAccepted = this.#accept(source);
     if (isAccepted) this.#setState(data, source.position);
-    if (!isAccepted || !this.refetcher.isCurrent(source.position)) void this.refetcher.request();
+    if (!isAccepted || !this.#refetcher.isCurrent(source.position)) void this.#refetcher.request();
   }
 
   // Returns the user's read position in the thread. Only followers have one, so in a room's thread nothing is
   // unread for anybody else.
   protected override readUpTo(): bigint {
-    const { following, readUpTo } = this.state.value;
+    const { following, readUpTo } = this.#state.value;
     if (!following) return kMaxPosition;
     const seen = this.context.readState.threads.seen.value.get(this.threadId) ?? this.threadId;
     return seen > readUpTo ? seen : readUpTo;
@@ -147,22 +147,22 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   }
 
   #accept({ position, clusterId }: ResponseSource): boolean {
-    const isComplete = this.context.feed.hasAllSince(position) && this.refetcher.isCurrent(position);
-    return this.guard.accept({ position, clusterId, isComplete });
+    const isComplete = this.context.feed.hasAllSince(position) && this.#refetcher.isCurrent(position);
+    return this.#guard.accept({ position, clusterId, isComplete });
   }
 
   #setState(state: ThreadState, position: bigint): void {
     batch(() => {
-      this.state.value = state;
+      this.#state.value = state;
       if (state.message) this.conversationId.value = state.message.conversationId;
       for (const event of this.context.feed.since(position)) this.#applyToFirstMessage(event);
     });
   }
 
   #applyToFirstMessage(event: WatchResponse): void {
-    const state = this.state.peek();
+    const state = this.#state.peek();
     const message = state.message && withEvent(state.message, event);
-    if (message !== state.message) this.state.value = { ...state, message };
+    if (message !== state.message) this.#state.value = { ...state, message };
   }
 
   // Whether the event may change the user's read position in the thread, or may make the user start or stop following
@@ -182,7 +182,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
       event.case === 'messageChanged' && changesText(event.value) ? event.value.message : undefined;
     const reply = event.case === 'message' ? event.value : edited;
     if (!reply || threadIdOf(reply) !== this.threadId) return false;
-    const { following, message } = this.state.peek();
+    const { following, message } = this.#state.peek();
     const mayStart = !message || message.senderId === account || mentions(reply, account);
     return reply.senderId === account || (!following && mayStart);
   }

@@ -83,7 +83,7 @@ export class ConversationTimeline implements Timeline {
   readonly typing;
   readonly storageProblem;
   readonly start = signal<StartPosition | undefined>(undefined);
-  readonly newBelow = computed(() => this.reading.unseen.value.below);
+  readonly newBelow = computed(() => this.#reading.unseen.value.below);
   readonly messages = stableList(
     () => this.buildMessages(),
     ({ key }) => key,
@@ -94,15 +94,15 @@ export class ConversationTimeline implements Timeline {
   );
   protected readonly identity: TimelinePeer;
   protected readonly shown: ShownMessages;
-  private readonly loaded: LoadedMessages;
-  private readonly loader: MessageLoader;
-  private readonly reading: Reading;
-  private readonly draftName: string;
-  private readonly anchor: ScrollAnchor | undefined;
+  readonly #loaded: LoadedMessages;
+  readonly #loader: MessageLoader;
+  readonly #reading: Reading;
+  readonly #draftName: string;
+  readonly #anchor: ScrollAnchor | undefined;
   // The progress of loading the unread messages, of which at most about 2,000 are fetched. 'wanted' means that
   // the current or next load fetches them, and 'skipped' that the timeline opened at a given message without
   // them.
-  private unreadRange: 'skipped' | 'wanted' | 'loaded';
+  #unreadRange: 'skipped' | 'wanted' | 'loaded';
 
   constructor(
     protected readonly context: TimelineContext,
@@ -115,13 +115,13 @@ export class ConversationTimeline implements Timeline {
     ({ key: this.key, conversationId: this.conversationId, name: this.peer } = identity);
     ({ id: this.peerId, isGone: this.peerGone } = identity);
     this.isPreview = options.isPreview ?? false;
-    this.draftName = draftNameOf(peer.name, identity.roomId, threadId);
-    this.draft = drafts.texts.of(this.draftName);
-    this.replyTarget = drafts.replyTargets.of(this.draftName);
-    this.editing = drafts.edits.of(this.draftName);
-    this.anchor = options.at === undefined ? drafts.anchors.get(this.draftName) : undefined;
-    this.unreadRange = options.at === undefined ? 'wanted' : 'skipped';
-    this.tray = context.trayOf(this.draftName);
+    this.#draftName = draftNameOf(peer.name, identity.roomId, threadId);
+    this.draft = drafts.texts.of(this.#draftName);
+    this.replyTarget = drafts.replyTargets.of(this.#draftName);
+    this.editing = drafts.edits.of(this.#draftName);
+    this.#anchor = options.at === undefined ? drafts.anchors.get(this.#draftName) : undefined;
+    this.#unreadRange = options.at === undefined ? 'wanted' : 'skipped';
+    this.tray = context.trayOf(this.#draftName);
     this.storageProblem = outbox.storageProblem;
     this.typing = context.typing.in(identity.conversationId, threadId);
     const readUpTo = computed(() => this.readUpTo());
@@ -131,48 +131,49 @@ export class ConversationTimeline implements Timeline {
       readUpTo: () => readUpTo.value,
       hasUnreadActivity: (id) => activity.unreadMessages.value.has(id),
     });
-    this.loaded = new LoadedMessages(account, identity, threadId);
-    ({ hasOlder: this.hasOlder, hasNewer: this.hasNewer, shownJoins: this.joins } = this.loaded);
-    this.loader = this.#createLoader();
-    ({ loading: this.loading, error: this.error } = this.loader);
-    this.reading = new Reading(context, this.loaded, this.shown, {
+    this.#loaded = new LoadedMessages(account, identity, threadId);
+    ({ hasOlder: this.hasOlder, hasNewer: this.hasNewer, shownJoins: this.joins } = this.#loaded);
+    this.#loader = this.#createLoader();
+    ({ loading: this.loading, error: this.error } = this.#loader);
+    this.#reading = new Reading(context, this.#loaded, this.shown, {
       isPreview: this.isPreview,
       isThread: threadId !== undefined,
       unreadCount: () => this.unreadCount(),
       advance: identity.roomId === undefined ? undefined : (upTo) => this.advanceReadPosition(upTo),
-      page: (request) => this.loader.page(request),
+      page: (request) => this.#loader.page(request),
     });
     ({
       firstUnreadKey: this.firstUnreadKey,
       unseen: this.unseen,
       isPaused: this.isReadingPaused,
-    } = this.reading);
-    if (options.at !== undefined) this.reading.pauseForJump(options.isActivity ? options.at : undefined);
+    } = this.#reading);
+    if (options.at !== undefined) this.#reading.pauseForJump(options.isActivity ? options.at : undefined);
   }
 
   #createLoader(): MessageLoader {
-    return new MessageLoader(this.context, this.identity, this.loaded, {
+    return new MessageLoader(this.context, this.identity, this.#loaded, {
       threadId: this.threadId,
       isPreview: this.isPreview,
-      startId: this.options.at ?? this.anchor?.messageId,
+      startId: this.options.at ?? this.#anchor?.messageId,
       prepare: () => this.prepareReload(),
-      missingUnread: (messages) => (this.unreadRange === 'wanted' ? this.reading.missingUnread(messages) : 0),
+      missingUnread: (messages) =>
+        this.#unreadRange === 'wanted' ? this.#reading.missingUnread(messages) : 0,
       onReloaded: () => {
         if (!this.start.peek()) this.start.value = this.#moveToStart();
-        if (this.unreadRange === 'wanted') this.unreadRange = 'loaded';
+        if (this.#unreadRange === 'wanted') this.#unreadRange = 'loaded';
       },
       // The first load may have stopped before the first unread message. If the older page has unread
       // messages, move the "New messages" divider up to the first of them.
       onOlderPage: (older) => {
-        if (this.firstUnreadKey.peek() !== null) this.reading.moveDivider(older);
+        if (this.firstUnreadKey.peek() !== null) this.#reading.moveDivider(older);
       },
     });
   }
 
   close(): void {
-    this.loader.close();
+    this.#loader.close();
     this.identity.close();
-    this.reading.close();
+    this.#reading.close();
     void this.context.readState.flush();
     this.context.onClose(this);
   }
@@ -205,7 +206,7 @@ export class ConversationTimeline implements Timeline {
   }
 
   protected buildMessages(): readonly ShownMessage[] {
-    const window = this.loaded.shown.value;
+    const window = this.#loaded.shown.value;
     const shown = window.shown.map((message) => this.shown.ofMessage(message));
     if (this.hasNewer.value) return shown;
     const committed = new Set(
@@ -220,75 +221,75 @@ export class ConversationTimeline implements Timeline {
   // ---- Called by the account's model ----
 
   refresh(): Promise<void> {
-    return this.loader.refresh();
+    return this.#loader.refresh();
   }
 
   apply(event: WatchResponse): void {
-    this.loader.apply(event);
+    this.#loader.apply(event);
     const change = markedUnreadBy(event);
     if (change && change.conversationId === this.conversationId.peek())
-      this.reading.onMarkedUnread(change.messageId);
+      this.#reading.onMarkedUnread(change.messageId);
   }
 
   addMessage(message: Message): void {
-    this.loaded.add(message);
+    this.#loaded.add(message);
   }
 
   markRead(ids: readonly bigint[]): void {
-    this.loaded.markRead(ids);
+    this.#loaded.markRead(ids);
   }
 
   // ---- Moving through the messages ----
 
   loadOlder(): Promise<void> {
-    return this.loader.loadOlder();
+    return this.#loader.loadOlder();
   }
 
   loadNewer(): Promise<void> {
-    return this.loader.loadNewer();
+    return this.#loader.loadNewer();
   }
 
   jumpToNewest(): Promise<void> {
     batch(() => {
-      this.loader.excerpt.close();
-      this.loaded.change((window) => window.newest());
-      this.reading.resume();
+      this.#loader.excerpt.close();
+      this.#loaded.change((window) => window.newest());
+      this.#reading.resume();
     });
     return Promise.resolve();
   }
 
   async jumpToFirstUnread(): Promise<void> {
-    if (this.unreadRange === 'skipped') {
-      this.unreadRange = 'wanted';
-      await this.loader.reload();
+    if (this.#unreadRange === 'skipped') {
+      this.#unreadRange = 'wanted';
+      await this.#loader.reload();
     }
     batch(() => {
-      const first = this.reading.moveDivider();
+      const first = this.#reading.moveDivider();
       if (!first) return;
-      this.loader.excerpt.close();
-      this.loaded.change((window) => window.around(first.id));
-      this.reading.resume();
+      this.#loader.excerpt.close();
+      this.#loaded.change((window) => window.around(first.id));
+      this.#reading.resume();
     });
   }
 
   async jumpTo(id: bigint, { isActivity }: JumpOptions = {}): Promise<Outcome> {
-    const { end, excerpt } = this.loaded;
-    this.reading.pauseForJump(isActivity ? id : undefined);
+    const { end, excerpt } = this.#loaded;
+    this.#reading.pauseForJump(isActivity ? id : undefined);
     if (end.peek().covers(id)) {
-      if (end.peek().find(id) || id === this.threadId) this.loader.excerpt.close();
+      if (end.peek().find(id) || id === this.threadId) this.#loader.excerpt.close();
     } else if (!excerpt.peek()?.find(id)) {
-      const outcome = await toEmptyOutcome(this.loader.excerpt.open(id, id !== this.threadId));
+      const outcome = await toEmptyOutcome(this.#loader.excerpt.open(id, id !== this.threadId));
       if (!outcome.ok) return outcome;
     }
-    this.loaded.change((window) => (window.find(id) || id === this.threadId ? window.around(id) : window));
+    this.#loaded.change((window) => (window.find(id) || id === this.threadId ? window.around(id) : window));
     return this.#isShown(id) ? done : notFound(kNotVisible);
   }
 
   async jumpToDate(time: Date): Promise<Outcome<bigint>> {
     const startAt = { seconds: BigInt(Math.floor(time.getTime() / 1000)) };
     const found = await toOutcome(
-      this.loader.page({ startAt, newestFirst: false, pageSize: 1 }),
-      ({ messages }) => (messages[0] ?? this.loaded.end.peek().all.at(-1))?.id,
+      this.#loader.page({ startAt, newestFirst: false, pageSize: 1 }),
+      ({ messages }) => (messages[0] ?? this.#loaded.end.peek().all.at(-1))?.id,
     );
     if (!found.ok) return found;
     if (found.value === undefined) return notFound('There are no messages here yet.');
@@ -300,24 +301,24 @@ export class ConversationTimeline implements Timeline {
     // If reading is paused and messages are unread, do not save the scroll position. Reopening the
     // conversation there would mark the unread messages above that position as read.
     const skipsUnread = this.isReadingPaused.peek() && this.unreadCount() > 0;
-    if (anchor && !skipsUnread) this.context.drafts.anchors.set(this.draftName, anchor);
-    else this.context.drafts.anchors.delete(this.draftName);
+    if (anchor && !skipsUnread) this.context.drafts.anchors.set(this.#draftName, anchor);
+    else this.context.drafts.anchors.delete(this.#draftName);
   }
 
   // Chooses the message at which the timeline opens, and shows only a small range of the loaded messages around it.
   #moveToStart(): StartPosition {
     const { at } = this.options;
-    const { end, excerpt } = this.loaded;
-    const lacksUnread = at !== undefined && this.reading.missingUnread(end.peek().all.slice().reverse()) > 0;
-    const firstUnread = lacksUnread ? undefined : this.reading.moveDivider();
-    this.reading.begin();
-    const target = at ?? this.anchor?.messageId;
+    const { end, excerpt } = this.#loaded;
+    const lacksUnread = at !== undefined && this.#reading.missingUnread(end.peek().all.slice().reverse()) > 0;
+    const firstUnread = lacksUnread ? undefined : this.#reading.moveDivider();
+    this.#reading.begin();
+    const target = at ?? this.#anchor?.messageId;
     const isFound =
-      target !== undefined && (this.loaded.shown.peek().find(target) ?? target === this.threadId);
-    if (!isFound) this.loader.excerpt.close();
+      target !== undefined && (this.#loaded.shown.peek().find(target) ?? target === this.threadId);
+    if (!isFound) this.#loader.excerpt.close();
     if (!excerpt.peek()) end.value = end.peek().startingAt(isFound ? target : firstUnread?.id);
     if (!isFound) return { kind: 'default', ...(at !== undefined && { problem: kNotVisible }) };
-    return this.anchor ? { kind: 'anchor', anchor: this.anchor } : { kind: 'message', messageId: target };
+    return this.#anchor ? { kind: 'anchor', anchor: this.#anchor } : { kind: 'message', messageId: target };
   }
 
   #isShown(id: bigint): boolean {
@@ -327,20 +328,20 @@ export class ConversationTimeline implements Timeline {
   // ---- Reading ----
 
   markSeen(ids: readonly bigint[]): void {
-    this.reading.markSeen(ids);
+    this.#reading.markSeen(ids);
   }
 
   markAllSeen(): void {
-    this.reading.markAllSeen();
+    this.#reading.markAllSeen();
   }
 
   resumeReading(): void {
-    this.reading.resume();
+    this.#reading.resume();
   }
 
   markUnread(id: bigint): Promise<Outcome> {
     this.saveScrollAnchor(undefined);
-    return this.reading.markUnread(id);
+    return this.#reading.markUnread(id);
   }
 
   #findUnreadMentions(): readonly UnreadMention[] {
@@ -401,7 +402,7 @@ export class ConversationTimeline implements Timeline {
     // All batches must use this session, even if another account logs in meanwhile.
     const { token } = this.context.caller;
     for (const key of keys) await this.context.outbox.discard(key);
-    const ids = this.loaded.all
+    const ids = this.#loaded.all
       .filter((message) => wanted.has(this.shown.keyOf(message)))
       .map((message) => message.id);
     for (let at = 0; at < ids.length; at += kMaxIds) {
@@ -417,11 +418,11 @@ export class ConversationTimeline implements Timeline {
         // MESSAGES_NOT_FOUND means that the messages are already gone, for example because another tab
         // deleted them.
         if (!(error instanceof CallError) || error.reason !== 'MESSAGES_NOT_FOUND') {
-          this.reading.restoreMarks(messageIds);
+          this.#reading.restoreMarks(messageIds);
           return toFailure(error);
         }
       }
-      this.loaded.drop(messageIds);
+      this.#loaded.drop(messageIds);
     }
     return done;
   }

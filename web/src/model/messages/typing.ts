@@ -19,8 +19,8 @@ const keyOf = (notice: TypingNotice): string =>
   [notice.conversationId, notice.threadId, notice.accountId].join();
 
 export class TypingIndicators {
-  private readonly typists = signal<ReadonlyMap<string, Typist>>(new Map());
-  private lastReport = { place: '', at_ms: 0 };
+  readonly #typists = signal<ReadonlyMap<string, Typist>>(new Map());
+  #lastReport = { place: '', at_ms: 0 };
 
   constructor(
     private readonly caller: FailoverCaller,
@@ -28,14 +28,14 @@ export class TypingIndicators {
   ) {}
 
   close(): void {
-    for (const { timer } of this.typists.peek().values()) clearTimeout(timer);
+    for (const { timer } of this.#typists.peek().values()) clearTimeout(timer);
   }
 
   // Returns the ids of the accounts that are typing in the conversation's thread `threadId`, or outside its
   // threads if `threadId` is zero.
   in(conversationId: ReadonlySignal<bigint | undefined>, threadId = 0n): ReadonlySignal<readonly bigint[]> {
     const here = computed(() =>
-      [...this.typists.value.values()].filter(
+      [...this.#typists.value.values()].filter(
         (each) => each.conversationId === conversationId.value && each.threadId === threadId,
       ),
     );
@@ -44,9 +44,9 @@ export class TypingIndicators {
 
   report(conversationId: bigint, threadId = 0n): void {
     const place = [conversationId, threadId].join();
-    const isRecent = Math.abs(Date.now() - this.lastReport.at_ms) < kReportInterval_ms;
-    if ((isRecent && place === this.lastReport.place) || !this.mayReport()) return;
-    this.lastReport = { place, at_ms: Date.now() };
+    const isRecent = Math.abs(Date.now() - this.#lastReport.at_ms) < kReportInterval_ms;
+    if ((isRecent && place === this.#lastReport.place) || !this.mayReport()) return;
+    this.#lastReport = { place, at_ms: Date.now() };
     const { caller } = this;
     const request = { conversationId, threadId };
     void caller.callOnce(MessageService.method.sendTyping, request, caller.nodes.pick(), kShown_ms);
@@ -54,9 +54,9 @@ export class TypingIndicators {
 
   onTyping(notice: TypingNotice): void {
     const key = keyOf(notice);
-    clearTimeout(this.typists.peek().get(key)?.timer);
+    clearTimeout(this.#typists.peek().get(key)?.timer);
     const timer = setTimeout(() => this.#remove(key), kShown_ms);
-    this.typists.value = new Map(this.typists.peek()).set(key, { ...notice, timer });
+    this.#typists.value = new Map(this.#typists.peek()).set(key, { ...notice, timer });
   }
 
   onMessage(message: Message): void {
@@ -65,8 +65,8 @@ export class TypingIndicators {
   }
 
   #remove(key: string): void {
-    const typists = new Map(this.typists.peek());
+    const typists = new Map(this.#typists.peek());
     clearTimeout(typists.get(key)?.timer);
-    if (typists.delete(key)) this.typists.value = typists;
+    if (typists.delete(key)) this.#typists.value = typists;
   }
 }

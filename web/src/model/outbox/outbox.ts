@@ -65,24 +65,24 @@ export class Outbox {
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
   // A warning for the user if the browser's storage is failing, or null.
   readonly storageProblem = computed(() => {
-    if (this.unsent.value.some(isInMemory))
+    if (this.#unsent.value.some(isInMemory))
       return 'This browser could not save your message. Keep this tab open until the message has been sent.';
-    if (this.unsent.value.length > 0 && this.context.store.isFailing.value)
+    if (this.#unsent.value.length > 0 && this.context.store.isFailing.value)
       return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
   // The keys of the entries whose messages are committed. Such an entry stays in the outbox for as long as the
   // browser's database is failing.
-  private readonly committedKeys = signal<ReadonlySet<string>>(new Set());
-  private readonly unsent = computed(() =>
-    this.entries.value.filter(({ key, state }) => state !== 'failed' && !this.committedKeys.value.has(key)),
+  readonly #committedKeys = signal<ReadonlySet<string>>(new Set());
+  readonly #unsent = computed(() =>
+    this.entries.value.filter(({ key, state }) => state !== 'failed' && !this.#committedKeys.value.has(key)),
   );
-  private readonly lifetime = new AbortController();
-  private isSending = false;
-  private readonly stops: readonly (() => void)[];
-  private adding = 0;
-  private loads = 0;
-  private shownLoad = 0;
+  readonly #lifetime = new AbortController();
+  #isSending = false;
+  readonly #stops: readonly (() => void)[];
+  #adding = 0;
+  #loads = 0;
+  #shownLoad = 0;
 
   constructor(private readonly context: OutboxContext) {
     this.uploads = new UploadScheduler(context, () => this.#changed());
@@ -94,7 +94,7 @@ export class Outbox {
     context.tabs.onWake(() => {
       void this.#reload();
     });
-    this.stops = [
+    this.#stops = [
       // Reload the stored entries when this tab becomes the leader tab. The previous leader tab may have changed them,
       // and been suspended before it announced the change.
       effect(() => {
@@ -125,8 +125,8 @@ export class Outbox {
   }
 
   close(): void {
-    this.lifetime.abort();
-    for (const stop of this.stops) stop();
+    this.#lifetime.abort();
+    for (const stop of this.#stops) stop();
     this.uploads.schedule([]);
   }
 
@@ -141,17 +141,17 @@ export class Outbox {
     const { account, store } = this.context;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
-    this.adding += 1;
+    this.#adding += 1;
     await store.add(
       { key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' },
       attachments,
     );
     await this.#changed();
-    this.adding -= 1;
+    this.#adding -= 1;
   }
 
   hasUnsaved(): boolean {
-    return this.adding > 0 || this.entries.peek().some(isInMemory);
+    return this.#adding > 0 || this.entries.peek().some(isInMemory);
   }
 
   async retry(key: string): Promise<void> {
@@ -178,8 +178,8 @@ export class Outbox {
     const stillListed = this.entries
       .peek()
       .map(({ key }) => key)
-      .filter((key) => this.committedKeys.peek().has(key));
-    this.committedKeys.value = new Set([...stillListed, entry.key]);
+      .filter((key) => this.#committedKeys.peek().has(key));
+    this.#committedKeys.value = new Set([...stillListed, entry.key]);
   }
 
   async #change(
@@ -207,10 +207,10 @@ export class Outbox {
   }
 
   async #reload(): Promise<void> {
-    const load = ++this.loads;
+    const load = ++this.#loads;
     const entries = await this.context.store.list(this.context.account);
-    if (load < this.shownLoad || this.lifetime.signal.aborted) return;
-    this.shownLoad = load;
+    if (load < this.#shownLoad || this.#lifetime.signal.aborted) return;
+    this.#shownLoad = load;
     for (const { requestId, key, files } of entries) {
       if (requestId === undefined) continue;
       this.keys.set(requestId, key);
@@ -221,15 +221,15 @@ export class Outbox {
 
   #maySend(entry: OutboxEntry): boolean {
     return (
-      !this.lifetime.signal.aborted &&
+      !this.#lifetime.signal.aborted &&
       this.context.mayTry.value &&
       (this.context.tabs.isLeader.value || isInMemory(entry))
     );
   }
 
   async #sendAll(): Promise<void> {
-    if (this.isSending) return;
-    this.isSending = true;
+    if (this.#isSending) return;
+    this.#isSending = true;
     // While the browser's database is failing, an entry that is stored there cannot be sent, because its request id
     // must be stored first. Entries that exist only in memory can still be sent, and may overtake it.
     let isDatabaseUsable = true;
@@ -245,11 +245,11 @@ export class Outbox {
         if (isSettled === undefined) isDatabaseUsable = false;
       }
     } finally {
-      this.isSending = false;
+      this.#isSending = false;
     }
     // More entries may have become sendable while the loop was finishing.
     if (this.entries.peek().some(isNext)) {
-      await pause(kFirstPause_ms, this.lifetime.signal);
+      await pause(kFirstPause_ms, this.#lifetime.signal);
       void this.#sendAll();
     }
   }
@@ -268,7 +268,7 @@ export class Outbox {
       if (!this.#maySend(current)) break;
       const attempt = await this.#attempt(current, attemptCount, tried);
       if (attempt === 'committed') return true;
-      if (this.lifetime.signal.aborted) return false;
+      if (this.#lifetime.signal.aborted) return false;
       const next = progress.onError(attempt, this.#isAcceptedSoon(current, attempt));
       if (attempt.info?.reason === 'NO_LEADER') this.context.onNoLeader();
       if (isSessionEnd(attempt)) break;
@@ -382,7 +382,7 @@ export class Outbox {
       request,
       node,
       timeout_ms,
-      this.lifetime.signal,
+      this.#lifetime.signal,
     );
     if (!attempt.ok) {
       tried.add(node);
@@ -434,6 +434,6 @@ export class Outbox {
       error.info?.retryAfterMs ?? 0,
       timeUntilAccepted_ms,
     );
-    if (pause_ms > 0) await pause(pause_ms, this.lifetime.signal);
+    if (pause_ms > 0) await pause(pause_ms, this.#lifetime.signal);
   }
 }

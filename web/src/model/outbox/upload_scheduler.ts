@@ -25,8 +25,8 @@ const isTemporary = (error: unknown): boolean =>
 export class UploadScheduler {
   // Upload progress by entry key. It is updated in every tab.
   readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
-  private readonly running = new Map<string, AbortController>();
-  private readonly uploader: ChunkUploader;
+  readonly #running = new Map<string, AbortController>();
+  readonly #uploader: ChunkUploader;
 
   constructor(
     private readonly context: {
@@ -36,7 +36,7 @@ export class UploadScheduler {
     },
     private readonly onChanged: () => Promise<void>,
   ) {
-    this.uploader = new ChunkUploader(context.caller);
+    this.#uploader = new ChunkUploader(context.caller);
     context.tabs.listen((message) => {
       if (message.kind === 'upload') this.#setProgress(message.key, message.sentBytes);
     });
@@ -47,13 +47,13 @@ export class UploadScheduler {
     const due = entries
       .filter(awaitsFiles)
       .filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
-    for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
-    for (const entry of due) if (!this.running.has(entry.key)) void this.#run(entry);
+    for (const [key, stop] of this.#running) if (!due.some((entry) => entry.key === key)) stop.abort();
+    for (const entry of due) if (!this.#running.has(entry.key)) void this.#run(entry);
   }
 
   async #run(entry: OutboxEntry): Promise<void> {
     const stop = new AbortController();
-    this.running.set(entry.key, stop);
+    this.#running.set(entry.key, stop);
     try {
       await this.#uploadAll(entry, stop.signal);
     } catch (error) {
@@ -61,7 +61,7 @@ export class UploadScheduler {
         await pause(kRetryDelay_ms, stop.signal);
       else await this.#fail(entry, error).catch(ignoreDatabaseError);
     }
-    this.running.delete(entry.key);
+    this.#running.delete(entry.key);
     await this.onChanged(); // Restarts the upload if it is unfinished.
   }
 
@@ -73,7 +73,7 @@ export class UploadScheduler {
     for (const [index, attachment] of attachments.entries()) {
       await upload({
         caller,
-        uploader: this.uploader,
+        uploader: this.#uploader,
         attachment,
         signal,
         updateRecord: async (change) => {

@@ -13,9 +13,9 @@ const kFinalReasons = ['NOT_IN_ROOM', 'ROOM_NOT_FOUND', 'MESSAGE_NOT_FOUND'];
 export class ReadPositions {
   // The id of the last message seen, by the id of the room or thread.
   readonly seen = signal<ReadonlyMap<bigint, bigint>>(new Map());
-  private readonly unconfirmed = new Set<bigint>();
-  private readonly scheduled = new Set<bigint>();
-  private readonly inFlight = new Map<bigint, { readonly upTo: bigint; readonly done: Promise<unknown> }>();
+  readonly #unconfirmed = new Set<bigint>();
+  readonly #scheduled = new Set<bigint>();
+  readonly #inFlight = new Map<bigint, { readonly upTo: bigint; readonly done: Promise<unknown> }>();
 
   constructor(
     private readonly write: (id: bigint, upTo: bigint) => Promise<unknown>,
@@ -24,34 +24,34 @@ export class ReadPositions {
   ) {}
 
   get isPending(): boolean {
-    return this.unconfirmed.size > 0;
+    return this.#unconfirmed.size > 0;
   }
 
   add(id: bigint, upTo: bigint): void {
     if (upTo <= this.#upTo(id)) return;
-    this.unconfirmed.add(id);
+    this.#unconfirmed.add(id);
     this.seen.value = new Map(this.seen.peek()).set(id, upTo);
-    if (!this.scheduled.has(id)) void this.#sendUntilConfirmed(id);
+    if (!this.#scheduled.has(id)) void this.#sendUntilConfirmed(id);
   }
 
   // Sends the waiting positions now. Resolves when all writes in flight have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
     if (evenIfReadOnly || this.mayWrite.peek())
-      await Promise.all([...this.unconfirmed].map((id) => this.#send(id)));
-    await Promise.all([...this.inFlight.values()].map(({ done }) => done));
+      await Promise.all([...this.#unconfirmed].map((id) => this.#send(id)));
+    await Promise.all([...this.#inFlight.values()].map(({ done }) => done));
   }
 
   // Drops this tab's read position for the room or thread. Called when marking a message as unread has moved
   // the cluster's position back.
   forget(id: bigint): void {
-    this.unconfirmed.delete(id);
+    this.#unconfirmed.delete(id);
     if (this.seen.peek().has(id)) this.#keepOnly((other) => other !== id);
   }
 
   // Drops this tab's read positions that the cluster has confirmed. Called after events were missed, because marking a
   // message as unread may have moved the cluster's positions back in the meantime.
   forgetConfirmed(): void {
-    this.#keepOnly((id) => this.unconfirmed.has(id));
+    this.#keepOnly((id) => this.#unconfirmed.has(id));
   }
 
   #keepOnly(isKept: (id: bigint) => boolean): void {
@@ -63,26 +63,26 @@ export class ReadPositions {
   }
 
   async #sendUntilConfirmed(id: bigint): Promise<void> {
-    this.scheduled.add(id);
+    this.#scheduled.add(id);
     await pause(kBatchDelay_ms, this.lifetime);
-    while (this.unconfirmed.has(id) && !this.lifetime.aborted) {
+    while (this.#unconfirmed.has(id) && !this.lifetime.aborted) {
       if (this.mayWrite.peek()) await this.#send(id);
       await pause(kWriteInterval_ms, this.lifetime);
     }
-    this.scheduled.delete(id);
+    this.#scheduled.delete(id);
   }
 
   async #send(id: bigint): Promise<void> {
     const upTo = this.#upTo(id);
-    const earlier = this.inFlight.get(id);
+    const earlier = this.#inFlight.get(id);
     if (earlier?.upTo === upTo || this.lifetime.aborted) return;
     const writing = toEmptyOutcome(this.write(id, upTo)).then((outcome) => {
       if ((outcome.ok || kFinalReasons.includes(outcome.reason)) && upTo === this.#upTo(id))
-        this.unconfirmed.delete(id);
+        this.#unconfirmed.delete(id);
     });
     const done = Promise.all([earlier?.done, writing]);
-    this.inFlight.set(id, { upTo, done });
+    this.#inFlight.set(id, { upTo, done });
     await done;
-    if (this.inFlight.get(id)?.done === done) this.inFlight.delete(id);
+    if (this.#inFlight.get(id)?.done === done) this.#inFlight.delete(id);
   }
 }

@@ -62,42 +62,42 @@ export class RoomList {
   readonly changes = signal(0);
   readonly deletedIds = new Set<bigint>();
   readonly rows = computed(() =>
-    [...this.memberships.value.values()]
+    [...this.#memberships.value.values()]
       .map((each) => this.#buildRow(each))
       .sort((a, b) => a.peer.localeCompare(b.peer)),
   );
-  private readonly memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
-  private readonly cached;
-  private readonly guard: RollbackGuard;
-  private loads = 0;
-  private shownLoad = 0;
+  readonly #memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
+  readonly #cached;
+  readonly #guard: RollbackGuard;
+  #loads = 0;
+  #shownLoad = 0;
 
   constructor(private readonly context: RoomListContext) {
-    this.guard = new RollbackGuard(context.feed);
-    const rooms = () => [...this.memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
-    this.cached = new CachedList(
+    this.#guard = new RollbackGuard(context.feed);
+    const rooms = () => [...this.#memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
+    this.#cached = new CachedList(
       context.store,
       `${context.account.toString()}.rooms`,
       api.ListRoomsResponseSchema,
       () => ({ rooms: rooms() }),
     );
-    void this.cached.loadCached().then((cached) => {
-      if (cached && this.shownLoad === 0) this.memberships.value = membershipsOf([cached]);
+    void this.#cached.loadCached().then((cached) => {
+      if (cached && this.#shownLoad === 0) this.#memberships.value = membershipsOf([cached]);
     });
   }
 
   close(): void {
-    this.cached.close();
+    this.#cached.close();
   }
 
   membership(id: bigint): api.Seat | undefined {
-    const current = this.memberships.value.get(id);
+    const current = this.#memberships.value.get(id);
     return current && this.#withLocalReadPosition(current);
   }
 
   async load(): Promise<LoadResult> {
     const { reader, feed, account } = this.context;
-    const load = ++this.loads;
+    const load = ++this.#loads;
     // If the cluster refuses the call because its upgrade is unfinished, continue without pages. No room can
     // exist yet, and an event will announce the first one.
     const pages = await reader
@@ -118,26 +118,26 @@ export class RoomList {
       this.isLoaded.value = true;
       // Keep the current list if the server returned no pages, or if the result of a later load is already
       // shown.
-      if (!pages[0] || load < this.shownLoad) return { position, isComplete };
-      if (!this.guard.accept({ position, clusterId: clusterIdOf(pages[0].asOf), isComplete }))
+      if (!pages[0] || load < this.#shownLoad) return { position, isComplete };
+      if (!this.#guard.accept({ position, clusterId: clusterIdOf(pages[0].asOf), isComplete }))
         return { position, isComplete: false };
-      this.shownLoad = load;
-      this.memberships.value = memberships;
-      this.cached.changed();
+      this.#shownLoad = load;
+      this.#memberships.value = memberships;
+      this.#cached.changed();
       return { position, isComplete };
     });
   }
 
   // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: api.WatchResponse): boolean {
-    this.guard.recordEvent(event);
+    this.#guard.recordEvent(event);
     if (roomIdOf(event) === 0n) return false;
     if (event.event.case === 'roomChanged' && event.event.value.roomDeleted)
       this.deletedIds.add(roomIdOf(event));
-    const memberships = new Map(this.memberships.peek());
+    const memberships = new Map(this.#memberships.peek());
     const needsReload = applyRoomEvent(memberships, event, this.context.account);
-    this.memberships.value = memberships;
-    this.cached.changed();
+    this.#memberships.value = memberships;
+    this.#cached.changed();
     if (event.event.case === 'roomChanged') this.changes.value += 1;
     return needsReload;
   }

@@ -14,8 +14,8 @@ import type { Store } from './store';
 const kCacheDelay_ms = 300;
 
 export class CachedList<D extends DescMessage> {
-  private timer: ReturnType<typeof setTimeout> | undefined;
-  private isClosed = false;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly store: Store,
@@ -32,19 +32,19 @@ export class CachedList<D extends DescMessage> {
   }
 
   changed(): void {
-    if (!this.isClosed) this.timer ??= setTimeout(() => this.#write(), kCacheDelay_ms);
+    if (!this.#isClosed) this.#timer ??= setTimeout(() => this.#write(), kCacheDelay_ms);
   }
 
   // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
   // cached.
   close(): void {
-    if (this.timer !== undefined) this.#write();
-    this.isClosed = true;
+    if (this.#timer !== undefined) this.#write();
+    this.#isClosed = true;
   }
 
   #write(): void {
-    clearTimeout(this.timer);
-    this.timer = undefined;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
     this.store
       .putCached(this.name, toBinary(this.schema, create(this.schema, this.content())))
       .catch(() => undefined);

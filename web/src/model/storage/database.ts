@@ -17,7 +17,7 @@ export function ignoreDatabaseError(error: unknown): undefined {
 const kOpenTimeout_ms = 5_000;
 
 export class Database {
-  private connection: Promise<IDBDatabase> | undefined;
+  #connection: Promise<IDBDatabase> | undefined;
 
   constructor(
     private readonly open: () => IDBOpenDBRequest,
@@ -33,7 +33,7 @@ export class Database {
     body: (transaction: IDBTransaction) => () => T,
   ): Promise<T> {
     const attempt = async (): Promise<T> => {
-      const connection = (this.connection ??= this.#connect());
+      const connection = (this.#connection ??= this.#connect());
       const database = await connection;
       const ended = new AbortController();
       try {
@@ -53,7 +53,7 @@ export class Database {
           });
         });
       } catch (error) {
-        if (this.connection === connection) this.connection = undefined;
+        if (this.#connection === connection) this.#connection = undefined;
         database.close();
         throw error;
       } finally {
@@ -92,11 +92,11 @@ export class Database {
             database.onversionchange = () => {
               database.close();
             };
-            this.connection = opened;
+            this.#connection = opened;
             resolve(database);
           },
           (cause: unknown) => {
-            this.connection = undefined;
+            this.#connection = undefined;
             reject(new Error('the database cannot be opened', { cause }));
           },
         )
