@@ -6,7 +6,8 @@ parley_test(service_test
     bots_test.cc hooks_test.cc plain_text_test.cc push_test.cc
     accounts_test.cc admin_operations_test.cc barrier_reads_test.cc batch_send_test.cc call_forwarding_test.cc
     event_views_and_read_throttle_test.cc messages_test.cc overload_test.cc password_pool_test.cc
-    random_input_test.cc request_validation_test.cc retry_test.cc session_renewer_test.cc watch_test.cc
+    random_input_test.cc request_validation_test.cc retry_test.cc session_renewer_test.cc uploads_test.cc
+    watch_test.cc
   DEPENDS parley_test_service parley_test_mutator SQLiteCpp SQLite::SQLite3 PkgConfig::sodium)
 parley_test(service_cluster_test
   SOURCES cluster_test.cc

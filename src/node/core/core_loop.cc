@@ -105,6 +105,9 @@ void CoreLoop::run_iteration(std::deque<CoreEvent> events, SteadyTime now) {
   log_.on_applied(base::Position(progress_.applied.load(std::memory_order_acquire)));
   log_.set_more_proposals_expected(!write_batcher_.is_empty());
   process_log_output();
+  // The status must show a change of membership before any later entry is applied, because an upload reads
+  // the status to find out whether the voters have changed (rule 20).
+  status_reporter_.publish_if_members_changed(now_);
   maybe_finish_bootstrap();
   apply_batcher_.maybe_submit(log_status_, now_);
   ports_.flush();
@@ -382,11 +385,7 @@ void CoreLoop::tick() {
   reads_.tick(now_, boot_now_);
   calls_.tick(now_);
   bootstrap_.tick(now_);
-  if (peers_.update_members()) {
-    // Publish the status in this iteration. The blob service takes the list of voters from the status, and
-    // must copy uploads to the new voters before any later entry is applied.
-    status_reporter_.mark_due(now_);
-  }
+  peers_.update_members();
   if (removal_.check_own_log()) {
     status_reporter_.publish(now_);
   }

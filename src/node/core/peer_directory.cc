@@ -89,15 +89,14 @@ void PeerDirectory::on_bootstrapped(const base::ClusterId& cluster_id) {
   admission_.set_cluster_id(cluster_id);
 }
 
-bool PeerDirectory::update_members() {
+void PeerDirectory::update_members() {
   if (log_.core().configuration() == members_) {
-    return false;
+    return;
   }
   admit_members();
   for (const Hello& hello : membership_.newly_added_members()) {
     addresses_.on_hello(hello);
   }
-  return true;
 }
 
 void PeerDirectory::update_connections(bool is_bootstrapped) {

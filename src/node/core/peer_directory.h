@@ -47,8 +47,8 @@ class PeerDirectory {
   void admit_members();
   // Makes PeerAdmission accept only nodes of this cluster, once entry 1 is on disk.
   void on_bootstrapped(const base::ClusterId& cluster_id);
-  // Adopts the log's configuration. Returns true if it has changed.
-  [[nodiscard]] bool update_members();
+  // Adopts the log's configuration, if it has changed.
+  void update_members();
   // Updates two lists: the peers that the transport dials, and the non-members that PeerAdmission accepts.
   void update_connections(bool is_bootstrapped);
   // On a follower, periodically sends the other followers the addresses of the members that are connected to

@@ -37,12 +37,19 @@ std::vector<raft::Member> present_and_next_learners(const raft::Configuration& m
 
 void StatusReporter::publish(SteadyTime now) {
   next_publish_ = now + kStatusPublishInterval;
+  published_members_ = sources_.log.core().configuration();
   ports_.publish_status(make_status(now), sources_.clock.wall_unix_ms(now, sources_.log_status.is_leader),
                         now);
 }
 
 void StatusReporter::publish_if_due(SteadyTime now) {
   if (now >= next_publish_) {
+    publish(now);
+  }
+}
+
+void StatusReporter::publish_if_members_changed(SteadyTime now) {
+  if (sources_.log.core().configuration() != published_members_) {
     publish(now);
   }
 }
@@ -151,7 +158,12 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
                         : raft_status.leader && sources_.peers.links().contains(raft_status.leader->id);
   status.are_disks_full = sources_.disk_quota.majority_level(sources_.log.core()) >= SpaceLevel::critical;
   status.writable = status.writable && !status.are_disks_full;
-  status.newest_common_command = sources_.formats.newest_common_command(raft_status.configuration, self_, 0);
+  // A configuration without this node may be an old one, through which a joining node passes as it replays
+  // the log. It may lack members that run an older release, so no new format is allowed yet.
+  if (raft::is_member(raft_status.configuration, self_)) {
+    status.newest_common_command =
+        sources_.formats.newest_common_command(raft_status.configuration, self_, 0);
+  }
   status.newest_common_command_of_seen =
       sources_.formats.newest_common_command(raft_status.configuration, self_, chat::kNewestCommand);
   status.leader_changes = sources_.leader_history.changes();

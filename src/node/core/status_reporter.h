@@ -48,9 +48,10 @@ class StatusReporter {
       : sources_(sources), self_(sources.log.core().config().self), ports_(ports), next_publish_(now) {}
 
   void publish(SteadyTime now);
-  // Publishes the status if the last one is older than the regular interval, or if mark_due() was called.
+  // Publishes the status if the last one is older than the regular interval.
   void publish_if_due(SteadyTime now);
-  void mark_due(SteadyTime now) { next_publish_ = now; }
+  // Publishes the status if the log's configuration has changed since the last one.
+  void publish_if_members_changed(SteadyTime now);
 
  private:
   [[nodiscard]] NodeStatus make_status(SteadyTime now) const;
@@ -62,6 +63,7 @@ class StatusReporter {
   const raft::Member self_;
   CorePorts& ports_;
   SteadyTime next_publish_;
+  raft::Configuration published_members_;
 };
 
 }  // namespace parley::node

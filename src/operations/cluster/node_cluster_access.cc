@@ -159,8 +159,7 @@ base::Result<base::NodeId> NodeClusterAccess::highest_node_id() {
 // members have supported that format, including those that are unreachable now.
 base::Result<void> NodeClusterAccess::check_records_supported() {
   constexpr chat::StateFormat kNeeded = chat::WriteRecord::kSinceFormat;
-  const node::NodeStatus current = node_.status();
-  if (!current.nodes.empty() && current.newest_common_command >= chat::newest_command_of(kNeeded)) {
+  if (node_.status().newest_common_command >= chat::newest_command_of(kNeeded)) {
     return {};
   }
   const auto format = query_state<chat::StateFormat>(node::ReadMode::linearizable,

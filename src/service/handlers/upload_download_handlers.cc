@@ -1,6 +1,7 @@
 // The handlers of WriteFile, WriteImportedFile, ReadFile and VerifyFiles, which use both the state and the
 // blob store.
 #include <algorithm>
+#include <functional>
 #include <vector>
 
 #include "blobs/store.h"
@@ -58,17 +59,34 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
+// Calls `then` once this node has applied every write that has completed. A follower gets the results of its
+// writes from the leader, so its own log may be far behind them.
+void after_catching_up(const CallBasePtr& call, std::move_only_function<void()> then) {
+  call->node().read(
+      node::ReadMode::linearizable, call->deadline(),
+      [call, then = std::move(then)](base::Result<chat::Reader*> reader, const node::AsOf&) mutable {
+        if (reader) {
+          call->post(std::move(then));
+          return;
+        }
+        reader.error().outcome = base::Outcome::unknown;  // The call's writes have taken effect.
+        call->fail(std::move(reader).error());
+      });
+}
+
 // Stores the chunk's bytes, and records that in the log. The bytes go to a majority of the voters, to the
 // file store, or during a move to both. If the voters have changed in the meantime, repeats both steps before
 // acknowledging the upload (rule 20).
 void store_chunk(const auto& call, const blobs::Blob& blob) {
   auto on_recorded = [call, blob,
                       voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
-    if (node::voters_of(call->node().status()) == voters) {
-      respond_with_position(call)(result);
-    } else {
-      store_chunk(call, blob);
-    }
+    after_catching_up(call, [call, blob, voters, result] {
+      if (node::voters_of(call->node().status()) == voters) {
+        respond_with_position(call)(result);
+      } else {
+        store_chunk(call, blob);
+      }
+    });
   };
   call->node().blobs().put(blob, blob_deadline(*call),
                            [call, hash = blob.hash,

@@ -119,9 +119,24 @@ void LogChecker::on_batch_submitted(const raft::StorageBatch& batch) {
 }
 
 std::vector<raft::Configuration> LogChecker::possible_configurations() const {
+  return configurations_since(committed());
+}
+
+bool LogChecker::had_voters_since(raft::Index index,
+                                  const std::map<base::NodeId, base::Incarnation>& voters) const {
+  return std::ranges::any_of(
+      configurations_since(index), [&voters](const raft::Configuration& configuration) {
+        return std::ranges::equal(configuration.voters, voters,
+                                  [](const raft::Member& member, const auto& voter) {
+                                    return member == raft::Member{voter.first, voter.second};
+                                  });
+      });
+}
+
+std::vector<raft::Configuration> LogChecker::configurations_since(raft::Index index) const {
   std::vector<raft::Configuration> all;
   for (const auto& [entry_id, configuration] : configurations_) {
-    if (entry_id.first > committed()) {
+    if (entry_id.first > index) {
       all.push_back(configuration);
     } else if (committed_term_at(entry_id.first) == entry_id.second) {
       all = {configuration};

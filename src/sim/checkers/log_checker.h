@@ -62,6 +62,10 @@ class LogChecker {
   // Returns the configurations that may be in effect: the newest committed one, and all that any node has
   // queued for its disk at an index above committed().
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
+  // Returns true if `voters` are the voters of the configuration that was in effect at the committed `index`,
+  // or of a later configuration. For a joint configuration, only the incoming voters count.
+  [[nodiscard]] bool had_voters_since(raft::Index index,
+                                      const std::map<base::NodeId, base::Incarnation>& voters) const;
   // Returns true if the member's disk was wiped or restored from an old copy.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
   // Returns true if the member is not lost and has every committed entry on its disk.
@@ -108,6 +112,9 @@ class LogChecker {
     raft::Term previous_term;
   };
 
+  // Returns the configuration that was in effect at the committed `index`, and all that any node has queued
+  // for its disk at a higher index.
+  [[nodiscard]] std::vector<raft::Configuration> configurations_since(raft::Index index) const;
   void check_entries(const raft::Member& member, const DiskModel& disk, const raft::StorageBatch& batch);
   void check_vote(const raft::Message& message, const DiskModel& disk);
   [[nodiscard]] raft::Term committed_term_at(raft::Index index) const {

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "node/api/readiness.h"
-#include "node/files/blob_membership.h"
 #include "node/files/blob_readiness.h"
 #include "raft/membership.h"
 
@@ -24,6 +23,16 @@ bool lists_as_member(const SimulatedNode& node, const SimulatedNode& other) {
 }
 
 }  // namespace
+
+void FileChecker::on_acknowledged(const blobs::Blob& chunk, const node::Voters& voters,
+                                  base::Position position) {
+  acknowledged_[chunk.hash] = chunk;
+  if (!cluster_.log_checker.had_voters_since(raft::Index(position.value()), voters)) {
+    cluster_.history.report_violation(
+        fmt::format("\"{}\" was acknowledged at position {} with a majority of former voters",
+                    chunk.data.view(), position.value()));
+  }
+}
 
 void FileChecker::on_status(const SimulatedNode& node) {
   const node::NodeStatus status = node.full_status();

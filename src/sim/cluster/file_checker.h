@@ -9,6 +9,7 @@
 #include <set>
 #include <vector>
 
+#include "node/files/blob_membership.h"
 #include "sim/cluster/simulated_cluster.h"
 
 namespace parley::sim {
@@ -17,8 +18,9 @@ class FileChecker {
  public:
   explicit FileChecker(SimulatedCluster& cluster) : cluster_(cluster) {}
 
-  // A client's upload of this chunk was acknowledged.
-  void on_acknowledged(const blobs::Blob& chunk) { acknowledged_[chunk.hash] = chunk; }
+  // A client's upload of this chunk was acknowledged. The chunk was stored on a majority of `voters`, and the
+  // log entry at `position` marks it as stored. Checks that `voters` were not outdated at that position.
+  void on_acknowledged(const blobs::Blob& chunk, const node::Voters& voters, base::Position position);
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
   // Called when `node` publishes its status. When the node reports ready after becoming a voter in contact

@@ -111,16 +111,9 @@ void Uploader::create_file() {
 }
 
 void Uploader::store_chunk(const Upload& upload) {
-  auto on_noted = [this, upload, voters = node::voters_of(node_->status())](const chat::CommandResult&) {
-    if (node::voters_of(node_->status()) != voters) {
-      store_chunk(upload);
-      return;
-    }
-    cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
-    cluster_.history.count_event("chunk_acknowledged");
-    checker_.on_acknowledged(upload.chunk);
-    acknowledged_.push_back(upload);
-    begin_later();
+  auto on_noted = [this, upload,
+                   voters = node::voters_of(node_->status())](const chat::CommandResult& noted) {
+    acknowledge_if_voters_unchanged(upload, voters, noted.position);
   };
   node_->put_blob(upload.chunk, kUploadStepTimeout,
                   [this, upload, attempt = attempt_,
@@ -134,6 +127,27 @@ void Uploader::store_chunk(const Upload& upload) {
                       begin_later();
                     }
                   });
+}
+
+void Uploader::acknowledge_if_voters_unchanged(const Upload& upload, const node::Voters& voters,
+                                               base::Position position) {
+  node_->read(kUploadStepTimeout, [this, upload, voters, position, attempt = attempt_](
+                                      const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+    if (attempt != attempt_) {
+      return;
+    }
+    if (!reader) {
+      begin_later();
+    } else if (node::voters_of(node_->status()) != voters) {
+      store_chunk(upload);
+    } else {
+      cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
+      cluster_.history.count_event("chunk_acknowledged");
+      checker_.on_acknowledged(upload.chunk, voters, position);
+      acknowledged_.push_back(upload);
+      begin_later();
+    }
+  });
 }
 
 void Uploader::delete_oldest_file() {

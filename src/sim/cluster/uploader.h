@@ -34,6 +34,10 @@ class Uploader {
   void create_account();
   void create_file();
   void store_chunk(const Upload& upload);
+  // Lets the node catch up by a linearizable read, and stores the chunk again if its voters then differ from
+  // `voters`. `position` is that of the entry which marked the chunk as stored.
+  void acknowledge_if_voters_unchanged(const Upload& upload, const node::Voters& voters,
+                                       base::Position position);
   void delete_oldest_file();
   // Submits the command, and calls `then` if it succeeds before the current upload attempt has ended.
   void write(const chat::Command& command, OnDone then);
